@@ -4,8 +4,7 @@ use node::HandledRequest;
 use records::NodeId;
 
 use super::inspection::Inspection;
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// Before a process sends a message, the facts in the message must be durable: the vote and the epoch in
 /// quorum-state, and the batches that it appended to its log.
@@ -23,15 +22,10 @@ impl Checker for AcknowledgedIsDurable {
     const INPUT: &str = "a process that writes to its disk";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::NotDurable(what) => {
-                compared.mark();
+                cx.coverage.mark();
                 Err(Breach::NotDurable { what })
             }
             _ => Ok(()),
@@ -39,19 +33,13 @@ impl Checker for AcknowledgedIsDurable {
     }
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        _: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Inspection::RaftRequest { node, .. } = *seen else {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::RaftRequest { node, .. } = *event else {
             return Ok(());
         };
         let stored = node.voted_key().map(|key| key.id);
         node.handled_request().map_or(Ok(()), |request| {
-            compared.mark_if(request.is_granted);
+            cx.coverage.mark_if(request.is_granted);
             check_vote_recorded(request, node.epoch(), stored)
         })
     }

@@ -10,17 +10,13 @@ use crate::content::{CommittedBatch, newer_builds};
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::{Breach, Compared};
+use crate::{Breach, Context};
 
-pub(crate) fn check(
-    logs: &Logs,
-    seen: &Inspection<'_>,
-    compared: &mut Compared,
-) -> Result<(), Breach> {
-    match *seen {
+pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+    match *event {
         Inspection::AuditedImage(known) => {
-            let (offset, state) = (known.offset, state_at(logs, known.offset));
-            compared.mark_if(state.is_some());
+            let (offset, state) = (known.offset, state_at(cx.logs, known.offset));
+            cx.coverage.mark_if(state.is_some());
             let difference = state.and_then(|state| state.difference(known.image));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::ReplayDiffers { offset, difference })
@@ -31,8 +27,8 @@ pub(crate) fn check(
             values,
             readers,
         } => {
-            let state = state_at(logs, end - 1);
-            compared.mark_if(state.is_some());
+            let state = state_at(cx.logs, end - 1);
+            cx.coverage.mark_if(state.is_some());
             let difference = state.and_then(|state| read_back(&state, values, readers));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::SnapshotDiffers { end, difference })

@@ -5,10 +5,7 @@ use std::collections::BTreeMap;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::content::{newer_builds, sets_metadata_version};
-use super::logs::Logs;
-use super::{
-    Breach, Checker, Compared, ExpectedBootstrap, Observation, Observed, ObservedActivation,
-};
+use super::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 use crate::SourceKind;
 
 /// The committed bootstrap records must be those that the leader's disk and release prescribe. They must be committed only
@@ -38,14 +35,9 @@ impl Checker for BootstrapAsFormatted {
     const INPUT: &str = "an activation that writes bootstrap records";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
-            Observed::Activated(activation) => self.on_activation(activation, compared),
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            Observed::Activated(activation) => self.on_activation(activation, cx.coverage),
             Observed::Committed(batch) if !batch.is_control() => {
                 let epoch = batch.leader_epoch();
                 self.check_single_batch(epoch, batch.base_offset(), batch.metadata())?;
@@ -62,12 +54,12 @@ impl BootstrapAsFormatted {
     fn on_activation(
         &mut self,
         activation: &ObservedActivation,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         if activation.source == SourceKind::None {
             return Ok(());
         }
-        compared.mark();
+        coverage.mark();
         let begins =
             |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
         if !activation.written.iter().any(begins) {
@@ -252,41 +244,41 @@ mod tests {
     }
 
     fn commits(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
-        let mut harness = Harness::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
         let mut at = 0;
         for (epoch, records) in batches {
             let batch = data(at, *epoch, records);
             at = batch.next_offset();
-            harness.see(1, Observed::Appended(&batch))?;
+            harness.observe(1, Observed::Appended(&batch))?;
         }
-        harness.see(1, Observed::HighWatermark(at))
+        harness.observe(1, Observed::HighWatermark(at))
     }
 
     #[test]
     fn the_formatted_records_must_be_written() {
         let formatted = [metadata_version(20), metadata_version(21)];
         let [first, second] = formatted.clone();
-        let mut harness = Harness::<BootstrapAsFormatted>::new();
-        let mut see = |written: &[VersionedRecord]| {
-            harness.see(1, Observed::Activated(&activation(&formatted, written)))
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
+        let mut observe = |written: &[VersionedRecord]| {
+            harness.observe(1, Observed::Activated(&activation(&formatted, written)))
         };
         assert_eq!(
-            see(&[begin(), first.clone(), second.clone(), end()]),
+            observe(&[begin(), first.clone(), second.clone(), end()]),
             Ok(())
         );
-        assert_eq!(see(&[first.clone(), second.clone()]), Ok(()));
+        assert_eq!(observe(&[first.clone(), second.clone()]), Ok(()));
         assert!(
-            see(&[begin(), first.clone(), end()]).is_err(),
+            observe(&[begin(), first.clone(), end()]).is_err(),
             "one is missing"
         );
         assert!(
-            see(&[begin(), second, first, end()]).is_err(),
+            observe(&[begin(), second, first, end()]).is_err(),
             "another order"
         );
         let mut default = activation(&formatted, &formatted);
         (default.source, default.epoch) = (SourceKind::Default, 2);
         assert!(
-            harness.see(1, Observed::Activated(&default)).is_err(),
+            harness.observe(1, Observed::Activated(&default)).is_err(),
             "another source"
         );
     }
@@ -294,7 +286,7 @@ mod tests {
     #[test]
     fn the_log_counts_and_not_the_report_of_the_controller() {
         let reported = [begin(), metadata_version(20), end()];
-        let mut harness = Harness::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
         let activated = activation(&[metadata_version(20)], &reported);
         harness.accept(1, Observed::Activated(&activated));
         let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
@@ -316,7 +308,7 @@ mod tests {
 
     #[test]
     fn a_later_upgrade_is_not_a_bootstrap() {
-        let mut harness = Harness::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
         let written = [begin(), metadata_version(20), end()];
         let activated = activation(&[metadata_version(20)], &written);
         harness.accept(1, Observed::Activated(&activated));
@@ -335,7 +327,7 @@ mod tests {
 
     #[test]
     fn an_atomic_batch_counts_too() {
-        let mut harness = Harness::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::default();
         let version = [metadata_version(7)];
         for epoch in [1, 2] {
             let mut activated = activation(&version, &version);

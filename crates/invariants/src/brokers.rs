@@ -7,8 +7,7 @@ use records::{NodeId, Uuid};
 use releases::Release;
 
 use super::image_replays::ReplayResult;
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerImage {
@@ -24,24 +23,21 @@ impl Checker for BrokerImage {
     const INPUT: &str = "a broker that has loaded metadata";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
             Observed::BrokerImage(known) => {
-                let (offset, committed) = (known.offset, self.committed.max(logs.imported_end()));
-                compared.mark();
+                let (offset, committed) =
+                    (known.offset, self.committed.max(cx.logs.imported_end()));
+                cx.coverage.mark();
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
                 }
-                let replayed = logs
+                let replayed = cx
+                    .logs
                     .replays()
                     .result_at(&known)
-                    .filter(|_| logs.begins_at_zero());
+                    .filter(|_| cx.logs.begins_at_zero());
                 if matches!(replayed, Some(ReplayResult::Hash(hash)) if hash != known.hash) {
                     return Err(Breach::BrokerImageDiffers { offset });
                 }
@@ -69,13 +65,8 @@ impl Checker for BrokerFeatures {
     const INPUT: &str = "an unfenced broker of a known release";
 
     #[inline]
-    fn check(
-        &mut self,
-        _logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::BrokerStarted { incarnation, rules } => {
                 let supported = rules
                     .features
@@ -101,7 +92,7 @@ impl Checker for BrokerFeatures {
                     else {
                         continue;
                     };
-                    compared.mark();
+                    cx.coverage.mark();
                     let is_unsupported = |(name, level): &(&str, i16)| {
                         *name != KRAFT_VERSION
                             && !supported
@@ -135,7 +126,7 @@ mod tests {
     #[test]
     fn a_broker_that_acts_on_uncommitted_records() {
         let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
-        let mut harness = Harness::<BrokerImage>::new();
+        let mut harness = Harness::<BrokerImage>::default();
         let voters = Voters {
             count: 1,
             at_home: &[],

@@ -1,7 +1,6 @@
 //! CB-1, CB-2, CB-3: `listener::Contract` finds these violations inside every node, and this module reports them.
 
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// The invariant `CB-K`, for `K` from 1 to 3.
 #[derive(Clone, Debug, Default)]
@@ -38,15 +37,10 @@ impl<const K: u8> Checker for CallbackContract<K> {
     };
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Contract(broken) if broken.id() == Self::ID => {
-                compared.mark();
+                cx.coverage.mark();
                 Err(Breach::Contract { broken })
             }
             _ => Ok(()),
@@ -72,9 +66,24 @@ mod tests {
             end_offset: 9,
         });
         let idle = Observed::Contract(ContractViolation::LeaderWithoutController { epoch: 2 });
-        assert!(Harness::<CallbackContract<1>>::new().see(1, gap).is_err());
-        assert!(Harness::<CallbackContract<2>>::new().see(1, load).is_err());
-        assert!(Harness::<CallbackContract<3>>::new().see(1, idle).is_err());
-        assert_eq!(Harness::<CallbackContract<1>>::new().see(1, load), Ok(()));
+        assert!(
+            Harness::<CallbackContract<1>>::default()
+                .observe(1, gap)
+                .is_err()
+        );
+        assert!(
+            Harness::<CallbackContract<2>>::default()
+                .observe(1, load)
+                .is_err()
+        );
+        assert!(
+            Harness::<CallbackContract<3>>::default()
+                .observe(1, idle)
+                .is_err()
+        );
+        assert_eq!(
+            Harness::<CallbackContract<1>>::default().observe(1, load),
+            Ok(())
+        );
     }
 }

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::logs::Logs;
 use super::observation::{AdminChange, Answer, Leadership};
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
 /// voters.
@@ -37,13 +36,8 @@ impl Checker for CheckQuorum {
     const INPUT: &str = "a leader";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let leadership = match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let leadership = match *event {
             Observed::Leading(leadership) => leadership,
             Observed::Asked { number, wish } => {
                 if let AdminChange::RemoveVoter(key) = wish {
@@ -65,20 +59,20 @@ impl Checker for CheckQuorum {
             limit,
             is_voter,
         } = leadership;
-        compared.mark();
+        cx.coverage.mark();
 
         if is_voter {
-            self.removed.remove(&seen.node);
+            self.removed.remove(&cx.node);
         }
-        let is_removed = self.removed.contains(&seen.node);
+        let is_removed = self.removed.contains(&cx.node);
         if unheard_for <= limit && !is_removed {
-            self.overdue.remove(&seen.node);
+            self.overdue.remove(&cx.node);
             return Ok(());
         }
-        let before = self.overdue.get(&seen.node);
+        let before = self.overdue.get(&cx.node);
         let count = before.filter(|(known, _)| *known == epoch);
         let count = count.map_or(1, |(_, count)| count + 1);
-        self.overdue.insert(seen.node, (epoch, count));
+        self.overdue.insert(cx.node, (epoch, count));
         if count < MAX_OVERDUE_OBSERVATIONS {
             return Ok(());
         }
@@ -104,33 +98,33 @@ mod tests {
 
     #[test]
     fn a_leader_that_stays_alone() {
-        let mut harness = Harness::<CheckQuorum>::new();
-        let mut see = |epoch, seconds| {
+        let mut harness = Harness::<CheckQuorum>::default();
+        let mut observe = |epoch, seconds| {
             let leadership = Leadership {
                 epoch,
                 unheard_for: Time::from_secs(seconds),
                 limit: Time::from_secs(6),
                 is_voter: true,
             };
-            harness.see(1, Observed::Leading(leadership))
+            harness.observe(1, Observed::Leading(leadership))
         };
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(see(1, 7), Ok(()));
+            assert_eq!(observe(1, 7), Ok(()));
         }
-        assert_eq!(see(1, 2), Ok(()), "a majority is back");
+        assert_eq!(observe(1, 2), Ok(()), "a majority is back");
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(see(1, 7), Ok(()));
+            assert_eq!(observe(1, 7), Ok(()));
         }
-        assert_eq!(see(2, 7), Ok(()), "another epoch");
+        assert_eq!(observe(2, 7), Ok(()), "another epoch");
         for _ in 2..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(see(2, 7), Ok(()));
+            assert_eq!(observe(2, 7), Ok(()));
         }
-        assert!(see(2, 7).is_err());
+        assert!(observe(2, 7).is_err());
     }
 
     #[test]
     fn a_removed_leader_that_stays() {
-        let mut harness = Harness::<CheckQuorum>::new();
+        let mut harness = Harness::<CheckQuorum>::default();
         let leading = |is_voter| {
             Observed::Leading(Leadership {
                 epoch: 1,
@@ -143,7 +137,7 @@ mod tests {
         let number = 5;
         for _ in 0..MAX_OVERDUE_OBSERVATIONS {
             assert_eq!(
-                harness.see(1, leading(false)),
+                harness.observe(1, leading(false)),
                 Ok(()),
                 "nobody confirmed it"
             );
@@ -155,6 +149,10 @@ mod tests {
             harness.accept(1, leading(false));
         }
         harness.reject(1, leading(false));
-        assert_eq!(harness.see(1, leading(true)), Ok(()), "it was added again");
+        assert_eq!(
+            harness.observe(1, leading(true)),
+            Ok(()),
+            "it was added again"
+        );
     }
 }

@@ -5,8 +5,9 @@ use records::NodeId;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::strict::{exits, process, raft_requests, snapshots};
+use super::violation::Definition;
 use super::{
-    Breach, Checker, Compared, Invariant, Observation, acknowledged_is_durable,
+    Breach, Checker, Context, Coverage, Invariant, Observation, Observed, acknowledged_is_durable,
     bootstrap_as_formatted, brokers, callback_contract, check_quorum, checkpoint_voters,
     checkpoints, committed_is_kept, formatted_as_requested, image_ladder, log_matching,
     majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change,
@@ -15,9 +16,22 @@ use super::{
 
 /// A checker, and whether it has compared anything.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tracked<C> {
+pub(crate) struct TrackedChecker<C> {
     pub(crate) checker: C,
-    pub(crate) compared: Compared,
+    pub(crate) coverage: Coverage,
+}
+
+impl<C: Checker> TrackedChecker<C> {
+    #[inline]
+    pub(crate) fn check(
+        &mut self,
+        logs: &Logs,
+        node: NodeId,
+        event: &Observed<'_>,
+    ) -> Result<(), Breach> {
+        self.checker
+            .check(&mut Context::new(logs, node, &mut self.coverage), event)
+    }
 }
 
 /// Declares the built-in invariants, in the order in which they receive an observation.
@@ -25,33 +39,30 @@ macro_rules! checkers {
     ($group:ident; $($name:ident: $kind:ty,)*) => {
         #[derive(Clone, Debug, Default)]
         pub(crate) struct $group {
-            $(pub(crate) $name: Tracked<$kind>,)*
+            $(pub(crate) $name: TrackedChecker<$kind>,)*
         }
 
         impl $group {
             /// Each checker, the input that it needs, and whether it has compared anything.
-            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Compared)> {
-                vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.compared),)*]
+            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
+                vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.coverage),)*]
             }
 
             /// Each invariant ignores most observations. With direct calls, the compiler removes that work.
-            pub(crate) fn observe(&mut self, logs: &Logs, seen: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(what) = self.$name.checker.check(logs, seen, &mut self.$name.compared) {
-                    report(definition(&self.$name.checker), what);
+            pub(crate) fn observe(&mut self, logs: &Logs, observation: &Observation<'_>, report: &mut dyn FnMut(Definition, Breach)) {
+                $(if let Err(breach) = self.$name.check(logs, observation.node, &observation.what) {
+                    report(definition(&self.$name.checker), breach);
                 })*
             }
 
-            pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, seen: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
-                $(if let Err(what) = self.$name.checker.inspect(logs, node, seen, &mut self.$name.compared) {
-                    report(definition(&self.$name.checker), what);
+            pub(crate) fn inspect(&mut self, logs: &Logs, node: NodeId, event: &Inspection<'_>, report: &mut dyn FnMut(Definition, Breach)) {
+                $(if let Err(breach) = self.$name.checker.inspect(&mut Context::new(logs, node, &mut self.$name.coverage), event) {
+                    report(definition(&self.$name.checker), breach);
                 })*
             }
         }
     };
 }
-
-/// The id of an invariant, its rule and its source.
-pub(crate) type Definition = (&'static str, &'static str, &'static str);
 
 pub(crate) fn definition(invariant: &dyn Invariant) -> Definition {
     (invariant.id(), invariant.sentence(), invariant.source())

@@ -7,8 +7,8 @@ use records::NodeId;
 use records::build::Build;
 
 use super::breach::Breach;
-use super::checker_groups::{Checkers, StrictCheckers, definition};
-use super::compared::{Compared, Comparison};
+use super::checker_groups::{Checkers, StrictCheckers, TrackedChecker, definition};
+use super::coverage::{Comparison, Coverage};
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
@@ -57,18 +57,18 @@ struct Custom {
     initial: Box<dyn CustomInvariant>,
     current: Box<dyn CustomInvariant>,
     /// Whether it has received any observation. We cannot tell which observations a custom invariant uses.
-    compared: Compared,
+    coverage: Coverage,
 }
 
 impl Custom {
     /// Passes on an observation. Requests are converted to their short forms, which existing custom invariants expect.
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        self.compared.mark();
+    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        self.coverage.mark();
         if let Observed::Requested {
             number,
             request,
             server,
-        } = seen.what
+        } = observation.what
             && let Some(request) = &request.first_item()
         {
             let what = Observed::Requested {
@@ -76,9 +76,15 @@ impl Custom {
                 request,
                 server,
             };
-            return self.current.observe(logs, &Observation { what, ..*seen });
+            return self.current.observe(
+                logs,
+                &Observation {
+                    what,
+                    ..*observation
+                },
+            );
         }
-        self.current.observe(logs, seen)
+        self.current.observe(logs, observation)
     }
 }
 
@@ -119,22 +125,23 @@ impl Invariants {
 
     /// Like [`Self::observe`], for an inspection, which only the built-in invariants receive.
     #[doc(hidden)]
-    pub fn inspect(&mut self, now: Time, node: NodeId, seen: &Inspection<'_>) -> usize {
+    pub fn inspect(&mut self, now: Time, node: NodeId, event: &Inspection<'_>) -> usize {
         let before = self.violations().len();
-        let mut report = |invariant, what| _ = self.reports.add(now, Some(node), invariant, what);
+        let mut report =
+            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
         if let Some(strict) = &mut self.strict {
-            strict.inspect(&self.logs, node, seen, &mut report);
+            strict.inspect(&self.logs, node, event, &mut report);
         }
-        self.checkers.inspect(&self.logs, node, seen, &mut report);
-        if let Some((property, what)) = self.checkers.history_mut().take_strict_violation() {
-            report(property.definition(), what);
+        self.checkers.inspect(&self.logs, node, event, &mut report);
+        if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
+            report(property.definition(), breach);
         }
         if let Some(pedantic) = &mut self.pedantic {
-            pedantic.inspect(node, seen, |invariant, result| match result {
+            pedantic.inspect(node, event, |invariant, result| match result {
                 Ok(()) => _ = self.reports.remarks.checked.insert(invariant.0),
-                Err(what) => _ = self.reports.add(now, Some(node), invariant, what),
+                Err(breach) => _ = self.reports.add(now, Some(node), invariant, breach),
             });
-        } else if matches!(seen, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
+        } else if matches!(event, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
         {
             self.skip(Skip::Spin);
         }
@@ -210,15 +217,15 @@ impl Invariants {
         let strict = self.strict.iter().flat_map(|strict| strict.all());
         let built_in = strict
             .chain(self.checkers.all())
-            .map(|(checker, _, compared)| (checker.id(), compared));
+            .map(|(checker, _, coverage)| (checker.id(), coverage));
         let custom = self
             .custom
             .iter()
-            .map(|custom| (custom.current.id(), custom.compared));
+            .map(|custom| (custom.current.id(), custom.coverage));
         let stricter = self.checkers.history().checked_strict_properties();
         built_in
             .chain(custom)
-            .filter_map(|(id, compared)| compared.is_marked().then_some(id))
+            .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
             .chain(stricter.map(|property| property.definition().0))
             .chain(self.reports.remarks.checked.iter().copied())
             .collect()
@@ -230,11 +237,11 @@ impl Invariants {
     pub fn compared(&mut self, comparison: Comparison) {
         let checkers = &mut self.checkers;
         match comparison {
-            Comparison::Durability => checkers.acknowledged_is_durable.compared.mark(),
-            Comparison::ListenerPosition => checkers.listener_position.compared.mark(),
-            Comparison::ActiveListener => checkers.active_listener.compared.mark(),
-            Comparison::Activation => checkers.activation.compared.mark(),
-            Comparison::AdvertisedFeatures => checkers.reported_features.compared.mark(),
+            Comparison::Durability => checkers.acknowledged_is_durable.coverage.mark(),
+            Comparison::ListenerPosition => checkers.listener_position.coverage.mark(),
+            Comparison::ActiveListener => checkers.active_listener.coverage.mark(),
+            Comparison::Activation => checkers.activation.coverage.mark(),
+            Comparison::AdvertisedFeatures => checkers.reported_features.coverage.mark(),
         }
     }
 
@@ -281,33 +288,34 @@ impl Invariants {
         self.custom.push(Custom {
             initial: invariant.copied(),
             current: Box::new(invariant),
-            compared: Compared::default(),
+            coverage: Coverage::default(),
         });
     }
 
     /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
-    pub fn observe(&mut self, now: Time, seen: &Observation<'_>) -> usize {
+    pub fn observe(&mut self, now: Time, observation: &Observation<'_>) -> usize {
         let before = self.violations().len();
-        self.track_disk_replacement(seen);
-        let first_new = self.logs.observe(seen);
+        self.track_disk_replacement(observation);
+        let first_new = self.logs.observe(observation);
         let (old, new) = self.logs.committed().split_at(first_new);
-        let node = seen.node;
-        let mut report = |invariant, what| _ = self.reports.add(now, Some(node), invariant, what);
-        let mut notify = |seen: &Observation<'_>| {
-            self.checkers.observe(&self.logs, seen, &mut report);
+        let node = observation.node;
+        let mut report =
+            |invariant, breach| _ = self.reports.add(now, Some(node), invariant, breach);
+        let mut notify = |observation: &Observation<'_>| {
+            self.checkers.observe(&self.logs, observation, &mut report);
             if let Some(strict) = &mut self.strict {
-                strict.observe(&self.logs, seen, &mut report);
+                strict.observe(&self.logs, observation, &mut report);
             }
-            if let Some((property, what)) = self.checkers.history_mut().take_strict_violation() {
-                report(property.definition(), what);
+            if let Some((property, breach)) = self.checkers.history_mut().take_strict_violation() {
+                report(property.definition(), breach);
             }
             for custom in &mut self.custom {
-                if let Err(what) = custom.observe(&self.logs, seen) {
+                if let Err(what) = custom.observe(&self.logs, observation) {
                     report(definition(&*custom.current), Breach::Own { what });
                 }
             }
         };
-        notify(seen);
+        notify(observation);
         let mut has_ineffective_upgrade = false;
         for batch in new {
             has_ineffective_upgrade |= is_ineffective_kraft_upgrade(batch, old);
@@ -317,7 +325,7 @@ impl Invariants {
         if Build::all().next().is_some() {
             let committed = new.iter().map(Observed::Committed);
             let skips = committed
-                .chain([seen.what])
+                .chain([observation.what])
                 .flat_map(crate::unknown_records::skips);
             self.reports.remarks.skipped.extend(skips);
         }
@@ -351,23 +359,14 @@ impl Invariants {
             one_voter_change,
             ..
         } = &mut self.checkers;
-        if let Err(what) =
-            log_matching
-                .checker
-                .observe_shared(&self.logs, node, &mut log_matching.compared)
-        {
-            self.reports
-                .add(now, Some(node), definition(&log_matching.checker), what);
+        let mut report = |invariant, breach| self.reports.add(now, Some(node), invariant, breach);
+        let TrackedChecker { checker, coverage } = log_matching;
+        if let Err(breach) = checker.observe_shared(&self.logs, node, coverage) {
+            report(definition(checker), breach);
         }
-        for what in batches.quorum_changes().map(Observed::Appended) {
-            if let Err(what) = super::Checker::check(
-                &mut one_voter_change.checker,
-                &self.logs,
-                &Observation { node, what },
-                &mut one_voter_change.compared,
-            ) {
-                self.reports
-                    .add(now, Some(node), definition(&one_voter_change.checker), what);
+        for event in batches.quorum_changes().map(Observed::Appended) {
+            if let Err(breach) = one_voter_change.check(&self.logs, node, &event) {
+                report(definition(&one_voter_change.checker), breach);
             }
         }
         self.reports.violations.len() - before
@@ -391,17 +390,17 @@ impl Invariants {
 
     /// Resets the invariants when every disk has been replaced externally. That starts a new cluster, to which the guarantees of the
     /// old one do not apply.
-    fn track_disk_replacement(&mut self, seen: &Observation<'_>) {
-        match seen.what {
+    fn track_disk_replacement(&mut self, observation: &Observation<'_>) {
+        match observation.what {
             Observed::Started => {
                 if let Some(pedantic) = &mut self.pedantic {
-                    pedantic.process_starts(seen.node);
+                    pedantic.process_starts(observation.node);
                 }
-                self.nodes.insert(seen.node);
-                self.replaced.remove(&seen.node);
+                self.nodes.insert(observation.node);
+                self.replaced.remove(&observation.node);
             }
             Observed::DiskReplaced => {
-                self.replaced.insert(seen.node);
+                self.replaced.insert(observation.node);
                 if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
                     self.reports.remarks.checked = self.checked();
                     if !self.logs.committed().is_empty() {
@@ -421,9 +420,9 @@ impl Invariants {
         }
     }
 
-    /// Like [`Self::judge_as`], with a [`Breach::NoProgress`] that `what` describes.
-    pub fn judge(&mut self, now: Time, id: &str, what: String) -> bool {
-        self.judge_as(now, id, Breach::NoProgress { unmet: what })
+    /// Like [`Self::judge_as`], with a [`Breach::NoProgress`] that `unmet` describes.
+    pub fn judge(&mut self, now: Time, id: &str, unmet: String) -> bool {
+        self.judge_as(now, id, Breach::NoProgress { unmet })
     }
 
     /// Records the violation of a liveness property. Returns whether the violation is new.

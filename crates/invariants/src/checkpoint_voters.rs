@@ -4,8 +4,7 @@ use raft_log::batch::Batch;
 use records::Uuid;
 use records::control::{ControlRecord, VotersRecord};
 
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// The voter set in a snapshot must be the one that applies at its end offset. A replica that starts from this snapshot has no other
 /// information about the voters.
@@ -27,19 +26,14 @@ impl Checker for CheckpointVoters {
     const INPUT: &str = "a new snapshot of a dynamic quorum";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Committed(batch) if batch.is_control() => {
                 self.committed.extend(voter_sets(batch));
                 Ok(())
             }
             Observed::CheckpointContent { id, voters, .. } => {
-                self.check_voters(id.offset, voters, compared)
+                self.check_voters(id.offset, voters, cx.coverage)
             }
             _ => Ok(()),
         }
@@ -51,12 +45,12 @@ impl CheckpointVoters {
         &self,
         end_offset: i64,
         voters: Option<&VotersRecord>,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some((at, expected)) = self.committed.iter().rfind(|(at, _)| *at < end_offset) else {
             return Ok(());
         };
-        compared.mark();
+        coverage.mark();
         match voters.map(members) {
             Some(found) if found == *expected => Ok(()),
             Some(found) => {
@@ -107,26 +101,26 @@ mod tests {
 
     #[test]
     fn only_the_voters_at_the_end_offset_are_accepted() {
-        let mut harness = Harness::<CheckpointVoters>::new();
+        let mut harness = Harness::<CheckpointVoters>::default();
         for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1, 2, 3])] {
             harness.append(1, &batch);
         }
         harness.accept(1, Observed::HighWatermark(2));
-        let mut see = |offset, voters: Option<&VotersRecord>| {
+        let mut observe = |offset, voters: Option<&VotersRecord>| {
             let id = OffsetAndEpoch { offset, epoch: 1 };
             let content = Observed::CheckpointContent {
                 id,
                 voters,
                 records: &[],
             };
-            harness.see(1, content)
+            harness.observe(1, content)
         };
         let (two, three) = (voters_record(&[2, 1]), voters_record(&[1, 2, 3]));
-        assert_eq!(see(0, None), Ok(()));
-        assert_eq!(see(1, Some(&two)), Ok(()));
-        assert_eq!(see(2, Some(&three)), Ok(()));
-        assert!(see(1, Some(&three)).is_err());
-        assert!(see(2, Some(&two)).is_err());
-        assert!(see(2, None).is_err());
+        assert_eq!(observe(0, None), Ok(()));
+        assert_eq!(observe(1, Some(&two)), Ok(()));
+        assert_eq!(observe(2, Some(&three)), Ok(()));
+        assert!(observe(1, Some(&three)).is_err());
+        assert!(observe(2, Some(&two)).is_err());
+        assert!(observe(2, None).is_err());
     }
 }

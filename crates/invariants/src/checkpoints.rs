@@ -3,9 +3,8 @@
 use raft_log::batch::Batch;
 use releases::raft::SnapshotAlignment;
 
-use super::logs::Logs;
 use super::observation::LogBegin;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// A snapshot must cover only committed records, and must end at the end of a batch in the log.
 #[derive(Clone, Debug, Default)]
@@ -19,26 +18,21 @@ impl Checker for CheckpointOfCommitted {
     const INPUT: &str = "a new snapshot";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Observed::Checkpoint { id, alignment } = seen.what else {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::Checkpoint { id, alignment } = *event else {
             return Ok(());
         };
-        compared.mark();
-        if id.offset > logs.committed_end().max(logs.imported_end()) {
+        cx.coverage.mark();
+        if id.offset > cx.logs.committed_end().max(cx.logs.imported_end()) {
             return Err(Breach::SnapshotUncommitted {
                 end: id.offset,
-                committed: logs.committed_end(),
+                committed: cx.logs.committed_end(),
             });
         }
-        let last = logs.committed_at(id.offset - 1);
+        let last = cx.logs.committed_at(id.offset - 1);
         let epoch = last
             .map(Batch::leader_epoch)
-            .or_else(|| logs.forgotten_epoch_at(id.offset - 1));
+            .or_else(|| cx.logs.forgotten_epoch_at(id.offset - 1));
         if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
             return Err(Breach::SnapshotEpoch {
                 end: id.offset,
@@ -71,16 +65,11 @@ impl Checker for CheckpointAtLogStart {
     const INPUT: &str = "a log that starts above offset 0";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Observed::LogBegins(LogBegin { start, latest }) = seen.what else {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::LogBegins(LogBegin { start, latest }) = *event else {
             return Ok(());
         };
-        compared.mark_if(start != 0);
+        cx.coverage.mark_if(start != 0);
         if start == 0 || latest.is_some_and(|id| id.offset >= start) {
             return Ok(());
         }
@@ -104,22 +93,22 @@ mod tests {
     #[test]
     fn a_snapshot_ends_at_a_committed_batch_boundary() {
         use SnapshotAlignment::{AnyOffset, BatchBoundary};
-        let mut harness = Harness::<CheckpointOfCommitted>::new();
+        let mut harness = Harness::<CheckpointOfCommitted>::default();
         for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {
             harness.append(1, &batch);
         }
         assert!(
-            harness.see(1, snapshot(2, 1, BatchBoundary)).is_err(),
+            harness.observe(1, snapshot(2, 1, BatchBoundary)).is_err(),
             "not committed"
         );
         harness.accept(1, Observed::HighWatermark(3));
         harness.accept(1, snapshot(2, 1, BatchBoundary));
         assert!(
-            harness.see(1, snapshot(2, 2, BatchBoundary)).is_err(),
+            harness.observe(1, snapshot(2, 2, BatchBoundary)).is_err(),
             "the epoch"
         );
         assert!(
-            harness.see(1, snapshot(1, 1, BatchBoundary)).is_err(),
+            harness.observe(1, snapshot(1, 1, BatchBoundary)).is_err(),
             "within a batch"
         );
         harness.accept(1, snapshot(1, 1, AnyOffset));
@@ -127,22 +116,22 @@ mod tests {
 
     #[test]
     fn only_a_snapshot_that_was_there_at_a_start_counts_as_committed() {
-        let mut harness = Harness::<CheckpointOfCommitted>::new();
+        let mut harness = Harness::<CheckpointOfCommitted>::default();
         for offset in [30, 40] {
             let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
             harness.accept(1, Observed::LogBegins(LogBegin { start: 30, latest }));
         }
         let mut fetched =
-            |offset| harness.see(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
+            |offset| harness.observe(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
         assert!(fetched(30).is_ok() && fetched(40).is_err());
     }
 
     #[test]
     fn a_log_start_without_a_snapshot() {
-        let mut harness = Harness::<CheckpointAtLogStart>::new();
+        let mut harness = Harness::<CheckpointAtLogStart>::default();
         let mut begins = |start, offset: Option<i64>| {
             let latest = offset.map(|offset| OffsetAndEpoch { offset, epoch: 1 });
-            harness.see(1, Observed::LogBegins(LogBegin { start, latest }))
+            harness.observe(1, Observed::LogBegins(LogBegin { start, latest }))
         };
         assert_eq!(begins(0, None), Ok(()));
         assert!(begins(4, None).is_err());

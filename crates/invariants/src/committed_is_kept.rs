@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::content::is_no_op;
 use super::logs::{Logs, identity};
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// Records below a high watermark must never be lost or changed.
 ///
@@ -33,14 +33,9 @@ impl Checker for CommittedIsKept {
     const INPUT: &str = "a high watermark";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let process = self.processes.entry(seen.node).or_default();
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let process = self.processes.entry(cx.node).or_default();
+        match *event {
             Observed::Started | Observed::DiskReplaced => {
                 *process = ProcessState::default();
                 Ok(())
@@ -53,7 +48,7 @@ impl Checker for CommittedIsKept {
                 _ => Ok(()),
             },
             Observed::HighWatermark(offset) => {
-                compared.mark();
+                cx.coverage.mark();
                 let before = process.high_watermark.replace(offset);
                 if let Some(before) = before.filter(|before| *before > offset) {
                     return Err(Breach::HighWatermarkDecreased {
@@ -63,9 +58,9 @@ impl Checker for CommittedIsKept {
                 }
                 let from = process.compared_to;
                 process.compared_to = offset;
-                check_committed_range(logs, seen.node, from, offset)
+                check_committed_range(cx.logs, cx.node, from, offset)
             }
-            Observed::Leads(epoch) => check_leader_completeness(logs, seen.node, epoch),
+            Observed::Leads(epoch) => check_leader_completeness(cx.logs, cx.node, epoch),
             _ => Ok(()),
         }
     }
@@ -166,7 +161,7 @@ mod tests {
     use crate::testing::{Harness, data, metadata_version, no_op};
 
     fn committed() -> Harness<CommittedIsKept> {
-        let mut harness = Harness::new();
+        let mut harness = Harness::default();
         for offset in 0..3 {
             let batch = data(offset, 1, &[no_op()]);
             harness.append(1, &batch);
@@ -188,13 +183,13 @@ mod tests {
 
     #[test]
     fn a_high_watermark_that_goes_down() {
-        assert!(committed().see(1, Observed::HighWatermark(1)).is_err());
+        assert!(committed().observe(1, Observed::HighWatermark(1)).is_err());
         let mut restarted = committed();
         restarted.accept(1, Observed::Started);
         let batch = data(0, 1, &[no_op()]);
         restarted.append(1, &batch);
         assert_eq!(
-            restarted.see(1, Observed::HighWatermark(1)),
+            restarted.observe(1, Observed::HighWatermark(1)),
             Ok(()),
             "another process"
         );
@@ -202,8 +197,8 @@ mod tests {
 
     #[test]
     fn truncation_below_the_high_watermark() {
-        assert_eq!(committed().see(1, Observed::Truncated(2)), Ok(()));
-        assert!(committed().see(1, Observed::Truncated(1)).is_err());
+        assert_eq!(committed().observe(1, Observed::Truncated(2)), Ok(()));
+        assert!(committed().observe(1, Observed::Truncated(1)).is_err());
     }
 
     #[test]
@@ -225,6 +220,6 @@ mod tests {
 
     #[test]
     fn a_high_watermark_past_the_log() {
-        assert!(committed().see(2, Observed::HighWatermark(9)).is_err());
+        assert!(committed().observe(2, Observed::HighWatermark(9)).is_err());
     }
 }

@@ -121,19 +121,8 @@ mod tests {
 
     #[test]
     fn a_violation_is_displayed_in_standard_terms_unless_its_invariant_is_custom() {
-        let displayed = |breach: Breach| {
-            let what = breach.to_string();
-            Violation {
-                id: "X-1",
-                at: Time::ZERO,
-                node: None,
-                breach,
-                what,
-                sentence: "",
-                source: "",
-            }
-            .to_string()
-        };
+        let displayed =
+            |breach| Violation::new(Time::ZERO, None, ("X-1", "", ""), breach).to_string();
         let unmet = "it did not go on holding".to_owned();
         let what = unmet.clone();
         assert_eq!(

@@ -4,9 +4,8 @@ use std::collections::BTreeSet;
 
 use records::metadata::MetadataRecord;
 
-use super::logs::Logs;
 use super::observation::FormattedDisk;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// The storage tool must write all given voters, and the default level of each feature for which no other level was given.
 ///
@@ -23,15 +22,10 @@ impl Checker for FormattedAsRequested {
     const INPUT: &str = "a formatted controller";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Formatted(disk) => {
-                compared.mark();
+                cx.coverage.mark();
                 check_disk(&disk)
             }
             _ => Ok(()),
@@ -73,17 +67,17 @@ mod tests {
 
     #[test]
     fn a_voter_or_a_level_is_missing() {
-        let see = |written: &[i32], level: i16| {
+        let observe = |written: &[i32], level: i16| {
             let disk = FormattedDisk {
                 given_voters: &[NodeId(1), NodeId(2)],
                 voters: Some(&voters_record(written)),
                 levels: &[("metadata.version", 33)],
                 records: &[metadata_version(level)],
             };
-            Harness::<FormattedAsRequested>::new().see(1, Observed::Formatted(disk))
+            Harness::<FormattedAsRequested>::default().observe(1, Observed::Formatted(disk))
         };
-        assert_eq!(see(&[2, 1], 33), Ok(()));
-        assert!(see(&[1], 33).is_err());
-        assert!(see(&[1, 2], 32).is_err());
+        assert_eq!(observe(&[2, 1], 33), Ok(()));
+        assert!(observe(&[1], 33).is_err());
+        assert!(observe(&[1, 2], 32).is_err());
     }
 }

@@ -7,7 +7,7 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::KnownUpTo;
 use super::plain_state::PlainState;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Coverage, Context, Observed};
 
 // The values of the type parameter of `ImageLadder`. They are part of the public API.
 const TXN_1: u8 = 1;
@@ -58,34 +58,23 @@ impl<const K: u8> Checker for ImageLadder<K> {
     };
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match (K, seen.what) {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match (K, *event) {
             (TXN_1 | SNAP_3, Observed::Image(known)) | (BOOT_2, Observed::Stable(known)) => {
-                Self::compare(logs, &known, compared)
+                Self::compare(cx.logs, &known, cx.coverage)
             }
             (SNAP_3, Observed::CheckpointContent { id, records, .. }) => {
-                check_snapshot(logs, id.offset, records, compared)
+                check_snapshot(cx.logs, id.offset, records, cx.coverage)
             }
             _ => Ok(()),
         }
     }
 
     #[inline]
-    fn inspect(
-        &mut self,
-        logs: &Logs,
-        _: records::NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match (K, seen) {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        match (K, event) {
             (SNAP_3, Inspection::AuditedImage(_) | Inspection::AuditedSnapshot { .. }) => {
-                super::audit::check(logs, seen, compared)
+                super::audit::check(cx, event)
             }
             _ => Ok(()),
         }
@@ -93,7 +82,7 @@ impl<const K: u8> Checker for ImageLadder<K> {
 }
 
 impl<const K: u8> ImageLadder<K> {
-    fn compare(logs: &Logs, known: &KnownUpTo<'_>, compared: &mut Compared) -> Result<(), Breach> {
+    fn compare(logs: &Logs, known: &KnownUpTo<'_>, coverage: &mut Coverage) -> Result<(), Breach> {
         if !is_known(logs, known.offset) || K != TXN_1 && known.offset < logs.first_checked_image {
             return Ok(());
         }
@@ -104,7 +93,7 @@ impl<const K: u8> ImageLadder<K> {
             return Ok(());
         }
         let result = replays.result_at(known);
-        compared.mark_if(
+        coverage.mark_if(
             result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
         );
         match (K, result) {
@@ -117,17 +106,17 @@ impl<const K: u8> ImageLadder<K> {
             }
             (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != known.hash => {
                 Err(match replays.difference() {
-                    Some(what) => Breach::RecordDiffers {
+                    Some(difference) => Breach::RecordDiffers {
                         offset,
-                        difference: what.to_owned(),
+                        difference: difference.to_owned(),
                     },
                     None => Breach::ImageDiffers { offset },
                 })
             }
             (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(_))) => match replays.difference() {
-                Some(what) => Err(Breach::ReplayDiffers {
+                Some(difference) => Err(Breach::ReplayDiffers {
                     offset,
-                    difference: what.to_owned(),
+                    difference: difference.to_owned(),
                 }),
                 None => Ok(()),
             },
@@ -146,7 +135,7 @@ fn check_snapshot(
     logs: &Logs,
     end_offset: i64,
     records: &[VersionedRecord],
-    compared: &mut Compared,
+    coverage: &mut Coverage,
 ) -> Result<(), Breach> {
     let Some(plain) = logs.replays().plain() else {
         return Ok(());
@@ -154,23 +143,23 @@ fn check_snapshot(
     if !is_known(logs, end_offset - 1) {
         return Ok(());
     }
-    compared.mark();
+    coverage.mark();
     if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
         return Ok(());
     }
     let expected = plain.state(logs.committed(), plain.index_at(end_offset - 1));
     let difference = expected.difference(&PlainState::of_records(records));
-    difference.map_or(Ok(()), |what| {
+    difference.map_or(Ok(()), |difference| {
         Err(Breach::SnapshotDiffers {
             end: end_offset,
-            difference: what,
+            difference,
         })
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use image::{Delta, Dialect, MetadataImage};
+    use image::{Dialect, MetadataImage};
     use records::OffsetAndEpoch;
     use records::metadata::VersionedRecord;
     use releases::Release;
@@ -190,7 +179,7 @@ mod tests {
     }
 
     fn harness<const K: u8>() -> Harness<ImageLadder<K>> {
-        let mut harness = Harness::new();
+        let mut harness = Harness::default();
         for (offset, record) in (0..).zip(log()) {
             let batch = data(offset, 1, &[record]);
             harness.append(1, &batch);
@@ -200,10 +189,7 @@ mod tests {
     }
 
     fn image_of(records: &[VersionedRecord]) -> MetadataImage {
-        let mut image = MetadataImage::default();
-        let dialect = Dialect::of(&Release::V4_0_2.rules());
-        for record in records {
-            image
+        crate::testing::replay(records, &Dialect::of(&Release::V4_0_2.rules()))
                 .apply(record, &dialect, &mut Delta::default())
                 .unwrap();
         }
@@ -243,24 +229,24 @@ mod tests {
             image: &wrong,
             rules: &rules,
         };
-        assert!(harness::<SNAP_3>().see(2, Observed::Image(known)).is_err());
+        assert!(harness::<SNAP_3>().observe(2, Observed::Image(known)).is_err());
     }
 
     #[test]
     fn a_snapshot_that_lacks_a_record() {
         let id = OffsetAndEpoch::new(4, 1);
-        let see = |records: &[VersionedRecord]| {
+        let observe = |records: &[VersionedRecord]| {
             let voters = None;
             let content = Observed::CheckpointContent {
                 id,
                 voters,
                 records,
             };
-            harness::<SNAP_3>().see(1, content)
+            harness::<SNAP_3>().observe(1, content)
         };
-        assert_eq!(see(&[metadata_version(20)]), Ok(()));
-        assert!(see(&[metadata_version(21)]).is_err());
-        assert!(see(&[]).is_err());
+        assert_eq!(observe(&[metadata_version(20)]), Ok(()));
+        assert!(observe(&[metadata_version(21)]).is_err());
+        assert!(observe(&[]).is_err());
     }
 
     #[test]

@@ -3,10 +3,10 @@ use std::fmt;
 use records::NodeId;
 
 use super::breach::Breach;
-use super::compared::Compared;
+use super::coverage::Coverage;
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::observation::Observation;
+use super::observation::{Observation, Observed};
 
 /// A rule that must hold in every run. It receives the observations in order.
 pub trait Invariant {
@@ -17,7 +17,27 @@ pub trait Invariant {
     /// Source of the rule.
     fn source(&self) -> &'static str;
     /// Handles an observation. `logs` already includes it. Returns the description of a violation, if there is one.
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String>;
+    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String>;
+}
+
+/// The context in which a [`Checker`] handles one event.
+#[derive(Debug)]
+pub struct Context<'a> {
+    /// The logs of all replicas, after the event.
+    pub(crate) logs: &'a Logs,
+    /// The node on which the event occurred.
+    pub(crate) node: NodeId,
+    pub(crate) coverage: &'a mut Coverage,
+}
+
+impl<'a> Context<'a> {
+    pub(crate) fn new(logs: &'a Logs, node: NodeId, coverage: &'a mut Coverage) -> Self {
+        Context {
+            logs,
+            node,
+            coverage,
+        }
+    }
 }
 
 /// A built-in invariant. It reports a typed [`Breach`], which [`Invariant::observe`] renders.
@@ -28,23 +48,12 @@ pub trait Checker {
     /// What a run must have for this check to compare anything, as a noun phrase.
     const INPUT: &str;
 
-    fn check(
-        &mut self,
-        _logs: &Logs,
-        _seen: &Observation<'_>,
-        _compared: &mut Compared,
-    ) -> Result<(), Breach> {
+    fn check(&mut self, _cx: &mut Context<'_>, _event: &Observed<'_>) -> Result<(), Breach> {
         Ok(())
     }
 
     /// Like [`Self::check`], for an inspection, which a custom [`Invariant`] does not receive.
-    fn inspect(
-        &mut self,
-        _logs: &Logs,
-        _node: NodeId,
-        _seen: &Inspection<'_>,
-        _compared: &mut Compared,
-    ) -> Result<(), Breach> {
+    fn inspect(&mut self, _cx: &mut Context<'_>, _event: &Inspection<'_>) -> Result<(), Breach> {
         Ok(())
     }
 }
@@ -62,9 +71,13 @@ impl<T: Checker> Invariant for T {
         T::SOURCE
     }
 
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        self.check(logs, seen, &mut Compared::default())
-            .map_err(|breach| breach.to_string())
+    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        let coverage = &mut Coverage::default();
+        self.check(
+            &mut Context::new(logs, observation.node, coverage),
+            &observation.what,
+        )
+        .map_err(|breach| breach.to_string())
     }
 }
 

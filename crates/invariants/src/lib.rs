@@ -58,11 +58,11 @@ mod checkers;
 pub mod checkpoint_voters;
 pub mod checkpoints;
 pub mod committed_is_kept;
-mod compared;
 mod compat;
 mod config_value;
 mod content;
 pub mod controller_model;
+mod coverage;
 pub mod format_model;
 pub mod formatted_as_requested;
 mod history;
@@ -72,7 +72,7 @@ mod image_replays;
 pub mod inspection;
 mod invariant;
 pub mod known_failures;
-mod likely;
+mod likely_causes;
 mod liveness_property;
 pub mod log_matching;
 pub mod logs;
@@ -110,18 +110,18 @@ mod violation;
 
 pub use breach::{Breach, Symptom};
 pub use checkers::Invariants;
-use compared::Compared;
-#[doc(hidden)]
-pub use compared::Comparison;
 #[doc(hidden)]
 pub use compat::{
     OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
     told_features,
 };
 pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
-use invariant::Checker;
+#[doc(hidden)]
+pub use coverage::Comparison;
+use coverage::Coverage;
+use invariant::{Checker, Context};
 pub use invariant::{CustomInvariant, Invariant};
-pub use likely::{bugs_of_real_nodes, can_follow, likely_causes};
+pub use likely_causes::{bugs_of_real_nodes, can_follow, likely_causes};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::{ExitExcuse, ProcessExit};

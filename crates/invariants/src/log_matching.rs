@@ -6,7 +6,7 @@ use records::NodeId;
 use super::logs::{Held, Logs, identity};
 use super::replica_log::HeldRange;
 use super::shared_batches::SharedBatches;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
@@ -15,8 +15,8 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
-    seen: Vec<SeenBatch>,
-    /// Shared batches, in the order of their observation. If a position is also in `seen`, that entry is the earlier one.
+    batches: Vec<SeenBatch>,
+    /// Shared batches, in the order of their observation. If a position is also in `batches`, that entry is the earlier one.
     ranges: Vec<SeenRange>,
 }
 
@@ -39,7 +39,7 @@ struct SeenBatch {
 }
 
 impl SeenBatch {
-    fn of(node: NodeId, held: &Held, starts_at_zero: bool) -> Self {
+    fn new(node: NodeId, held: &Held, starts_at_zero: bool) -> Self {
         SeenBatch {
             position: (held.batch.last_offset(), held.batch.leader_epoch()),
             node,
@@ -51,7 +51,7 @@ impl SeenBatch {
 
 impl SeenRange {
     fn at(&self, offset: i64) -> Option<SeenBatch> {
-        Some(SeenBatch::of(
+        Some(SeenBatch::new(
             self.node,
             self.held.batch_at(offset)?,
             self.starts_at_zero,
@@ -62,15 +62,15 @@ impl SeenRange {
 impl LogMatching {
     /// Returns the first batch that was seen at the same position. If there is none, stores `new` and returns `None`.
     fn find_or_insert(&mut self, new: SeenBatch) -> Option<SeenBatch> {
-        let at = partition_point_near_end(&self.seen, |batch| batch.position < new.position);
+        let at = partition_point_near_end(&self.batches, |batch| batch.position < new.position);
         let shared = self
             .ranges
             .iter()
             .filter_map(|range| range.at(new.position.0));
-        let mut known = self.seen.get(at).copied().into_iter().chain(shared);
+        let mut known = self.batches.get(at).copied().into_iter().chain(shared);
         let first = known.find(|batch| batch.position == new.position);
         if first.is_none() {
-            self.seen.insert(at, new);
+            self.batches.insert(at, new);
         }
         first
     }
@@ -79,11 +79,11 @@ impl LogMatching {
         &mut self,
         logs: &Logs,
         new: SeenBatch,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let is_forgotten = |batch: &SeenBatch| batch.position.0 < logs.forgotten_before();
-        if self.seen.first().is_some_and(is_forgotten) {
-            self.seen.retain(|batch| !is_forgotten(batch));
+        if self.batches.first().is_some_and(is_forgotten) {
+            self.batches.retain(|batch| !is_forgotten(batch));
         }
         if is_forgotten(&new) {
             return Ok(());
@@ -91,7 +91,7 @@ impl LogMatching {
         let Some(first) = self.find_or_insert(new) else {
             return Ok(());
         };
-        compared.mark();
+        coverage.mark();
 
         let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
         if first.identity == new.identity && !prefixes_differ {
@@ -112,7 +112,7 @@ impl LogMatching {
         &mut self,
         logs: &Logs,
         node: NodeId,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some((log, held)) = logs
             .of(node)
@@ -130,12 +130,12 @@ impl LogMatching {
             .iter()
             .any(|known| known.held.is_same(held) && known.starts_at_zero == new.starts_at_zero)
         {
-            compared.mark();
+            coverage.mark();
 
             return Ok(());
         }
         let mut offsets: Vec<i64> = self
-            .seen
+            .batches
             .iter()
             .flat_map(|batch| [batch.position.0, batch.position.0.saturating_add(1)])
             .collect();
@@ -150,7 +150,7 @@ impl LogMatching {
         let outcome = offsets
             .into_iter()
             .filter_map(|offset| new.at(offset))
-            .try_for_each(|batch| self.compare(logs, batch, compared));
+            .try_for_each(|batch| self.compare(logs, batch, coverage));
         self.ranges.push(new);
         outcome
     }
@@ -188,25 +188,20 @@ impl Checker for LogMatching {
     const INPUT: &str = "a batch that is seen in a log twice";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Observed::Appended(_) = seen.what else {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::Appended(_) = *event else {
             return Ok(());
         };
-        let Some(log) = logs.of(seen.node) else {
+        let Some(log) = cx.logs.of(cx.node) else {
             return Ok(());
         };
         let Some(held) = log.last() else {
             return Ok(());
         };
         self.compare(
-            logs,
-            SeenBatch::of(seen.node, held, log.starts_at_zero()),
-            compared,
+            cx.logs,
+            SeenBatch::new(cx.node, held, log.starts_at_zero()),
+            cx.coverage,
         )
     }
 }
@@ -218,7 +213,7 @@ mod tests {
 
     #[test]
     fn logs_that_diverge_and_then_match() {
-        let mut harness = Harness::<LogMatching>::new();
+        let mut harness = Harness::<LogMatching>::default();
         let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
         let later = data(1, 2, &[no_op()]);
         harness.append(1, &ours);
@@ -227,14 +222,14 @@ mod tests {
         harness.append(2, &later);
         harness.reject(3, Observed::Appended(&theirs));
         assert!(
-            harness.see(3, Observed::Appended(&later)).is_err(),
+            harness.observe(3, Observed::Appended(&later)).is_err(),
             "same there, not before"
         );
     }
 
     #[test]
     fn another_epoch_may_have_other_records() {
-        let mut harness = Harness::<LogMatching>::new();
+        let mut harness = Harness::<LogMatching>::default();
         harness.append(1, &data(0, 1, &[no_op()]));
         harness.accept(1, Observed::Truncated(0));
         harness.append(1, &data(0, 2, &[metadata_version(7)]));

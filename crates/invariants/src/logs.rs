@@ -127,9 +127,9 @@ impl Logs {
     }
 
     /// Handles an observation, and returns the number of committed batches before it.
-    pub(super) fn observe(&mut self, seen: &Observation<'_>) -> usize {
-        let log = self.replicas.entry(seen.node).or_default();
-        match seen.what {
+    pub(super) fn observe(&mut self, observation: &Observation<'_>) -> usize {
+        let log = self.replicas.entry(observation.node).or_default();
+        match observation.what {
             Observed::Started | Observed::DiskReplaced => *log = ReplicaLog::default(),
             Observed::Appended(batch) => log.append(batch),
             Observed::Truncated(end) => log.truncate(end),
@@ -174,7 +174,7 @@ impl Logs {
             what => {
                 self.replays
                     .observe(&self.committed, &self.committed_ranges, &what);
-                self.unknown_records.observe(seen, &mut self.replays);
+                self.unknown_records.observe(observation, &mut self.replays);
             }
         }
         self.committed.len()

@@ -3,8 +3,7 @@
 use records::NodeId;
 
 use super::inspection::Inspection;
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// Records that a leader treats as committed must be in the logs of a majority of the current voters. DUR-1 checks
 /// that they were durable there.
@@ -20,17 +19,16 @@ impl Checker for MajorityHolds {
     const INPUT: &str = "a leader with a high watermark";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Observed::Commits { offset, voters } = seen.what else {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::Commits { offset, voters } = *event else {
             return Ok(());
         };
-        compared.mark();
-        let holds = |id: &&NodeId| logs.of(**id).is_some_and(|log| log.end_offset() >= offset);
+        cx.coverage.mark();
+        let holds = |id: &&NodeId| {
+            cx.logs
+                .of(**id)
+                .is_some_and(|log| log.end_offset() >= offset)
+        };
         let holding = voters.at_home.iter().filter(holds).count();
         if holding > voters.count / 2 {
             return Ok(());
@@ -44,18 +42,12 @@ impl Checker for MajorityHolds {
 
     /// A later leader can still overwrite records of earlier epochs that a majority has (Raft §5.4.2).
     #[inline]
-    fn inspect(
-        &mut self,
-        logs: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Inspection::Committed { offset, epoch } = *seen else {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::Committed { offset, epoch } = *event else {
             return Ok(());
         };
-        let last = logs.of(id).and_then(|log| log.batch_at(offset - 1));
-        compared.mark_if(last.is_some());
+        let last = cx.logs.of(cx.node).and_then(|log| log.batch_at(offset - 1));
+        cx.coverage.mark_if(last.is_some());
         match last.map(|last| last.batch.leader_epoch()) {
             Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {
                 offset,
@@ -77,18 +69,14 @@ mod tests {
 
     #[test]
     fn a_leader_commits_no_earlier_epoch_before_its_own() {
-        let mut harness = Harness::<MajorityHolds>::new();
+        let mut harness = Harness::<MajorityHolds>::default();
         for batch in [data(0, 1, &[no_op()]), data(1, 2, &[no_op()])] {
             harness.append(1, &batch);
         }
-        let check = |offset| {
-            MajorityHolds.inspect(
-                &harness.logs,
-                NodeId(1),
-                &Inspection::Committed { offset, epoch: 2 },
-                &mut crate::Compared::default(),
-            )
-        };
+        let coverage = &mut crate::Coverage::default();
+        let mut cx = super::Context::new(&harness.logs, NodeId(1), coverage);
+        let mut check =
+            |offset| MajorityHolds.inspect(&mut cx, &Inspection::Committed { offset, epoch: 2 });
         assert_eq!(
             check(1),
             Err(Breach::EarlierEpochCommitted {
@@ -102,7 +90,7 @@ mod tests {
 
     #[test]
     fn a_minority_is_not_enough() {
-        let mut harness = Harness::<MajorityHolds>::new();
+        let mut harness = Harness::<MajorityHolds>::default();
         let batch = data(0, 1, &[no_op()]);
         let ids = [NodeId(1), NodeId(2), NodeId(3)];
         let commits = |offset, at_home| Observed::Commits {
@@ -113,9 +101,12 @@ mod tests {
         harness.reject(1, commits(1, &ids));
         harness.append(3, &batch);
         harness.accept(1, commits(1, &ids));
-        assert!(harness.see(1, commits(2, &ids)).is_err(), "one offset more");
         assert!(
-            harness.see(1, commits(1, &ids[..2])).is_err(),
+            harness.observe(1, commits(2, &ids)).is_err(),
+            "one offset more"
+        );
+        assert!(
+            harness.observe(1, commits(1, &ids[..2])).is_err(),
             "the third has another disk now"
         );
     }

@@ -1,8 +1,7 @@
 //! DUR-2.
 
-use super::logs::Logs;
 use super::observation::ElectionState;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// After every event, the durable files of a process must match its memory: its epoch, the leader, its vote, and the end of its log.
 /// Otherwise the next process on this disk contradicts the messages of this one.
@@ -17,16 +16,11 @@ impl Checker for MemoryIsStored {
     const INPUT: &str = "a process with a quorum-state file";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Observed::Beliefs { memory, files } = seen.what else {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let Observed::Beliefs { memory, files } = *event else {
             return Ok(());
         };
-        compared.mark();
+        cx.coverage.mark();
         difference(&memory, &files).map_or(Ok(()), Err)
     }
 }
@@ -79,14 +73,14 @@ mod tests {
             voted: Some(ReplicaKey::new(NodeId(2), directory)),
             log_end: 9,
         };
-        let see = |files| {
-            let seen = Observed::Beliefs { memory, files };
-            Harness::<MemoryIsStored>::new().see(1, seen)
+        let observe = |files| {
+            let event = Observed::Beliefs { memory, files };
+            Harness::<MemoryIsStored>::default().observe(1, event)
         };
-        assert_eq!(see(memory), Ok(()));
+        assert_eq!(observe(memory), Ok(()));
         let without_directory = Some(ReplicaKey::of_node(NodeId(2)));
         let voted = |voted| ElectionState { voted, ..memory };
-        assert_eq!(see(voted(without_directory)), Ok(()));
+        assert_eq!(observe(voted(without_directory)), Ok(()));
         let other = ReplicaKey::new(NodeId(2), Uuid::from_bytes([4; 16]));
         for files in [
             ElectionState { epoch: 3, ..memory },
@@ -101,7 +95,7 @@ mod tests {
                 ..memory
             },
         ] {
-            assert!(see(files).is_err(), "{files:?}");
+            assert!(observe(files).is_err(), "{files:?}");
         }
     }
 }

@@ -8,7 +8,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use super::content::{CommittedBatch, from_offset, sets_metadata_version};
 use super::logs::Logs;
 use super::observation::SnapshotContent;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// The first committed metadata record must set metadata.version.
 ///
@@ -43,46 +43,42 @@ impl Checker for MetadataVersionFirst {
     const INPUT: &str = "a committed metadata record";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Started => {
-                self.snapshots.remove(&seen.node);
-                self.pending.remove(&seen.node);
+                self.snapshots.remove(&cx.node);
+                self.pending.remove(&cx.node);
                 Ok(())
             }
             Observed::SnapshotLoaded(content) => {
-                self.snapshots.insert(seen.node, content);
+                self.snapshots.insert(cx.node, content);
                 Ok(())
             }
             Observed::Activated(activation) => {
                 self.pending
-                    .insert(seen.node, (activation.epoch, activation.end_offset));
-                self.check_activation(logs, seen.node, compared)
+                    .insert(cx.node, (activation.epoch, activation.end_offset));
+                self.check_activation(cx.logs, cx.node, cx.coverage)
             }
             Observed::Committed(batch) => {
-                compared.mark_if(!batch.is_control() && logs.begins_at_zero());
-                self.committed(seen.node, batch)
+                cx.coverage
+                    .mark_if(!batch.is_control() && cx.logs.begins_at_zero());
+                self.committed(cx.node, batch)
             }
-            Observed::HighWatermark(_) => self.check_activation(logs, seen.node, compared),
+            Observed::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
             Observed::Appended(batch) => {
                 // Another epoch has taken the offsets of records that were never appended.
                 let is_overtaken = |(epoch, end): &(i32, i64)| {
                     batch.leader_epoch() > *epoch && batch.base_offset() < *end
                 };
-                if self.pending.get(&seen.node).is_some_and(is_overtaken) {
-                    self.pending.remove(&seen.node);
+                if self.pending.get(&cx.node).is_some_and(is_overtaken) {
+                    self.pending.remove(&cx.node);
                 }
                 Ok(())
             }
             Observed::Truncated(_) => {
                 // The node has lost the records of its activation, or will lose them. A later write is not its first
                 // one any more.
-                self.pending.remove(&seen.node);
+                self.pending.remove(&cx.node);
                 Ok(())
             }
             _ => Ok(()),
@@ -104,7 +100,7 @@ impl MetadataVersionFirst {
         &mut self,
         logs: &Logs,
         node: NodeId,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some((epoch, end_offset)) = self.pending.get(&node).copied() else {
             return Ok(());
@@ -122,7 +118,7 @@ impl MetadataVersionFirst {
             .iter()
             .any(|batch| sets_version(batch) || open && ends_transaction(batch));
         self.pending.remove(&node);
-        compared.mark();
+        coverage.mark();
         if is_version_imminent || self.has_version_on(node) {
             return Ok(());
         }
@@ -206,14 +202,14 @@ mod tests {
     fn committed(
         batches: &[&[VersionedRecord]],
     ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
-        let mut harness = Harness::new();
+        let mut harness = Harness::default();
         let mut at = 0;
         for records in batches {
             let batch = data(at, 1, records);
             at = batch.next_offset();
             harness.append(1, &batch);
         }
-        let outcome = harness.see(1, Observed::HighWatermark(at));
+        let outcome = harness.observe(1, Observed::HighWatermark(at));
         (harness, outcome)
     }
 
@@ -226,7 +222,7 @@ mod tests {
 
     #[test]
     fn not_checked_before_its_first_write_is_committed() {
-        let mut harness = Harness::<MetadataVersionFirst>::new();
+        let mut harness = Harness::<MetadataVersionFirst>::default();
         let batch = data(0, 1, &[metadata_version(20)]);
         harness.append(1, &batch);
         harness.accept(1, Observed::Activated(&active(1)));
@@ -260,12 +256,12 @@ mod tests {
             (SnapshotContent::WithMetadataVersion, true),
             (SnapshotContent::WithoutMetadataVersion, false),
         ] {
-            let mut harness = Harness::<MetadataVersionFirst>::new();
+            let mut harness = Harness::<MetadataVersionFirst>::default();
             let batch = data(80, 1, &[no_op()]);
             harness.append(1, &batch);
             harness.accept(1, Observed::HighWatermark(81));
             harness.accept(1, Observed::SnapshotLoaded(content));
-            let result = harness.see(1, Observed::Activated(&active(81)));
+            let result = harness.observe(1, Observed::Activated(&active(81)));
             assert_eq!(result.is_ok(), holds, "{result:?}");
         }
     }
@@ -274,7 +270,7 @@ mod tests {
     fn an_aborted_transaction_sets_nothing() {
         let (mut harness, outcome) = committed(&[&[begin(), metadata_version(20), abort()]]);
         assert_eq!(outcome, Ok(()));
-        assert!(harness.see(1, Observed::HighWatermark(3)).is_ok());
+        assert!(harness.observe(1, Observed::HighWatermark(3)).is_ok());
         assert!(
             committed(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
                 .1
@@ -284,7 +280,7 @@ mod tests {
 
     #[test]
     fn a_snapshot_may_set_the_version() {
-        let mut harness = Harness::<MetadataVersionFirst>::new();
+        let mut harness = Harness::<MetadataVersionFirst>::default();
         let with = SnapshotContent::WithMetadataVersion;
         harness.accept(1, Observed::SnapshotLoaded(with));
         harness.accept(1, Observed::HighWatermark(0));

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// The epoch of a replica must never decrease, in memory or on disk.
 #[derive(Clone, Debug, Default)]
@@ -21,14 +20,9 @@ impl Checker for MonotonicEpoch {
     const INPUT: &str = "a second epoch or a restart";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let node = seen.node;
-        let (place, epochs, epoch) = match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let node = cx.node;
+        let (place, epochs, epoch) = match *event {
             Observed::DiskReplaced => {
                 self.in_memory.remove(&node);
                 self.on_disk.remove(&node);
@@ -39,7 +33,7 @@ impl Checker for MonotonicEpoch {
             _ => return Ok(()),
         };
         let before = epochs.insert(node, epoch);
-        compared.mark_if(before.is_some());
+        cx.coverage.mark_if(before.is_some());
         match before {
             Some(before) if before > epoch => Err(Breach::EpochDecreased {
                 place,
@@ -58,7 +52,7 @@ mod tests {
 
     #[test]
     fn an_epoch_that_goes_down_anywhere() {
-        let mut harness = Harness::<MonotonicEpoch>::new();
+        let mut harness = Harness::<MonotonicEpoch>::default();
         let on_disk = |epoch| Observed::Election { epoch, voted: None };
         harness.accept(1, Observed::Epoch(3));
         harness.accept(2, Observed::Epoch(1));
@@ -66,7 +60,7 @@ mod tests {
         harness.reject(1, on_disk(1));
         harness.accept(1, Observed::Started);
         assert!(
-            harness.see(1, Observed::Epoch(2)).is_err(),
+            harness.observe(1, Observed::Epoch(2)).is_err(),
             "not even across processes"
         );
         harness.accept(1, Observed::DiskReplaced);

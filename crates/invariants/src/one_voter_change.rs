@@ -6,7 +6,7 @@ use records::NodeId;
 
 use super::checkpoint_voters::{Members, voter_sets};
 use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// A leader must not change the members of a voter set before the previous set is committed. Then any two majorities
 /// overlap. A new leader can write the same members again immediately, with new addresses for itself.
@@ -25,20 +25,15 @@ impl Checker for OneVoterChange {
     const INPUT: &str = "a change of the voter set";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let sets = self.sets.entry(seen.node).or_default();
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let sets = self.sets.entry(cx.node).or_default();
+        match *event {
             Observed::Started | Observed::DiskReplaced => {
                 sets.clear();
-                self.leader_epochs.remove(&seen.node);
+                self.leader_epochs.remove(&cx.node);
             }
             Observed::Leads(epoch) => {
-                self.leader_epochs.insert(seen.node, epoch);
+                self.leader_epochs.insert(cx.node, epoch);
             }
             // The log begins again at a snapshot. The voter sets before it are in no batch of this log.
             Observed::LogStart(_) => sets.clear(),
@@ -46,11 +41,11 @@ impl Checker for OneVoterChange {
             Observed::Appended(batch) if batch.is_control() => {
                 if let Some((_, members)) = voter_sets(batch).into_iter().next() {
                     let is_leader_append =
-                        self.leader_epochs.get(&seen.node) == Some(&batch.leader_epoch());
+                        self.leader_epochs.get(&cx.node) == Some(&batch.leader_epoch());
                     let result = match sets.last().filter(|_| is_leader_append) {
                         Some((at, before)) => {
-                            compared.mark();
-                            check_change(logs, (*at, before), (batch.last_offset(), &members))
+                            cx.coverage.mark();
+                            check_change(cx.logs, (*at, before), (batch.last_offset(), &members))
                         }
                         None => Ok(()),
                     };
@@ -98,13 +93,13 @@ mod tests {
     #[test]
     fn voter_sets_before_and_after_a_snapshot() {
         let after = |what: Option<Observed<'_>>| {
-            let mut harness = Harness::<OneVoterChange>::new();
+            let mut harness = Harness::<OneVoterChange>::default();
             harness.append(1, &voters(0, 1, &[1, 2, 3]));
             if let Some(what) = what {
                 harness.accept(1, what);
             }
             harness.accept(1, Observed::Leads(3));
-            harness.see(1, Observed::Appended(&voters(9, 3, &[1])))
+            harness.observe(1, Observed::Appended(&voters(9, 3, &[1])))
         };
         assert!(after(None).is_err());
         assert_eq!(after(Some(Observed::LogStart(9))), Ok(()));
@@ -112,16 +107,16 @@ mod tests {
 
     #[test]
     fn two_uncommitted_voter_sets() {
-        let mut harness = Harness::<OneVoterChange>::new();
+        let mut harness = Harness::<OneVoterChange>::default();
         harness.accept(1, Observed::Leads(3));
         harness.append(1, &voters(0, 3, &[1, 2]));
         harness.append(2, &voters(0, 3, &[1, 2]));
         assert_eq!(
-            harness.see(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
+            harness.observe(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
             Ok(()),
             "a follower copies"
         );
-        let mut other = Harness::<OneVoterChange>::new();
+        let mut other = Harness::<OneVoterChange>::default();
         other.accept(1, Observed::Leads(3));
         other.append(1, &voters(0, 3, &[1, 2]));
         other.accept(1, Observed::HighWatermark(1));
@@ -129,15 +124,15 @@ mod tests {
         harness.reject(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])));
         assert!(
             other
-                .see(1, Observed::Appended(&voters(2, 3, &[4])))
+                .observe(1, Observed::Appended(&voters(2, 3, &[4])))
                 .is_err(),
             "three changes at once"
         );
-        let mut same = Harness::<OneVoterChange>::new();
+        let mut same = Harness::<OneVoterChange>::default();
         same.accept(1, Observed::Leads(3));
         same.append(1, &voters(0, 3, &[1]));
         assert_eq!(
-            same.see(1, Observed::Appended(&voters(1, 3, &[1]))),
+            same.observe(1, Observed::Appended(&voters(1, 3, &[1]))),
             Ok(()),
             "no change"
         );

@@ -7,8 +7,7 @@ use records::NodeId;
 use records::metadata::PartitionRecord;
 use releases::replication::{LastKnownLeader, NewIncarnation};
 
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 const NO_LEADER: i32 = -1;
 const RECOVERING: i8 = 1;
@@ -37,20 +36,15 @@ impl Checker for Partitions {
     const INPUT: &str = "a change of a partition while brokers run";
 
     #[inline]
-    fn check(
-        &mut self,
-        _logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        if let Observed::Image(known) = seen.what
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        if let Observed::Image(known) = *event
             && self.has_brokers
         {
             let rules = &known.rules.replication;
             self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
             self.keeps_leaders |= rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
         }
-        match seen.what {
+        match *event {
             Observed::BrokerStarted { .. } => self.has_brokers = true,
             Observed::Image(known)
                 if self.has_brokers
@@ -59,7 +53,7 @@ impl Checker for Partitions {
                 let before = self.last.replace((known.offset, known.image.clone()));
                 if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
                 {
-                    return self.compare(&before, known.image, known.offset, compared);
+                    return self.compare(&before, known.image, known.offset, cx.coverage);
                 }
             }
             _ => {}
@@ -74,7 +68,7 @@ impl Partitions {
         before: &MetadataImage,
         after: &MetadataImage,
         offset: i64,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let unfenced = |image: &MetadataImage| -> BTreeSet<i32> {
             image
@@ -110,7 +104,7 @@ impl Partitions {
                 if old == Some(new) && !fenced.iter().any(|id| new.isr.contains(id)) {
                     continue;
                 }
-                compared.mark();
+                coverage.mark();
                 let is_excused = self.elects_fenced
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];

@@ -9,9 +9,9 @@ use raft::Role;
 use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch};
 
-use crate::checker_groups::Definition;
 use crate::inspection::Inspection;
 use crate::liveness_property::PROMPTNESS;
+use crate::violation::Definition;
 use crate::{Breach, StrictProperty};
 
 /// The maximum by which a raft thread's busy-polling time may exceed its waiting time, over any interval.
@@ -40,11 +40,11 @@ impl Pedantic {
     pub(crate) fn inspect(
         &mut self,
         id: NodeId,
-        seen: &Inspection<'_>,
+        event: &Inspection<'_>,
         mut report: impl FnMut(Definition, Result<(), Breach>),
     ) {
         let process = self.0.entry(id).or_default();
-        match *seen {
+        match *event {
             Inspection::Event { now, node, .. } => {
                 report(
                     StrictProperty::NoBusyLoop.definition(),

@@ -44,12 +44,11 @@ fn first_absent(records: &[VersionedRecord], others: &[VersionedRecord]) -> Opti
 
 #[cfg(test)]
 mod tests {
-    use image::Delta;
     use records::metadata::ConfigRecord;
     use releases::Release;
 
     use super::*;
-    use crate::testing::metadata_version;
+    use crate::testing::{metadata_version, replay};
 
     #[test]
     fn the_differing_record_is_named_without_its_secret() {
@@ -62,9 +61,8 @@ mod tests {
                 ..Default::default()
             });
             let config = config.map(|record| VersionedRecord::new(0, record));
-            let mut image = MetadataImage::empty();
-            for record in std::iter::once(metadata_version(20)).chain(config) {
-                image
+            let records: Vec<_> = [metadata_version(20)].into_iter().chain(config).collect();
+replay(&records, &dialect)
                     .apply(&record, &dialect, &mut Delta::default())
                     .unwrap();
             }

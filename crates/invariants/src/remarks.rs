@@ -67,152 +67,81 @@ impl Remarks {
     }
 }
 
-/// A check that did not apply to a run, or to a part of it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Skip {
-    Replay,
-    ExactEffect,
-    DiskFault,
-    FencedLeader,
-    StrandedNode,
-    VoterChange,
-    Promptness,
-    StableLeader,
-    Liveness,
-    Audit,
-    RealNode,
-    RealFault,
-    Outage,
-    NewCluster,
-    UnknownRecord,
-    UnknownRecordVersion,
-    Spin,
-    DeltaBugs,
+/// Declares [`Skip`]. Each row has the variant, its name, the affected invariants and the reason.
+macro_rules! skips {
+    ($($variant:ident, $name:literal, $invariants:expr, $reason:literal;)*) => {
+        /// A check that did not apply to a run, or to a part of it.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+        #[non_exhaustive]
+        pub enum Skip {
+            $(#[doc = $reason] $variant,)*
+        }
+
+        impl Skip {
+            /// All variants, in declaration order.
+            pub const ALL: &[Skip] = &[$(Skip::$variant,)*];
+
+            /// Why the check does not apply.
+            pub fn reason(self) -> &'static str {
+                match self {
+                    $(Skip::$variant => $reason,)*
+                }
+            }
+
+            /// The ids of the invariants that are left partly unchecked.
+            pub fn invariants(self) -> &'static [&'static str] {
+                match self {
+                    $(Skip::$variant => &$invariants,)*
+                }
+            }
+
+            /// The name in summaries and in JSON. It begins with the id of the first affected invariant.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Skip::$variant => $name,)*
+                }
+            }
+        }
+    };
 }
 
-impl Skip {
-    /// Every kind, in the order of the declaration.
-    pub const ALL: &[Skip] = &[
-        Skip::Replay,
-        Skip::ExactEffect,
-        Skip::DiskFault,
-        Skip::FencedLeader,
-        Skip::StrandedNode,
-        Skip::VoterChange,
-        Skip::Promptness,
-        Skip::StableLeader,
-        Skip::Liveness,
-        Skip::Audit,
-        Skip::RealNode,
-        Skip::RealFault,
-        Skip::Outage,
-        Skip::NewCluster,
-        Skip::UnknownRecord,
-        Skip::UnknownRecordVersion,
-        Skip::Spin,
-        Skip::DeltaBugs,
-    ];
-
-    /// Why the check does not apply.
-    pub fn reason(self) -> &'static str {
-        match self {
-            Skip::Replay => {
-                "BOOT-2, SNAP-3, TXN-1 and LIN-2 need the whole log, and configs that every release keeps."
-            }
-            Skip::ExactEffect => {
-                "LIN-3 needs a request that the model knows, and an idle controller."
-            }
-            Skip::DiskFault => {
-                "EXIT-1, EXIT-2, DUR-3 and SNAP-6 do not hold for a process whose disk has failed or was changed."
-            }
-            Skip::FencedLeader => "BRK-3 accepts the fenced leaders of releases up to 4.0.",
-            Skip::StrandedNode => {
-                "LIVE-3 does not wait for a node that knows no voter, or lacks a feature level."
-            }
-            Skip::VoterChange => {
-                "LIVE-1 does not wait for a change of the voters if a node may never find the leader, or for a new address up to 4.0."
-            }
-            Skip::Promptness => {
-                "LIVE-4 needs the high watermark in fetches, or three voters for a handover."
-            }
-            Skip::StableLeader => "LDR-3 needs pre-vote on every node.",
-            Skip::Liveness => "No liveness property holds outside the fault model.",
-            Skip::Audit => {
-                "An upgrade path is audited only if it is supported and finishes as requested."
-            }
-            Skip::RealNode => {
-                "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change. \
-                 Small files other than quorum-state count as synced."
-            }
-            Skip::NewCluster => {
-                "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed."
-            }
-            Skip::UnknownRecord => {
-                "A record of a type that only the jars know is carried as bytes. Its effect, its presence in snapshots and the \
-                 feature level that it needs are not checked. If it changes known metadata, the log counts as incomplete."
-            }
-            Skip::UnknownRecordVersion => {
-                "The new fields of a record version that only the jars know are not checked."
-            }
-            Skip::Spin => {
-                "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that."
-            }
-            Skip::DeltaBugs => {
-                "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them."
-            }
-            Skip::Outage => {
-                "EXIT-1 accepts that a broker gives up its registration during an outage."
-            }
-            Skip::RealFault => {
-                "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model."
-            }
-        }
-    }
-
-    /// The checks that it leaves partly unchecked.
-    pub fn invariants(self) -> &'static [&'static str] {
-        match self {
-            Skip::Replay => &["SNAP-3", "BOOT-2", "LIN-2", "TXN-1"],
-            Skip::ExactEffect => &["LIN-3"],
-            Skip::DiskFault => &["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"],
-            Skip::FencedLeader => &["BRK-3"],
-            Skip::StrandedNode => &["LIVE-3"],
-            Skip::VoterChange => &["LIVE-1"],
-            Skip::Promptness => &["LIVE-4"],
-            Skip::StableLeader => &["LDR-3"],
-            Skip::Liveness => &["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
-            Skip::NewCluster => &["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
-            Skip::UnknownRecord => &["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
-            Skip::UnknownRecordVersion => &["SNAP-3", "BOOT-2", "LIN-3"],
-            Skip::Spin => &["LIVE-5"],
-            Skip::Audit | Skip::DeltaBugs => &["SNAP-3"],
-            Skip::RealNode => &["CB-2", "CB-1", "CB-3"],
-            Skip::RealFault | Skip::Outage => &["EXIT-1"],
-        }
-    }
-
-    /// The name in summaries and in JSON, which begins with the first of its invariants.
-    pub fn name(self) -> &'static str {
-        match self {
-            Skip::Replay => "SNAP-3/incomplete-log",
-            Skip::ExactEffect => "LIN-3/some-requests",
-            Skip::DiskFault => "EXIT-1/disk-fault",
-            Skip::FencedLeader => "BRK-3/fenced-leader",
-            Skip::StrandedNode => "LIVE-3/stranded-node",
-            Skip::VoterChange => "LIVE-1/voter-change",
-            Skip::Promptness => "LIVE-4/not-promised",
-            Skip::StableLeader => "LDR-3/no-pre-vote",
-            Skip::Liveness => "LIVE-1/outside-fault-model",
-            Skip::Spin => "LIVE-5/not-pedantic",
-            Skip::DeltaBugs => "SNAP-3/without-delta-bugs",
-            Skip::Audit => "SNAP-3/no-audit",
-            Skip::RealNode => "CB-2/real-node",
-            Skip::RealFault => "EXIT-1/real-node-faults",
-            Skip::NewCluster => "LOG-1/new-cluster",
-            Skip::Outage => "EXIT-1/outage",
-            Skip::UnknownRecord => "SNAP-3/unknown-record",
-            Skip::UnknownRecordVersion => "SNAP-3/unknown-fields",
-        }
-    }
+skips! {
+    Replay, "SNAP-3/incomplete-log", ["SNAP-3", "BOOT-2", "LIN-2", "TXN-1"],
+        "BOOT-2, SNAP-3, TXN-1 and LIN-2 need the whole log, and configs that every release keeps.";
+    ExactEffect, "LIN-3/some-requests", ["LIN-3"],
+        "LIN-3 needs a request that the model knows, and an idle controller.";
+    DiskFault, "EXIT-1/disk-fault", ["EXIT-1", "DUR-3", "EXIT-2", "SNAP-6"],
+        "EXIT-1, EXIT-2, DUR-3 and SNAP-6 do not hold for a process whose disk has failed or was changed.";
+    FencedLeader, "BRK-3/fenced-leader", ["BRK-3"],
+        "BRK-3 accepts the fenced leaders of releases up to 4.0.";
+    StrandedNode, "LIVE-3/stranded-node", ["LIVE-3"],
+        "LIVE-3 does not wait for a node that knows no voter, or lacks a feature level.";
+    VoterChange, "LIVE-1/voter-change", ["LIVE-1"],
+        "LIVE-1 does not wait for a change of the voters if a node may never find the leader, or for a new address up to 4.0.";
+    Promptness, "LIVE-4/not-promised", ["LIVE-4"],
+        "LIVE-4 needs the high watermark in fetches, or three voters for a handover.";
+    StableLeader, "LDR-3/no-pre-vote", ["LDR-3"],
+        "LDR-3 needs pre-vote on every node.";
+    Liveness, "LIVE-1/outside-fault-model", ["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
+        "No liveness property holds outside the fault model.";
+    Audit, "SNAP-3/no-audit", ["SNAP-3"],
+        "An upgrade path is audited only if it is supported and finishes as requested.";
+    RealNode, "CB-2/real-node", ["CB-2", "CB-1", "CB-3"],
+        "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change. \
+         Small files other than quorum-state count as synced.";
+    RealFault, "EXIT-1/real-node-faults", ["EXIT-1"],
+        "Read errors, flipped bits, injected controller errors and records, small appends and combined nodes need the model.";
+    Outage, "EXIT-1/outage", ["EXIT-1"],
+        "EXIT-1 accepts that a broker gives up its registration during an outage.";
+    NewCluster, "LOG-1/new-cluster", ["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
+        "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed.";
+    UnknownRecord, "SNAP-3/unknown-record", ["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
+        "A record of a type that only the jars know is carried as bytes. Its effect, its presence in snapshots and the \
+         feature level that it needs are not checked. If it changes known metadata, the log counts as incomplete.";
+    UnknownRecordVersion, "SNAP-3/unknown-fields", ["SNAP-3", "BOOT-2", "LIN-3"],
+        "The new fields of a record version that only the jars know are not checked.";
+    Spin, "LIVE-5/not-pedantic", ["LIVE-5"],
+        "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that.";
+    DeltaBugs, "SNAP-3/without-delta-bugs", ["SNAP-3"],
+        "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them.";
 }

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use records::feature::KRAFT_VERSION;
 use records::metadata::MetadataRecord;
 
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 type Levels = BTreeMap<String, i16>;
 
@@ -34,22 +33,17 @@ impl Checker for ReportedFeatures {
     const INPUT: &str = "a node that reports its finalized features";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::RecordsFromZeroCheckpoint => self.incomplete = true,
             Observed::Committed(batch) => {
-                self.incomplete |= !logs.begins_at_zero();
+                self.incomplete |= !cx.logs.begins_at_zero();
                 for (offset, record) in batch.with_offsets() {
                     self.replay(offset, &record.record);
                 }
             }
             Observed::ToldFeatures { epoch, levels } if !self.incomplete => {
-                compared.mark();
+                cx.coverage.mark();
                 return self.check_levels(epoch, levels);
             }
             _ => {}
@@ -112,13 +106,13 @@ mod tests {
     use crate::testing::{Harness, begin, data, end, metadata_version};
 
     fn reported(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
-        let mut harness = Harness::<ReportedFeatures>::new();
+        let mut harness = Harness::<ReportedFeatures>::default();
         let log = [metadata_version(20), begin(), metadata_version(21), end()];
-        harness.see(1, Observed::Appended(&data(0, 1, &log)))?;
-        harness.see(1, Observed::HighWatermark(4))?;
+        harness.observe(1, Observed::Appended(&data(0, 1, &log)))?;
+        harness.observe(1, Observed::HighWatermark(4))?;
         let levels = level.map(|level| ("metadata.version".to_owned(), level));
         let levels = &BTreeMap::from_iter(levels);
-        harness.see(1, Observed::ToldFeatures { epoch, levels })
+        harness.observe(1, Observed::ToldFeatures { epoch, levels })
     }
 
     #[test]

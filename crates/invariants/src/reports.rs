@@ -8,13 +8,12 @@ use node::ExitReason;
 use records::NodeId;
 
 use crate::breach::{Breach, Symptom};
-use crate::checker_groups::Definition;
 use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Circumstance, is_unhashed_exit};
 use crate::remarks::{Remarks, Skip};
 use crate::signature::signature;
 use crate::strict::exits::excuse;
-use crate::violation::Violation;
+use crate::violation::{Definition, Violation};
 use crate::{ExitExcuse, ProcessExit, StrictProperty};
 
 #[derive(Clone, Default)]
@@ -35,23 +34,6 @@ impl fmt::Debug for Reports {
             .field("exits", &self.remarks.exits)
             .field("skipped", &self.remarks.skipped)
             .finish_non_exhaustive()
-    }
-}
-
-fn violation(
-    at: Time,
-    node: Option<NodeId>,
-    (id, sentence, source): Definition,
-    breach: Breach,
-) -> Violation {
-    Violation {
-        id,
-        at,
-        node,
-        what: breach.to_string(),
-        breach,
-        sentence,
-        source,
     }
 }
 
@@ -76,7 +58,7 @@ impl Reports {
         if has_id(&self.violations) {
             // A failure that a baseline shares, or that the user accepts, must not hide a different failure of the same invariant.
             if self.remarks.skipped.contains(&Skip::RealNode) {
-                let later = violation(at, node, definition, breach);
+                let later = Violation::new(at, node, definition, breach);
                 let mut known = self.violations.iter().chain(&self.remarks.exits);
                 if known.all(|known| known.id != id || signature(known) != signature(&later)) {
                     self.remarks.exits.push(later);
@@ -88,11 +70,11 @@ impl Reports {
             && Skip::DiskFault.invariants().contains(&id);
         if !is_unhashed {
             self.violations
-                .push(violation(at, node, definition, breach));
+                .push(Violation::new(at, node, definition, breach));
         } else if !has_id(&self.remarks.exits) {
             self.remarks
                 .exits
-                .push(violation(at, node, definition, breach));
+                .push(Violation::new(at, node, definition, breach));
         }
         !is_unhashed
     }
@@ -105,7 +87,7 @@ impl Reports {
         };
         self.remarks.circumstances.extend(&exit.circumstances);
         self.remarks.process_exits.push(ProcessExit {
-            violation: violation(at, Some(node), StrictProperty::NoExit.definition(), breach),
+            violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
             excuse: excuse(exit),
             circumstances: exit.circumstances.clone(),

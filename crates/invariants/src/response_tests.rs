@@ -23,10 +23,10 @@ impl Harness {
             request,
             server,
         };
-        self.see(1, requested)
+        self.observe(1, requested)
     }
 
-    fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
+    fn observe(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
         let node = NodeId(node);
         self.0
             .observe(determinism::Time::ZERO, &Observation { node, what });
@@ -64,13 +64,13 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
             ..Default::default()
         };
         let written = [written, &[VersionedRecord::new(0, level)]].concat();
-        harness.see(
+        harness.observe(
             1,
             Observed::Appended(&data(0, 1, &[metadata_version(30), before])),
         )?;
         harness.send(1, request)?;
-        harness.see(1, Observed::Appended(&data(2, 1, &written)))?;
-        harness.see(1, Observed::HighWatermark(2 + written.len() as i64))
+        harness.observe(1, Observed::Appended(&data(2, 1, &written)))?;
+        harness.observe(1, Observed::HighWatermark(2 + written.len() as i64))
     };
     let (of_broker, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
     let cluster = |value| min_isr("", Some(value));
@@ -93,16 +93,16 @@ fn check_response(
     response: &Response,
 ) -> Result<(), Symptom> {
     let mut harness = Harness(Invariants::strict());
-    harness.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-    harness.see(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
-    harness.see(1, Observed::HighWatermark(2))?;
+    harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+    harness.observe(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
+    harness.observe(1, Observed::HighWatermark(2))?;
     let number = 1;
     harness.send(number, request)?;
     if let Some(batch) = meanwhile {
-        harness.see(1, Observed::Appended(&batch))?;
-        harness.see(1, Observed::HighWatermark(3))?;
+        harness.observe(1, Observed::Appended(&batch))?;
+        harness.observe(1, Observed::HighWatermark(3))?;
     }
-    harness.see(1, Observed::Responded { number, response })
+    harness.observe(1, Observed::Responded { number, response })
 }
 
 #[test]

@@ -2,8 +2,7 @@
 
 use super::history::History;
 use super::inspection::Inspection;
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation};
+use super::{Breach, Checker, Context, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
@@ -20,24 +19,13 @@ impl Checker for ResponsesMatchLog {
     const INPUT: &str = "a confirmed or refused change of voters, features or topics";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        self.0.observe(logs, seen, compared)
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        self.0.observe(cx, event)
     }
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        _: records::NodeId,
-        seen: &Inspection<'_>,
-        _: &mut Compared,
-    ) -> Result<(), Breach> {
-        self.0.inspect(seen);
+    fn inspect(&mut self, _: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        self.0.inspect(event);
         Ok(())
     }
 }
@@ -56,18 +44,18 @@ mod tests {
 
     /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
     fn adds(answer: Answer, committed_before: bool) -> Result<(), String> {
-        let mut harness = Harness::<ResponsesMatchLog>::new();
-        harness.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-        harness.see(1, Observed::HighWatermark(1))?;
+        let mut harness = Harness::<ResponsesMatchLog>::default();
+        harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+        harness.observe(1, Observed::HighWatermark(1))?;
         let wish = &AdminChange::AddVoter(key(3));
-        harness.see(1, Observed::Asked { number: 7, wish })?;
-        harness.see(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
+        harness.observe(1, Observed::Asked { number: 7, wish })?;
+        harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
         if committed_before {
-            harness.see(1, Observed::HighWatermark(2))?;
+            harness.observe(1, Observed::HighWatermark(2))?;
         }
         let number = 7;
-        harness.see(1, Observed::Answered { number, answer })?;
-        harness.see(1, Observed::HighWatermark(2))
+        harness.observe(1, Observed::Answered { number, answer })?;
+        harness.observe(1, Observed::HighWatermark(2))
     }
 
     #[test]
@@ -82,7 +70,7 @@ mod tests {
 
     #[test]
     fn an_earlier_change_is_not_attributed_to_a_refused_request() {
-        let mut harness = Harness::<ResponsesMatchLog>::new();
+        let mut harness = Harness::<ResponsesMatchLog>::default();
         for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1])] {
             harness.append(1, &batch);
         }

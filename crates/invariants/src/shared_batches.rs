@@ -33,7 +33,7 @@ struct Summary {
 }
 
 impl Summary {
-    fn of(file: &BatchRange) -> Self {
+    fn from_file(file: &BatchRange) -> Self {
         let mut summary = Summary {
             sums: vec![0],
             ..Summary::default()
@@ -103,7 +103,7 @@ impl SharedBatches {
     /// Decodes the file of these batches, unless that was done before.
     pub fn new(range: BatchRange) -> Self {
         let file = range.whole_file();
-        let summary = file.memo().get_or_compute((), || Summary::of(&file));
+        let summary = file.memo().get_or_compute((), || Summary::from_file(&file));
         SharedBatches {
             range,
             file,

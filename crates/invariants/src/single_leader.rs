@@ -6,8 +6,7 @@ use node::HandledRequest;
 use records::NodeId;
 
 use super::inspection::Inspection;
-use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Observed};
 
 /// There must be at most one leader in each epoch, and each node must have at most one durable vote in each epoch.
 #[derive(Clone, Debug, Default)]
@@ -24,19 +23,14 @@ impl Checker for SingleLeader {
     const INPUT: &str = "a leader or a vote";
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let node = seen.node;
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        let node = cx.node;
+        match *event {
             Observed::DiskReplaced => {
                 self.votes.remove(&node);
             }
             Observed::Leads(epoch) => {
-                compared.mark();
+                cx.coverage.mark();
                 let first = *self.leaders.entry(epoch).or_insert(node);
                 if first != node {
                     return Err(Breach::TwoLeaders {
@@ -50,7 +44,7 @@ impl Checker for SingleLeader {
                 epoch,
                 voted: Some(voted),
             } => {
-                compared.mark();
+                cx.coverage.mark();
                 let before = self.votes.insert(node, (epoch, voted));
                 if let Some((before_epoch, before)) = before
                     && before_epoch == epoch
@@ -71,19 +65,14 @@ impl Checker for SingleLeader {
 
     /// Finds a second vote that is granted without being stored.
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        if let Inspection::RaftRequest { node, .. } = *seen
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        if let Inspection::RaftRequest { node, .. } = *event
             && let Some(request) = node.handled_request()
         {
-            compared.mark_if(request.is_granted && request.candidate.is_some());
+            cx.coverage
+                .mark_if(request.is_granted && request.candidate.is_some());
             return check_grant(
-                id,
+                cx.node,
                 request,
                 node.epoch(),
                 node.voted_key().map(|key| key.id),
@@ -145,7 +134,7 @@ mod tests {
 
     #[test]
     fn two_leaders_of_an_epoch() {
-        let mut harness = Harness::<SingleLeader>::new();
+        let mut harness = Harness::<SingleLeader>::default();
         harness.accept(1, Observed::Leads(3));
         harness.accept(2, Observed::Leads(4));
         harness.accept(1, Observed::Leads(3));
@@ -158,7 +147,7 @@ mod tests {
             epoch,
             voted: Some(NodeId(node)),
         };
-        let mut harness = Harness::<SingleLeader>::new();
+        let mut harness = Harness::<SingleLeader>::default();
         harness.accept(1, vote(3, 2));
         harness.accept(1, vote(3, 2));
         harness.accept(1, vote(4, 3));

@@ -1,5 +1,6 @@
 //! Makes batches and observations for the tests of the invariants.
 
+use image::{Delta, Dialect, MetadataImage};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{ControlRecord, Voter, VotersRecord};
@@ -9,7 +10,7 @@ use records::metadata::{
 };
 
 use super::logs::Logs;
-use super::{Checker, Compared, Observation, Observed};
+use super::{Checker, Context, Coverage, Observation, Observed};
 
 pub(super) fn metadata_version(level: i16) -> VersionedRecord {
     let record = FeatureLevelRecord {
@@ -50,6 +51,15 @@ pub(super) fn data(offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batc
     builder.finish()
 }
 
+/// Replays `records` into an empty image.
+pub(super) fn replay(records: &[VersionedRecord], dialect: &Dialect) -> MetadataImage {
+    let mut image = MetadataImage::default();
+    for record in records {
+        image.apply(record, dialect, &mut Delta::default()).unwrap();
+    }
+    image
+}
+
 pub(super) fn voters_record(ids: &[i32]) -> VotersRecord {
     let voter = |id: &i32| Voter {
         voter_id: *id,
@@ -70,51 +80,38 @@ pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
 }
 
 /// Feeds observations to one checker, and maintains the logs that it reads.
+#[derive(Default)]
 pub(super) struct Harness<I> {
-    invariant: I,
-    pub(super) compared: Compared,
+    checker: I,
+    coverage: Coverage,
     pub(super) logs: Logs,
 }
 
-impl<I: Checker + Default> Harness<I> {
-    pub(super) fn new() -> Self {
-        Harness {
-            invariant: I::default(),
-            compared: Compared::default(),
-            logs: Logs::default(),
-        }
-    }
-
+impl<I: Checker> Harness<I> {
     /// Appends a batch to a node's log, and asserts that the checker accepts it.
     #[track_caller]
     pub(super) fn append(&mut self, node: i32, batch: &Batch) {
-        assert_eq!(self.see(node, Observed::Appended(batch)), Ok(()));
+        assert_eq!(self.observe(node, Observed::Appended(batch)), Ok(()));
     }
 
     #[track_caller]
-    pub(super) fn accept(&mut self, node: i32, what: Observed<'_>) {
-        assert_eq!(self.see(node, what), Ok(()));
+    pub(super) fn accept(&mut self, node: i32, event: Observed<'_>) {
+        assert_eq!(self.observe(node, event), Ok(()));
     }
 
     #[track_caller]
-    pub(super) fn reject(&mut self, node: i32, what: Observed<'_>) {
-        assert!(self.see(node, what).is_err());
+    pub(super) fn reject(&mut self, node: i32, event: Observed<'_>) {
+        assert!(self.observe(node, event).is_err());
     }
 
-    pub(super) fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), String> {
+    pub(super) fn observe(&mut self, node: i32, event: Observed<'_>) -> Result<(), String> {
         let node = NodeId(node);
-        let seen = Observation { node, what };
-        let first_new = self.logs.observe(&seen);
-        let mut check = |seen: &Observation<'_>| {
-            let result = self.invariant.check(&self.logs, seen, &mut self.compared);
-            result.map_err(|breach| breach.to_string())
-        };
-        check(&seen)?;
-        self.logs.committed()[first_new..]
-            .iter()
-            .try_for_each(|batch| {
-                let what = Observed::Committed(batch);
-                check(&Observation { node, what })
-            })
+        let first_new = self.logs.observe(&Observation { node, what: event });
+        let mut cx = Context::new(&self.logs, node, &mut self.coverage);
+        let commits = self.logs.committed()[first_new..].iter();
+        std::iter::once(event)
+            .chain(commits.map(Observed::Committed))
+            .try_for_each(|event| self.checker.check(&mut cx, &event))
+            .map_err(|breach| breach.to_string())
     }
 }

@@ -45,9 +45,9 @@ impl UnknownRecords {
     }
 
     /// Handles an observation that the replays have already received.
-    pub(crate) fn observe(&mut self, seen: &Observation<'_>, replays: &mut ImageReplays) {
-        match seen.what {
-            Observed::Activated(_) => _ = self.controllers.insert(seen.node),
+    pub(crate) fn observe(&mut self, observation: &Observation<'_>, replays: &mut ImageReplays) {
+        match observation.what {
+            Observed::Activated(_) => _ = self.controllers.insert(observation.node),
             Observed::Image(known) | Observed::Stable(known)
                 if self
                     .unconfirmed
@@ -56,7 +56,7 @@ impl UnknownRecords {
             {
                 match replays.result_at(&known) {
                     Some(ReplayResult::Hash(hash)) if hash != known.hash => replays.disable(),
-                    Some(ReplayResult::Hash(_)) if self.controllers.contains(&seen.node) => {
+                    Some(ReplayResult::Hash(_)) if self.controllers.contains(&observation.node) => {
                         self.unconfirmed.retain(|offset| *offset > known.offset);
                     }
                     _ => {}

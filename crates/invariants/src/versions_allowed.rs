@@ -11,7 +11,7 @@ use releases::Rules;
 
 use super::content::newer_builds;
 use super::logs::Logs;
-use super::{Breach, Checker, Compared, Observation, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// Every committed record must have a version that the current metadata.version allows. While kraft.version is 0, no
 /// voter set must be committed.
@@ -34,25 +34,20 @@ impl Checker for VersionsAllowed {
     const INPUT: &str = "a committed record or a raft request";
 
     #[inline]
-    fn check(
-        &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match seen.what {
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
             Observed::Committed(batch) if batch.is_control() => {
-                self.check_control_batch(logs, batch, compared)
+                self.check_control_batch(cx.logs, batch, cx.coverage)
             }
             Observed::Committed(batch) => batch
                 .with_offsets()
-                .try_for_each(|(offset, record)| self.check_record(offset, record, compared)),
+                .try_for_each(|(offset, record)| self.check_record(offset, record, cx.coverage)),
             Observed::Request {
                 api,
                 version,
                 receiver,
             } => {
-                compared.mark();
+                cx.coverage.mark();
                 check_request(api, version, receiver)
             }
             _ => Ok(()),
@@ -78,7 +73,7 @@ impl VersionsAllowed {
         &mut self,
         logs: &Logs,
         batch: &Batch,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         for record in batch.shared_control_records().unwrap_or_default().iter() {
             match record {
@@ -87,7 +82,7 @@ impl VersionsAllowed {
                 ControlRecord::KRaftVoters(_)
                     if self.kraft_version == 0 && logs.begins_at_zero() =>
                 {
-                    compared.mark();
+                    coverage.mark();
                     return Err(Breach::VotersAtLevelZero {
                         offset: batch.last_offset(),
                     });
@@ -122,7 +117,7 @@ impl VersionsAllowed {
         &mut self,
         offset: i64,
         record: &VersionedRecord,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         if self.metadata_version > 0 && record.carried().is_none() {
             let version = MetadataVersion(self.metadata_version);
@@ -139,7 +134,7 @@ impl VersionsAllowed {
             };
             let is_ever_written = max_record_version(MetadataVersion(i16::MAX)).is_some();
             let max = max_record_version(version);
-            compared.mark_if(is_ever_written);
+            coverage.mark_if(is_ever_written);
             if is_ever_written
                 && max.is_none_or(|max| record.version > max)
                 && !self.allows_build_version(record)
@@ -182,21 +177,21 @@ mod tests {
     #[test]
     fn a_version_that_is_not_known_yet() {
         for (level, holds) in [(13, true), (12, false)] {
-            let mut harness = Harness::<VersionsAllowed>::new();
+            let mut harness = Harness::<VersionsAllowed>::default();
             let batch = data(0, 1, &[metadata_version(level), no_op(), begin()]);
             harness.append(1, &batch);
-            let seen = harness.see(1, Observed::HighWatermark(3));
+            let result = harness.observe(1, Observed::HighWatermark(3));
             assert_eq!(
-                seen.is_ok(),
+                result.is_ok(),
                 holds,
-                "transactions came with level 13: {seen:?}"
+                "transactions came with level 13: {result:?}"
             );
         }
     }
 
     #[test]
     fn a_voter_set_without_kraft_version() {
-        let mut harness = Harness::<VersionsAllowed>::new();
+        let mut harness = Harness::<VersionsAllowed>::default();
         harness.append(1, &voters(0, 1, &[1]));
         harness.reject(1, Observed::HighWatermark(1));
     }
@@ -211,7 +206,9 @@ mod tests {
                 receiver: &release.rules(),
             };
             assert_eq!(
-                Harness::<VersionsAllowed>::new().see(1, request).is_ok(),
+                Harness::<VersionsAllowed>::default()
+                    .observe(1, request)
+                    .is_ok(),
                 holds
             );
         }

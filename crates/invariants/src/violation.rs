@@ -5,6 +5,9 @@ use records::NodeId;
 
 use super::breach::Breach;
 
+/// The id of an invariant, its rule and its source.
+pub(crate) type Definition = (&'static str, &'static str, &'static str);
+
 /// The violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
@@ -23,6 +26,23 @@ pub struct Violation {
 }
 
 impl Violation {
+    pub(crate) fn new(
+        at: Time,
+        node: Option<NodeId>,
+        (id, sentence, source): Definition,
+        breach: Breach,
+    ) -> Self {
+        Violation {
+            id,
+            at,
+            node,
+            what: breach.to_string(),
+            breach,
+            sentence,
+            source,
+        }
+    }
+
     /// What was observed, in standard terms.
     pub fn message(&self) -> String {
         format!("{:#}", self.breach)

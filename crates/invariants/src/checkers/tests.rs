@@ -1,7 +1,7 @@
 use super::{Invariants, NodeId, Observation, Observed, Time};
 use crate::testing::{data, no_op};
 
-fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
+fn observe(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
     let node = NodeId(node);
     invariants.observe(Time::ZERO, &Observation { node, what })
 }
@@ -9,18 +9,18 @@ fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
 fn leader_of_a_committed_log(invariants: &mut Invariants) {
     let batch = data(0, 1, &[no_op()]);
     for node in [1, 2] {
-        see(invariants, node, Observed::Started);
-        see(invariants, node, Observed::Appended(&batch));
+        observe(invariants, node, Observed::Started);
+        observe(invariants, node, Observed::Appended(&batch));
     }
-    see(invariants, 1, Observed::HighWatermark(1));
+    observe(invariants, 1, Observed::HighWatermark(1));
 }
 
 #[test]
 fn a_violation_is_reported_once() {
     let mut invariants = Invariants::new();
-    assert_eq!(see(&mut invariants, 1, Observed::Leads(1)), 0);
-    assert_eq!(see(&mut invariants, 2, Observed::Leads(1)), 1);
-    assert_eq!(see(&mut invariants, 3, Observed::Leads(1)), 0);
+    assert_eq!(observe(&mut invariants, 1, Observed::Leads(1)), 0);
+    assert_eq!(observe(&mut invariants, 2, Observed::Leads(1)), 1);
+    assert_eq!(observe(&mut invariants, 3, Observed::Leads(1)), 0);
     assert_eq!(invariants.violations().len(), 1);
 }
 
@@ -29,9 +29,9 @@ fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
     let mut invariants = Invariants::new();
     leader_of_a_committed_log(&mut invariants);
     let before = invariants.violations().len();
-    see(&mut invariants, 2, Observed::DiskReplaced);
-    see(&mut invariants, 2, Observed::Started);
-    see(&mut invariants, 2, Observed::Leads(2));
+    observe(&mut invariants, 2, Observed::DiskReplaced);
+    observe(&mut invariants, 2, Observed::Started);
+    observe(&mut invariants, 2, Observed::Leads(2));
     assert_eq!(
         invariants.violations().len(),
         before + 1,
@@ -41,10 +41,10 @@ fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
     let mut invariants = Invariants::new();
     leader_of_a_committed_log(&mut invariants);
     let before = invariants.violations().len();
-    see(&mut invariants, 1, Observed::DiskReplaced);
-    see(&mut invariants, 2, Observed::DiskReplaced);
-    see(&mut invariants, 2, Observed::Started);
-    see(&mut invariants, 2, Observed::Leads(1));
+    observe(&mut invariants, 1, Observed::DiskReplaced);
+    observe(&mut invariants, 2, Observed::DiskReplaced);
+    observe(&mut invariants, 2, Observed::Started);
+    observe(&mut invariants, 2, Observed::Leads(1));
     assert_eq!(invariants.violations().len(), before);
 }
 
@@ -68,16 +68,16 @@ fn a_check_counts_only_after_it_has_compared_something() {
             latest: Some(records::OffsetAndEpoch::new(5, 1)),
         })
     };
-    see(&mut invariants, 1, begins(0));
+    observe(&mut invariants, 1, begins(0));
     assert_eq!(invariants.remarks().checked, [].into());
     let fingerprint = format!("{invariants:?}");
-    see(&mut invariants, 1, begins(5));
+    observe(&mut invariants, 1, begins(5));
     invariants.awaited("LIVE-1");
     assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
     assert_eq!(format!("{invariants:?}"), fingerprint);
     // A new cluster resets the checkers, but not what they have checked.
-    see(&mut invariants, 1, Observed::Started);
-    see(&mut invariants, 1, Observed::DiskReplaced);
+    observe(&mut invariants, 1, Observed::Started);
+    observe(&mut invariants, 1, Observed::DiskReplaced);
     assert_eq!(
         invariants.remarks().checked,
         ["EXIT-1", "LIVE-1", "SNAP-2"].into()

@@ -63,7 +63,7 @@ impl<'a> Exchange<'a> {
     pub(super) fn metadata(&self) -> [Metadata; 2] {
         let images = self.states.map(|state| &state.image);
         let Some(requested) = self.only_topic() else {
-            return images.map(|image| Metadata::of(image, None));
+            return images.map(|image| Metadata::from_image(image, None));
         };
         let [before, after] = images;
         let mut topics: BTreeSet<&str> = before
@@ -81,7 +81,7 @@ impl<'a> Exchange<'a> {
             let all = before.topics().iter().map(TopicImage::name);
             topics.extend(all.filter(|topic| collide(topic, requested)));
         }
-        images.map(|image| Metadata::of(image, Some(&topics)))
+        images.map(|image| Metadata::from_image(image, Some(&topics)))
     }
 
     fn only_topic(&self) -> Option<&str> {

@@ -66,7 +66,7 @@ pub(super) struct Credential {
 }
 
 impl Broker {
-    pub(super) fn of(record: &RegisterBrokerRecord) -> Self {
+    pub(super) fn from_record(record: &RegisterBrokerRecord) -> Self {
         Broker {
             epoch: record.broker_epoch,
             incarnation: record.incarnation_id,
@@ -128,7 +128,7 @@ impl Partition {
         )
     }
 
-    pub(super) fn of(record: &PartitionRecord) -> Self {
+    pub(super) fn from_record(record: &PartitionRecord) -> Self {
         Partition {
             leader: record.leader,
             replicas: record.replicas.clone(),
@@ -151,7 +151,7 @@ impl Partition {
 }
 
 impl Credential {
-    pub(super) fn of(record: &UserScramCredentialRecord) -> Self {
+    pub(super) fn from_record(record: &UserScramCredentialRecord) -> Self {
         Credential {
             iterations: record.iterations,
             salt: record.salt.to_vec(),
@@ -208,13 +208,13 @@ fn differing<'a, K: Ord, V: PartialEq>(
 
 impl Metadata {
     /// The content of an image, with all its topics or with `only_topics`.
-    pub(super) fn of(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
+    pub(super) fn from_image(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
         let mut metadata = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
             ..Metadata::default()
         };
         for record in image.cluster().brokers() {
-            let broker = Broker::of(record);
+            let broker = Broker::from_record(record);
             metadata.brokers.insert(record.broker_id, broker);
         }
         let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
@@ -247,7 +247,9 @@ impl Metadata {
             metadata.topics.insert(topic.name().to_owned(), topic.id());
             for partition in topic.partitions() {
                 let key = (topic.name().to_owned(), partition.partition_id);
-                metadata.partitions.insert(key, Partition::of(partition));
+                metadata
+                    .partitions
+                    .insert(key, Partition::from_record(partition));
             }
         }
         for (kind, name, key, value) in configs {
@@ -267,7 +269,7 @@ impl Metadata {
         for credential in image.scram().iter() {
             metadata.credentials.insert(
                 (credential.name.clone(), credential.mechanism),
-                Credential::of(credential),
+                Credential::from_record(credential),
             );
         }
         metadata

@@ -71,7 +71,7 @@ impl Sessions {
             ..exchange
         };
         let [before, actual] = exchange.metadata();
-        let found = Response::of(exchange.outcome);
+        let found = Response::from_result(exchange.outcome);
         let sessions = self.0.get_or_insert_with(|| {
             brokers::sessions_at_activation(&before, exchange.times().start)
         });

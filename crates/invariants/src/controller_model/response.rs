@@ -115,10 +115,10 @@ pub(super) fn describe(outcome: &Outcome) -> String {
             state.partition_epoch
         ),
         Ok(Response::DeletedAcls(acls)) => {
-            // Only the standard library's quoting of strings is taken from `Debug`.
-            let acls = acls
-                .iter()
-                .map(|(codes, names)| format!("([{}], {names:?})", joined(codes)));
+            let acls = acls.iter().map(|(codes, names)| {
+                let names = names.iter().map(|name| quote(name));
+                format!("([{}], [{}])", joined(codes), joined(names))
+            });
             format!("DeletedAcls({{{}}})", joined(acls))
         }
         Err(Stop::Refused(code)) => code.to_string(),
@@ -126,8 +126,17 @@ pub(super) fn describe(outcome: &Outcome) -> String {
     }
 }
 
+/// Puts `text` in double quotes, and escapes it like a Rust string literal.
+fn quote(text: &str) -> String {
+    let escape = |c: char| match c {
+        '\'' => c.to_string(),
+        _ => c.escape_debug().to_string(),
+    };
+    format!("\"{}\"", text.chars().map(escape).collect::<String>())
+}
+
 impl Response {
-    pub(super) fn of(outcome: &Result<ControllerResponse, RequestError>) -> Outcome {
+    pub(super) fn from_result(outcome: &Result<ControllerResponse, RequestError>) -> Outcome {
         let response = outcome
             .as_ref()
             .map_err(|error| Stop::Refused(node::error_code(error)))?;

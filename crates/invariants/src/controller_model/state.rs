@@ -129,7 +129,7 @@ impl State {
             MetadataRecord::RegisterBroker(record) => {
                 metadata
                     .brokers
-                    .insert(record.broker_id, Broker::of(record));
+                    .insert(record.broker_id, Broker::from_record(record));
             }
             MetadataRecord::UnregisterBroker(record) => {
                 metadata.brokers.remove(&record.broker_id);
@@ -140,7 +140,9 @@ impl State {
             MetadataRecord::Partition(record) => {
                 if let Some(topic) = self.topic_names.get(&record.topic_id) {
                     let key = (topic.clone(), record.partition_id);
-                    metadata.partitions.insert(key, Partition::of(record));
+                    metadata
+                        .partitions
+                        .insert(key, Partition::from_record(record));
                 }
             }
             MetadataRecord::PartitionChange(record) => _ = self.change_partition(record),
@@ -170,7 +172,7 @@ impl State {
             MetadataRecord::UserScramCredential(record) => {
                 metadata.credentials.insert(
                     (record.name.clone(), record.mechanism),
-                    Credential::of(record),
+                    Credential::from_record(record),
                 );
             }
             MetadataRecord::RemoveUserScramCredential(record) => {
@@ -274,7 +276,7 @@ impl State {
         } else if controllers != self.controllers {
             Some("the registered controllers differ from the model's".to_owned())
         } else {
-            self.metadata.difference(&Metadata::of(image, None))
+            self.metadata.difference(&Metadata::from_image(image, None))
         }
     }
 }

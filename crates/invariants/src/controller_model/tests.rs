@@ -1,15 +1,16 @@
 use determinism::Time;
-use image::{Delta, Dialect, MetadataImage};
+use image::Dialect;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::{Acl, ControllerResponse, CreatedTopic, NewTopic, TopicProperties};
 use records::Uuid;
 use records::metadata::{
-    AccessControlEntryRecord, FeatureLevelRecord, MetadataRecord, PartitionRecord,
-    RegisterBrokerRecord, TopicRecord, VersionedRecord,
+    AccessControlEntryRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
+    VersionedRecord,
 };
 
 use super::*;
 use crate::Symptom;
+use crate::testing::{metadata_version, replay};
 
 const ID: Uuid = Uuid::from_bytes([7; 16]);
 
@@ -28,18 +29,12 @@ fn find_breach(
         ("controller.quorum.voters", "1@a:9093"),
     ];
     let config = config::ServerConfig::parse(&rules, lines).unwrap();
-    let mut image = MetadataImage::default();
+    let mut log = vec![metadata_version(30)];
     let mut state = |records: Vec<MetadataRecord>| {
         for record in records {
-            image
-                .apply(
-                    &VersionedRecord::new(0, record),
-                    &Dialect::of(&rules),
-                    &mut Delta::default(),
-                )
-                .unwrap();
+            log.push(VersionedRecord::new(0, record));
         }
-        ControllerState::new(Time::ZERO, image.clone(), 0)
+        ControllerState::new(Time::ZERO, replay(&log, &Dialect::of(&rules)), 0)
     };
     let brokers = (1..=3).map(|broker_id| {
         RegisterBrokerRecord {
@@ -49,24 +44,15 @@ fn find_breach(
         }
         .into()
     });
-    let before = state(
-        [MetadataRecord::from(FeatureLevelRecord {
-            name: "metadata.version".to_owned(),
-            feature_level: 30,
-            ..FeatureLevelRecord::default()
-        })]
-        .into_iter()
-        .chain(brokers)
-        .collect(),
-    );
+    let before = state(brokers.collect());
     let (after, outcome) = (state(written), Ok(response));
     match Sessions::default().judge(
         Exchange::new(&config, request, &outcome, [&before, &after]),
-        "it",
+        "request",
     ) {
         Verdict::Right => None,
         Verdict::Wrong(breach) => Some((breach.symptom(), breach.to_string())),
-        Verdict::NotModelled => panic!("it is modelled"),
+        Verdict::NotModelled => panic!("the model must cover the request"),
     }
 }
 
@@ -183,5 +169,15 @@ fn the_hashed_text_of_a_partition_is_frozen() {
         partition.describe(),
         "Partition { leader: 0, replicas: [2, 1], isr: [], elr: {1, 2}, last_known_leader: [], adding: {}, removing: {}, \
          directories: {1: AAAAAAAAAAAAAAAAAAAAAA}, is_recovering: false, leader_epoch: 0, epoch: 0 }"
+    );
+}
+
+#[test]
+fn the_hashed_text_of_deleted_acls_is_frozen() {
+    let names = ["it's", "\"\\\n", "e\u{301}"].map(str::to_owned);
+    let response = Response::DeletedAcls([([2, 3, 4, 3], names)].into());
+    assert_eq!(
+        response::describe(&Ok(response)),
+        r#"DeletedAcls({([2, 3, 4, 3], ["it's", "\"\\\n", "e\u{301}"])})"#
     );
 }

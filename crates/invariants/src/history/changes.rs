@@ -7,7 +7,7 @@ use image::parts::configs::TOPIC;
 
 use crate::controller_model::State;
 use crate::observation::{AdminChange, Answer};
-use crate::{Breach, Compared};
+use crate::{Breach, Coverage};
 
 /// The model's state, and the newest image if the model lacks the beginning of the log.
 type CommittedMetadata<'a> = (&'a State, Option<&'a MetadataImage>);
@@ -70,12 +70,12 @@ impl Changes {
         number: u32,
         answer: Answer,
         metadata: CommittedMetadata<'_>,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        compared.mark_if(answer != Answer::SaysNothing);
+        coverage.mark_if(answer != Answer::SaysNothing);
         let change = pending.change;
         let has_happened = self.committed[pending.since..].contains(&change);
         if answer == Answer::Refused {

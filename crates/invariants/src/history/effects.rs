@@ -30,8 +30,8 @@ struct PendingRequest {
 
 impl Effects {
     #[inline]
-    pub(super) fn inspect(&mut self, seen: &Inspection<'_>) -> Result<(), Breach> {
-        match *seen {
+    pub(super) fn inspect(&mut self, event: &Inspection<'_>) -> Result<(), Breach> {
+        match *event {
             Inspection::Sent {
                 number,
                 request,

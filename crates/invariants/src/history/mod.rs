@@ -23,7 +23,7 @@ use crate::controller_model::Replay;
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::AdminChange;
-use crate::{Breach, Compared, Observation, Observed, StrictProperty};
+use crate::{Breach, Context, Observed, StrictProperty};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
@@ -60,7 +60,7 @@ impl History {
     pub(crate) fn checked_strict_properties(&self) -> impl Iterator<Item = StrictProperty> {
         let responses = self.strict.iter().map(|strict| &strict.responses);
         responses
-            .filter(|responses| responses.compared.is_marked())
+            .filter(|responses| responses.coverage.is_marked())
             .map(|_| StrictProperty::ResponsesMatch)
             .chain((self.exact_checks().0 > 0).then_some(StrictProperty::EffectsMatch))
     }
@@ -74,10 +74,10 @@ impl History {
     }
 
     #[inline]
-    pub(crate) fn inspect(&mut self, seen: &Inspection<'_>) {
+    pub(crate) fn inspect(&mut self, event: &Inspection<'_>) {
         if let Some(strict) = &mut self.strict {
-            strict.responses.inspect(seen);
-            if let Err(breach) = strict.effects.inspect(seen) {
+            strict.responses.inspect(event);
+            if let Err(breach) = strict.effects.inspect(event) {
                 strict.violation = Some((StrictProperty::EffectsMatch, breach));
             }
         }
@@ -87,26 +87,27 @@ impl History {
     #[inline]
     pub(crate) fn observe(
         &mut self,
-        logs: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
+        cx: &mut Context<'_>,
+        event: &Observed<'_>,
     ) -> Result<(), Breach> {
         if let Some(strict) = &mut self.strict {
-            let result = strict.responses.observe(logs, &self.model, seen);
-            strict.record_violation(logs, result);
+            let result = strict.responses.observe(cx, &self.model, event);
+            strict.record_violation(cx.logs, result);
         }
         let loaded = self.loaded.as_ref().map(|(_, image)| image);
         let metadata = (&self.model.state, loaded);
-        match seen.what {
+        match *event {
             Observed::Asked { number, wish } => {
                 self.changes.on_request(number, wish, metadata);
             }
             Observed::Answered { number, answer } => {
-                return self.changes.on_response(number, answer, metadata, compared);
+                return self
+                    .changes
+                    .on_response(number, answer, metadata, cx.coverage);
             }
-            Observed::Committed(batch) => return self.on_commit(logs, batch),
+            Observed::Committed(batch) => return self.on_commit(cx.logs, batch),
             Observed::Image(known)
-                if !logs.begins_at_zero()
+                if !cx.logs.begins_at_zero()
                     && self
                         .loaded
                         .as_ref()

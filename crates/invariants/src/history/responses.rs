@@ -17,7 +17,7 @@ use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::{AdminChange, Answer};
-use crate::{Breach, Compared, Observation, Observed};
+use crate::{Breach, Context, Coverage, Observed};
 
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
@@ -28,7 +28,7 @@ type BrokerConfigs = BTreeMap<(String, String), String>;
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
-    pub(super) compared: Compared,
+    pub(super) coverage: Coverage,
     pending: BTreeMap<u32, PendingRequest>,
     /// All changes that were ever requested.
     requested: BTreeSet<AdminChange>,
@@ -98,24 +98,24 @@ impl Responses {
     #[inline]
     pub(super) fn observe(
         &mut self,
-        logs: &Logs,
+        cx: &Context<'_>,
         model: &Replay,
-        seen: &Observation<'_>,
+        event: &Observed<'_>,
     ) -> Result<(), Breach> {
-        match seen.what {
+        match *event {
             Observed::Requested {
                 number,
                 request,
                 server,
             } => {
-                self.on_request(logs, model, number, request, server);
+                self.on_request(cx.logs, model, number, request, server);
             }
             // Only the request itself says whether an update of features is a dry run.
             Observed::Asked { wish, .. } if !matches!(wish, AdminChange::SetFeature(..)) => {
                 self.requested.insert(wish.clone());
             }
             Observed::Responded { number, response } => {
-                return self.on_response(logs, number, response);
+                return self.on_response(cx.logs, number, response);
             }
             Observed::Committed(batch) => self.begin_batch(model, batch),
             Observed::Appended(batch) if batch.is_control() => {
@@ -123,7 +123,7 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.last_led.insert(seen.node, epoch);
+                self.last_led.insert(cx.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
@@ -133,8 +133,8 @@ impl Responses {
 
     /// Follows the requests whose responses are not modelled, but whose records affect other requests.
     #[inline]
-    pub(super) fn inspect(&mut self, seen: &Inspection<'_>) {
-        match *seen {
+    pub(super) fn inspect(&mut self, event: &Inspection<'_>) {
+        match *event {
             Inspection::Sent {
                 number,
                 request: Some(request),
@@ -276,7 +276,7 @@ impl Responses {
                     && (is_configured || self.voter_sets.iter().any(is_logged))
             }
         };
-        self.compared
+        self.coverage
             .mark_if(logs.is_complete() && pending.allowed.is_some());
         if is_valid {
             Ok(())

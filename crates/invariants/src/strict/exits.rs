@@ -2,11 +2,9 @@
 
 use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};
-use records::NodeId;
 
 use crate::inspection::{Damage, Exit, Inspection};
-use crate::logs::Logs;
-use crate::{Breach, Checker, Compared, ExitExcuse, Observation, Observed};
+use crate::{Breach, Checker, Context, ExitExcuse, Observed};
 
 /// Every run records its exits with their [`excuse`]. In a strict run, those without one are violations.
 #[derive(Clone, Debug, Default)]
@@ -16,13 +14,8 @@ impl Checker for NoExit {
     property_constants!(NoExit);
 
     #[inline]
-    fn check(
-        &mut self,
-        _: &Logs,
-        seen: &Observation<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        compared.mark_if(matches!(seen.what, Observed::Started));
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        cx.coverage.mark_if(matches!(*event, Observed::Started));
         Ok(())
     }
 }
@@ -83,24 +76,18 @@ impl Checker for NoUnexpectedError {
     property_constants!(NoUnexpectedError);
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        _: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        if let Inspection::Event { node, .. } = *seen
-            && !compared.is_marked()
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        if let Inspection::Event { node, .. } = *event
+            && !cx.coverage.is_marked()
         {
-            compared.mark_if(node.is_active());
+            cx.coverage.mark_if(node.is_active());
         }
         if let Inspection::Event {
             node,
             claimed: Some(epoch),
             has_injected_error: false,
             ..
-        } = *seen
+        } = *event
             && node.claim_epoch().is_none()
             && node.role() == Role::Leader
             && node.epoch() == epoch
@@ -119,6 +106,7 @@ impl Checker for NoUnexpectedError {
 #[cfg(test)]
 mod tests {
     use determinism::Time;
+    use records::NodeId;
 
     use super::*;
     use crate::Invariants;

@@ -1,10 +1,7 @@
 //! DUR-3, LIVE-5 and TOOL-2, each of which needs only one inspection.
 
-use records::NodeId;
-
 use crate::inspection::Inspection;
-use crate::logs::Logs;
-use crate::{Breach, Checker, Compared};
+use crate::{Breach, Checker, Context};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MemoryMatchesLog;
@@ -13,30 +10,29 @@ impl Checker for MemoryMatchesLog {
     property_constants!(MemoryMatchesLog);
 
     #[inline]
-    fn inspect(
-        &mut self,
-        logs: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::Periodic {
             node,
             stored_voters,
             ..
-        } = *seen
+        } = *event
         else {
             return Ok(());
         };
         let (start, end) = (node.log_start_offset(), node.log_end_offset());
         let mut known: Vec<i32> = node.voters().voter_keys().map(|key| key.id.0).collect();
         known.sort_unstable();
-        compared.mark();
+        cx.coverage.mark();
         if known != stored_voters {
             let stored = stored_voters.to_vec();
             return Err(Breach::VotersNotStored { known, stored });
         }
-        let epoch_of = |offset| Some((offset, logs.of(id)?.batch_at(offset)?.batch.leader_epoch()));
+        let epoch_of = |offset| {
+            Some((
+                offset,
+                cx.logs.of(cx.node)?.batch_at(offset)?.batch.leader_epoch(),
+            ))
+        };
         let wrong = [start, end - 1]
             .into_iter()
             .filter(|offset| (start..end).contains(offset))
@@ -55,17 +51,11 @@ impl Checker for NoBusyLoop {
     property_constants!(NoBusyLoop);
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        _: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match *seen {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        match *event {
             // Every event counts as checked, although the event rate is inspected only when it is high.
             Inspection::Event { .. } => {
-                compared.mark();
+                cx.coverage.mark();
                 Ok(())
             }
             Inspection::Pace(pace) if pace.is_busy_loop() => Err(Breach::BusyLoop {
@@ -84,20 +74,14 @@ impl Checker for FormatMatches {
     property_constants!(FormatMatches);
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        _: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        match *seen {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        match *event {
             Inspection::Formatted {
                 options,
                 table,
                 outcome,
             } => {
-                compared.mark();
+                cx.coverage.mark();
                 options.check(table, outcome.map_err(str::to_owned))
             }
             _ => Ok(()),

@@ -7,8 +7,7 @@ use raft::message::{ApiKey, Errors};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 
 use crate::inspection::Inspection;
-use crate::logs::Logs;
-use crate::{Breach, Checker, Compared};
+use crate::{Breach, Checker, Context};
 
 /// The errors that only the rules below can cause.
 const VALIDATION_ERRORS: [Errors; 5] = [
@@ -38,19 +37,13 @@ impl Checker for RequestsAreValidated {
     property_constants!(RequestsAreValidated);
 
     #[inline]
-    fn inspect(
-        &mut self,
-        logs: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::RaftRequest {
             node,
             epoch,
             was_leader,
             voted,
-        } = *seen
+        } = *event
         else {
             return Ok(());
         };
@@ -60,20 +53,21 @@ impl Checker for RequestsAreValidated {
         // A voter repeats a stored vote without looking at the logs again, and its own log may have grown since.
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
-        let last = logs
-            .of(id)
+        let last = cx
+            .logs
+            .of(cx.node)
             .filter(|_| request.is_granted && !is_repeated)
             .and_then(|log| {
                 let epoch = log.batch_at(log.end_offset() - 1)?.batch.leader_epoch();
                 Some(OffsetAndEpoch::new(log.end_offset(), epoch))
             });
         let receiver = Receiver {
-            key: ReplicaKey::new(id, node.directory_id()),
+            key: ReplicaKey::new(cx.node, node.directory_id()),
             epoch,
             is_leader: was_leader,
             log_end: last,
         };
-        compared.mark();
+        cx.coverage.mark();
         check(request, receiver)
     }
 }

@@ -7,9 +7,8 @@ use node::{Callback, NodeView, Thread};
 use records::{NodeId, OffsetAndEpoch};
 
 use crate::inspection::{Inspection, LogFiles, PERIOD};
-use crate::logs::Logs;
 use crate::replica_log::ReplicaLog;
-use crate::{Breach, Checker, Compared, Observation, Observed};
+use crate::{Breach, Checker, Context, Coverage, Observed};
 
 /// The number of periods after which cleaning is overdue. Raft cleans its log once a minute.
 const PERIODS_UNTIL_CLEANED: u64 = 130;
@@ -30,11 +29,11 @@ impl Checker for SnapshotsAreUsed {
     property_constants!(SnapshotsAreUsed);
 
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
-        match seen.what {
-            Observed::DiskReplaced => _ = self.0.remove(&seen.node),
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        match *event {
+            Observed::DiskReplaced => _ = self.0.remove(&cx.node),
             Observed::Started => {
-                let reader = self.0.entry(seen.node).or_default();
+                let reader = self.0.entry(cx.node).or_default();
                 (reader.started, reader.has_empty_log) = (None, false);
             }
             _ => {}
@@ -43,28 +42,22 @@ impl Checker for SnapshotsAreUsed {
     }
 
     #[inline]
-    fn inspect(
-        &mut self,
-        _: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::Event {
             now,
             node,
             snapshot,
             ..
-        } = *seen
+        } = *event
         else {
             return Ok(());
         };
-        let reader = self.0.entry(id).or_default();
+        let reader = self.0.entry(cx.node).or_default();
         let started = *reader.started.get_or_insert(now);
         let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
-        if let Some(snapshot) = snapshot.filter(|id| id.offset > 0) {
+        if let Some(snapshot) = snapshot.filter(|snapshot| snapshot.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
-            compared.mark_if(!node.callbacks().is_empty());
+            cx.coverage.mark_if(!node.callbacks().is_empty());
             let mut callbacks = node.callbacks().iter();
             if callbacks.any(|(_, callback)| matches!(callback, Callback::Commit(0, _))) {
                 let end = snapshot.offset;
@@ -74,7 +67,7 @@ impl Checker for SnapshotsAreUsed {
         if was_empty
             && node.log_end_offset() > 0
             && node.log_start_offset() == 0
-            && let Some(leader) = node.leader().filter(|leader| *leader != id)
+            && let Some(leader) = node.leader().filter(|leader| *leader != cx.node)
             && let Some(since) = self.0.get(&leader).and_then(|reader| reader.snapshot_since)
             && since < started
         {
@@ -101,27 +94,21 @@ impl Checker for SnapshotsContinue {
     property_constants!(SnapshotsContinue);
 
     #[inline]
-    fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
-        if matches!(seen.what, Observed::Started | Observed::DiskReplaced) {
-            self.0.remove(&seen.node);
+    fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        if matches!(*event, Observed::Started | Observed::DiskReplaced) {
+            self.0.remove(&cx.node);
         }
         Ok(())
     }
 
     #[inline]
-    fn inspect(
-        &mut self,
-        logs: &Logs,
-        id: NodeId,
-        seen: &Inspection<'_>,
-        compared: &mut Compared,
-    ) -> Result<(), Breach> {
-        let Inspection::Periodic { node, files, .. } = *seen else {
+    fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
+        let Inspection::Periodic { node, files, .. } = *event else {
             return Ok(());
         };
-        let writer = self.0.entry(id).or_default();
-        let written = logs.of(id).map_or(Ok(()), |log| {
-            writer.check_snapshotting(node, files, log, compared)
+        let writer = self.0.entry(cx.node).or_default();
+        let written = cx.logs.of(cx.node).map_or(Ok(()), |log| {
+            writer.check_snapshotting(node, files, log, cx.coverage)
         });
         written.and(writer.check_cleaning(node, files))
     }
@@ -133,12 +120,12 @@ impl Writer {
         node: NodeView<'_>,
         files: LogFiles,
         log: &ReplicaLog,
-        compared: &mut Compared,
+        coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some(loader) = node.loader().filter(|loader| !loader.is_catching_up) else {
             return Ok(());
         };
-        compared.mark();
+        coverage.mark();
         let (position, latest) = (loader.offset, files.latest_snapshot);
         let before = std::mem::replace(&mut self.loaded, position);
         let known = self.since_snapshot.filter(|(id, ..)| *id == latest);

@@ -4,9 +4,9 @@ use std::fmt;
 
 /// Whether a checker has compared anything. A checker marks it after its early returns, so the default is "not checked".
 #[derive(Clone, Copy, Default)]
-pub struct Compared(bool);
+pub struct Coverage(bool);
 
-impl Compared {
+impl Coverage {
     #[inline]
     pub(crate) fn mark(&mut self) {
         self.0 = true;
@@ -23,7 +23,7 @@ impl Compared {
 }
 
 /// Hides the mark from state fingerprints, because it does not affect the rest of a run.
-impl fmt::Debug for Compared {
+impl fmt::Debug for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("_")
     }

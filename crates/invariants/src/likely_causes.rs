@@ -205,18 +205,11 @@ mod tests {
             let difference = format!(
                 "UserScramCredentialRecord {{name: a}} is missing, and the node has {extra} {{name: b}}"
             );
-            let violation = Violation {
-                id: "SNAP-3",
-                at: Time::ZERO,
-                node: None,
-                breach: Breach::RecordDiffers {
-                    offset: 1,
-                    difference,
-                },
-                what: String::new(),
-                sentence: "",
-                source: "",
+            let breach = Breach::RecordDiffers {
+                offset: 1,
+                difference,
             };
+            let violation = Violation::new(Time::ZERO, None, ("SNAP-3", "", ""), breach);
             likely_causes(&violation, &Remarks::default(), &[Release::V4_4_0])
         };
         assert_eq!(
