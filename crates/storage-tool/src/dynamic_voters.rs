@@ -139,7 +139,8 @@ fn normalize_host(host: &str) -> String {
         .split_once('%')
         .filter(|(_, zone)| !zone.is_empty() && zone.bytes().all(|digit| digit.is_ascii_digit()));
     let (address, zone) = zone.map_or((host, String::new()), |(address, zone)| {
-        (address, format!("%{}", zone.trim_start_matches('0')))
+        // Leading zeros are dropped, but zone 0 keeps its digit.
+        (address, format!("%{:0>1}", zone.trim_start_matches('0')))
     });
     if let Ok(address) = address.parse::<Ipv6Addr>() {
         if let Some(v4) = address.to_ipv4_mapped() {
@@ -195,6 +196,13 @@ mod tests {
         let shown: Vec<String> = voters.iter().map(ToString::to_string).collect();
         assert_eq!(shown[0], format!("1@[0:0:0:0:0:0:0:1]:8082:{DIRECTORY}"));
         assert_eq!(shown[1], format!("3@c.example.com:8084:{DIRECTORY}"));
+    }
+
+    #[test]
+    fn ipv6_zones_are_printed_as_numbers() {
+        assert_eq!(normalize_host("::1%0"), "0:0:0:0:0:0:0:1%0");
+        assert_eq!(normalize_host("::1%00"), "0:0:0:0:0:0:0:1%0");
+        assert_eq!(normalize_host("::1%010"), "0:0:0:0:0:0:0:1%10");
     }
 
     #[test]
