@@ -1,4 +1,4 @@
-//! DUR-1.
+//! DUR-1: a process acknowledges only votes and records that are durable.
 
 use node::HandledRequest;
 use records::NodeId;
@@ -9,7 +9,7 @@ use super::{Breach, Checker, Context, Observed};
 /// Before a process sends a message, the facts in the message must be durable: the vote and the epoch in
 /// quorum-state, and the batches that it appended to its log.
 ///
-/// Batches that a process *finds* in its log are excluded, because Kafka does not sync them again (see [`super`]).
+/// Batches that a process finds in its log at startup are excluded, because Kafka does not sync them again (see [`super`]).
 #[derive(Clone, Debug, Default)]
 pub struct AcknowledgedIsDurable;
 
@@ -45,8 +45,8 @@ impl Checker for AcknowledgedIsDurable {
     }
 }
 
-/// The replica must remember a vote for the epoch in which it grants one. DUR-2 compares that with quorum-state, and LDR-1 with the
-/// candidate.
+/// Checks that a replica that grants a vote also records a vote for that epoch. DUR-2 compares the recorded vote with quorum-state, and
+/// LDR-1 compares it with the candidate.
 fn check_vote_recorded(
     request: &HandledRequest,
     epoch: i32,

@@ -14,7 +14,7 @@ use releases::Release;
 
 use crate::config_value::redact_if_secret;
 
-/// A request that the model knows.
+/// An admin or broker request that the model covers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Request {
@@ -53,8 +53,8 @@ pub enum Request {
 impl Request {
     /// Converts [`Self::CreateTopic`] or [`Self::SetTopicConfig`] to the full controller request. Returns `None` for
     /// other variants.
-    pub(crate) fn general_form(&self) -> Option<Request> {
-        let short = match self {
+    pub(crate) fn to_controller_request(&self) -> Option<Request> {
+        let request = match self {
             Request::CreateTopic { name, partitions } => {
                 ControllerRequest::CreateTopics(vec![NewTopic {
                     name: name.clone(),
@@ -71,12 +71,12 @@ impl Request {
             }
             _ => return None,
         };
-        short.general_form().map(Request::Controller)
+        request.general_form().map(Request::Controller)
     }
 
-    /// The inverse of [`Self::general_form`], for the first topic or config. Returns `None` for a dry run or any other
+    /// The inverse of [`Self::to_controller_request`], for the first topic or config. Returns `None` for a dry run or any other
     /// request.
-    pub(crate) fn first_item(&self) -> Option<Request> {
+    pub(crate) fn to_single_item(&self) -> Option<Request> {
         match self {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request))
                 if request.execution == Execution::Apply =>
@@ -103,7 +103,7 @@ impl Request {
     }
 }
 
-/// What the model must know about the process that receives a request.
+/// The configuration of the process that receives a request, as far as the model needs it.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Server {
@@ -179,7 +179,7 @@ impl fmt::Display for Request {
             }
             Request::RegisterBroker { id, .. } => write!(f, "register broker {id}"),
             Request::Heartbeat { id, .. } => write!(f, "heartbeat of broker {id}"),
-            Request::Controller(request) => match self.first_item() {
+            Request::Controller(request) => match self.to_single_item() {
                 Some(item) => item.fmt(f),
                 None => f.write_str(request.name()),
             },

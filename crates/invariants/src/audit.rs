@@ -1,4 +1,5 @@
-//! The part of SNAP-3 that runs on request. It compares all metadata with the reference model, and reads snapshots with other releases.
+//! Audits: the expensive part of SNAP-3, which runs only on request. An audit compares all metadata with the reference model, and loads
+//! snapshots with other releases.
 
 use image::{Delta, Dialect, MetadataImage};
 use records::build::{Build, Schemas};
@@ -14,10 +15,10 @@ use crate::{Breach, Context};
 
 pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
     match *event {
-        Inspection::AuditedImage(known) => {
-            let (offset, state) = (known.offset, state_at(cx.logs, known.offset));
+        Inspection::AuditedImage(view) => {
+            let (offset, state) = (view.offset, state_at(cx.logs, view.offset));
             cx.coverage.mark_if(state.is_some());
-            let difference = state.and_then(|state| state.difference(known.image));
+            let difference = state.and_then(|state| state.difference(view.image));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::ReplayDiffers { offset, difference })
             })
@@ -29,7 +30,8 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
         } => {
             let state = state_at(cx.logs, end - 1);
             cx.coverage.mark_if(state.is_some());
-            let difference = state.and_then(|state| read_back(&state, values, readers));
+            let difference =
+                state.and_then(|state| find_snapshot_difference(&state, values, readers));
             difference.map_or(Ok(()), |difference| {
                 Err(Breach::SnapshotDiffers { end, difference })
             })
@@ -38,7 +40,7 @@ pub(crate) fn check(cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), 
     }
 }
 
-/// The model after the record at `offset`, if all records up to there are known.
+/// The state of the model after the record at `offset`; `None` unless all records up to `offset` are committed and known.
 fn state_at(logs: &Logs, offset: i64) -> Option<State> {
     if !logs.is_complete() || offset >= logs.committed_end() {
         return None;
@@ -48,7 +50,7 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
         .committed()
         .iter()
         .flat_map(CommittedBatch::with_offsets);
-    for (_, record) in records.take_while(|(at, _)| *at <= offset) {
+    for (_, record) in records.take_while(|(record_offset, _)| *record_offset <= offset) {
         replay.apply(&record.record, true);
     }
     Some(replay.stable().clone())
@@ -56,7 +58,11 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
 
 /// Loads a snapshot with each release that supports its feature levels. Returns the first error or difference from
 /// `state`.
-fn read_back(state: &State, values: &[Vec<u8>], readers: &[Rules]) -> Option<String> {
+fn find_snapshot_difference(
+    state: &State,
+    values: &[Vec<u8>],
+    readers: &[Rules],
+) -> Option<String> {
     let records: Result<Vec<_>, _> = values
         .iter()
         .map(|value| Schemas::Declared.decode(value))
@@ -85,21 +91,21 @@ fn read_back(state: &State, values: &[Vec<u8>], readers: &[Rules]) -> Option<Str
 /// The rules of a custom build that supports the finalized levels although the release that it is based on does not.
 fn build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
     Build::all().find_map(|build| {
-        let published = readers
+        let base_rules = readers
             .iter()
             .rfind(|rules| rules.features.line == build.features.line)?;
-        let mut rules = published.clone();
+        let mut rules = base_rules.clone();
         rules.features = &build.features;
-        (supports(&rules, state) && !supports(published, state)).then_some(rules)
+        (supports(&rules, state) && !supports(base_rules, state)).then_some(rules)
     })
 }
 
 fn read_as_build(state: &State, records: &[VersionedRecord], rules: &Rules) -> Option<String> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
-    let applied = records
+    let result = records
         .iter()
         .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
-    applied.map_or_else(
+    result.map_or_else(
         |error| Some(error.to_string()),
         |()| state.difference(&image),
     )
@@ -125,8 +131,8 @@ fn read_as_release(
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
     for record in records {
-        if let Some(carried) = record.carried() {
-            return Err(format!("{} is not a known type", carried.type_name));
+        if let Some(unknown) = record.carried() {
+            return Err(format!("{} is not a known type", unknown.type_name));
         }
         let kind = record.record.kind();
         let max_record_version = |version| record_version_for(rules.features.line, kind, version);
@@ -134,14 +140,14 @@ fn read_as_release(
         if max_record_version(MetadataVersion(i16::MAX)).is_some()
             && Some(record.version) > max_record_version(version)
         {
-            let (name, found) = (kind.name(), record.version);
+            let (name, record_version) = (kind.name(), record.version);
             return Err(format!(
-                "metadata.version {} has no {name} of version {found}",
+                "metadata.version {} has no {name} of version {record_version}",
                 version.0
             ));
         }
-        let applied = image.apply(record, &dialect, &mut delta);
-        applied.map_err(|error| error.to_string())?;
+        let result = image.apply(record, &dialect, &mut delta);
+        result.map_err(|error| error.to_string())?;
     }
     state.difference(&image).map_or(Ok(()), Err)
 }

@@ -1,4 +1,4 @@
-//! BOOT-3.
+//! BOOT-3: the committed bootstrap records match the formatted disk of the leader.
 
 use std::collections::BTreeMap;
 
@@ -13,19 +13,19 @@ use crate::SourceKind;
 #[derive(Clone, Debug, Default)]
 pub struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
-    open: Option<(i32, i64)>,
-    /// The committed records of this transaction.
-    in_transaction: Vec<VersionedRecord>,
+    open_transaction: Option<(i32, i64)>,
+    /// The committed records of the open bootstrap transaction.
+    transaction_records: Vec<VersionedRecord>,
     /// Offset of the valid bootstrap records.
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
-    atomic: Vec<(i32, usize)>,
+    atomic_writes: Vec<(i32, usize)>,
     /// The records that the activation of each epoch had to write.
     expected: BTreeMap<i32, ExpectedBootstrap>,
 }
 
 /// The controller's name for its bootstrap transaction.
-const TRANSACTION: &str = "Bootstrap records";
+const TRANSACTION_NAME: &str = "Bootstrap records";
 
 impl Checker for BootstrapAsFormatted {
     const ID: &str = "BOOT-3";
@@ -60,10 +60,10 @@ impl BootstrapAsFormatted {
             return Ok(());
         }
         coverage.mark();
-        let begins =
+        let is_begin =
             |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
-        if !activation.written.iter().any(begins) {
-            self.atomic
+        if !activation.written.iter().any(is_begin) {
+            self.atomic_writes
                 .push((activation.epoch, activation.written.len()));
         }
         let (epoch, used) = (activation.epoch, activation.source);
@@ -90,7 +90,7 @@ impl BootstrapAsFormatted {
         let written = activation
             .written
             .iter()
-            .filter(|record| !is_marker(record));
+            .filter(|record| !is_transaction_marker(record));
         self.compare(epoch, &written.cloned().collect::<Vec<_>>())
     }
 
@@ -116,7 +116,9 @@ impl BootstrapAsFormatted {
         records: &[VersionedRecord],
     ) -> Result<(), Breach> {
         let written = self.atomic_count(epoch);
-        match written.filter(|_| self.open.is_none() && records.iter().any(sets_metadata_version)) {
+        match written.filter(|_| {
+            self.open_transaction.is_none() && records.iter().any(sets_metadata_version)
+        }) {
             Some(count) if records.len() < count => Err(Breach::BootstrapSplit {
                 written: count,
                 offset,
@@ -135,19 +137,19 @@ impl BootstrapAsFormatted {
     ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(begin) => {
-                let bootstrap = begin.name.as_deref() == Some(TRANSACTION);
-                self.open = bootstrap.then_some((epoch, offset));
-                self.in_transaction.clear();
+                let bootstrap = begin.name.as_deref() == Some(TRANSACTION_NAME);
+                self.open_transaction = bootstrap.then_some((epoch, offset));
+                self.transaction_records.clear();
                 Ok(())
             }
             MetadataRecord::AbortTransaction(_) => {
-                self.open = None;
+                self.open_transaction = None;
                 Ok(())
             }
-            MetadataRecord::EndTransaction(_) => match self.open.take() {
+            MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
                 Some((began_in, began)) => {
                     self.mark_bootstrapped(began)?;
-                    self.compare(began_in, &self.in_transaction)
+                    self.compare(began_in, &self.transaction_records)
                 }
                 None => Ok(()),
             },
@@ -162,7 +164,10 @@ impl BootstrapAsFormatted {
         offset: i64,
         record: &VersionedRecord,
     ) -> Result<(), Breach> {
-        if let Some((began_in, began)) = self.open.filter(|(began_in, _)| *began_in != epoch) {
+        if let Some((began_in, began)) = self
+            .open_transaction
+            .filter(|(began_in, _)| *began_in != epoch)
+        {
             return Err(Breach::BootstrapLeftOpen {
                 began,
                 began_in,
@@ -170,13 +175,14 @@ impl BootstrapAsFormatted {
                 epoch,
             });
         }
-        if self.open.is_some() {
-            self.in_transaction.push(record.clone());
+        if self.open_transaction.is_some() {
+            self.transaction_records.push(record.clone());
         }
         // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
-        let atomic = self.open.is_none() && sets_metadata_version(record);
-        if atomic && self.atomic_count(epoch).is_some() {
-            self.atomic.retain(|(written_in, _)| *written_in != epoch);
+        let is_atomic = self.open_transaction.is_none() && sets_metadata_version(record);
+        if is_atomic && self.atomic_count(epoch).is_some() {
+            self.atomic_writes
+                .retain(|(written_in, _)| *written_in != epoch);
             return self.mark_bootstrapped(offset);
         }
         Ok(())
@@ -184,13 +190,16 @@ impl BootstrapAsFormatted {
 
     /// The number of bootstrap records that the activation of `epoch` wrote without a transaction.
     fn atomic_count(&self, epoch: i32) -> Option<usize> {
-        let found = self.atomic.iter().find(|(other, _)| *other == epoch);
-        found.map(|(_, count)| *count)
+        let entry = self.atomic_writes.iter().find(|(other, _)| *other == epoch);
+        entry.map(|(_, count)| *count)
     }
 
-    fn mark_bootstrapped(&mut self, at: i64) -> Result<(), Breach> {
-        match self.bootstrapped_at.replace(at) {
-            Some(first) => Err(Breach::BootstrapTwice { first, second: at }),
+    fn mark_bootstrapped(&mut self, offset: i64) -> Result<(), Breach> {
+        match self.bootstrapped_at.replace(offset) {
+            Some(first) => Err(Breach::BootstrapTwice {
+                first,
+                second: offset,
+            }),
             None => Ok(()),
         }
     }
@@ -199,17 +208,17 @@ impl BootstrapAsFormatted {
 /// Compares bootstrap records. A custom build may add new record types, and write newer versions of the known types.
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
-    let are_explained = written.iter().all(|record| {
+    let all_match = written.iter().all(|record| {
         let is_newer = newer_builds(record).next().is_some();
-        let found = rest.next_if(|next| {
+        let entry = rest.next_if(|next| {
             next.record == record.record && (is_newer || next.version == record.version)
         });
-        found.is_some() || record.carried().is_some()
+        entry.is_some() || record.carried().is_some()
     });
-    are_explained && rest.next().is_none()
+    all_match && rest.next().is_none()
 }
 
-fn is_marker(record: &VersionedRecord) -> bool {
+fn is_transaction_marker(record: &VersionedRecord) -> bool {
     matches!(
         record.record,
         MetadataRecord::BeginTransaction(_)
@@ -243,15 +252,15 @@ mod tests {
         }
     }
 
-    fn commits(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
+    fn commit_batches(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
         let mut harness = Harness::<BootstrapAsFormatted>::default();
-        let mut at = 0;
+        let mut offset = 0;
         for (epoch, records) in batches {
-            let batch = data(at, *epoch, records);
-            at = batch.next_offset();
+            let batch = data(offset, *epoch, records);
+            offset = batch.next_offset();
             harness.observe(1, Observed::Appended(&batch))?;
         }
-        harness.observe(1, Observed::HighWatermark(at))
+        harness.observe(1, Observed::HighWatermark(offset))
     }
 
     #[test]
@@ -269,7 +278,7 @@ mod tests {
         assert_eq!(observe(&[first.clone(), second.clone()]), Ok(()));
         assert!(
             observe(&[begin(), first.clone(), end()]).is_err(),
-            "one is missing"
+            "a record is missing"
         );
         assert!(
             observe(&[begin(), second, first, end()]).is_err(),
@@ -284,11 +293,11 @@ mod tests {
     }
 
     #[test]
-    fn the_log_counts_and_not_the_report_of_the_controller() {
+    fn committed_records_are_checked_even_if_the_reported_records_match() {
         let reported = [begin(), metadata_version(20), end()];
         let mut harness = Harness::<BootstrapAsFormatted>::default();
-        let activated = activation(&[metadata_version(20)], &reported);
-        harness.accept(1, Observed::Activated(&activated));
+        let activation = activation(&[metadata_version(20)], &reported);
+        harness.accept(1, Observed::Activated(&activation));
         let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
         harness.append(1, &batch);
         harness.reject(1, Observed::HighWatermark(3));
@@ -297,11 +306,11 @@ mod tests {
     #[test]
     fn bootstrap_is_committed_only_once() {
         let bootstrap = [begin(), metadata_version(20), end()];
-        assert_eq!(commits(&[(1, &bootstrap)]), Ok(()));
-        assert!(commits(&[(1, &bootstrap), (2, &bootstrap)]).is_err());
+        assert_eq!(commit_batches(&[(1, &bootstrap)]), Ok(()));
+        assert!(commit_batches(&[(1, &bootstrap), (2, &bootstrap)]).is_err());
         let unfinished = [begin(), metadata_version(20)];
         assert_eq!(
-            commits(&[(1, &unfinished), (2, &[abort()]), (2, &bootstrap)]),
+            commit_batches(&[(1, &unfinished), (2, &[abort()]), (2, &bootstrap)]),
             Ok(())
         );
     }
@@ -310,8 +319,8 @@ mod tests {
     fn a_later_upgrade_is_not_a_bootstrap() {
         let mut harness = Harness::<BootstrapAsFormatted>::default();
         let written = [begin(), metadata_version(20), end()];
-        let activated = activation(&[metadata_version(20)], &written);
-        harness.accept(1, Observed::Activated(&activated));
+        let activation = activation(&[metadata_version(20)], &written);
+        harness.accept(1, Observed::Activated(&activation));
         let batches = [data(0, 1, &written), data(3, 1, &[metadata_version(21)])];
         for batch in &batches {
             harness.append(1, batch);
@@ -320,19 +329,19 @@ mod tests {
     }
 
     #[test]
-    fn all_or_nothing() {
+    fn an_unfinished_bootstrap_transaction_must_be_aborted() {
         let unfinished = [begin(), metadata_version(20)];
-        assert!(commits(&[(1, &unfinished), (2, &[no_op()])]).is_err());
+        assert!(commit_batches(&[(1, &unfinished), (2, &[no_op()])]).is_err());
     }
 
     #[test]
-    fn an_atomic_batch_counts_too() {
+    fn a_second_bootstrap_without_a_transaction_is_rejected() {
         let mut harness = Harness::<BootstrapAsFormatted>::default();
         let version = [metadata_version(7)];
         for epoch in [1, 2] {
-            let mut activated = activation(&version, &version);
-            activated.epoch = epoch;
-            harness.accept(1, Observed::Activated(&activated));
+            let mut activation = activation(&version, &version);
+            activation.epoch = epoch;
+            harness.accept(1, Observed::Activated(&activation));
             let batch = data(i64::from(epoch) - 1, epoch, &version);
             harness.append(1, &batch);
         }

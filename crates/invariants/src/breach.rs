@@ -17,7 +17,7 @@ use super::one_line::joined;
 
 macro_rules! breaches {
     ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*) => {
-        /// One way to violate an invariant, with what was observed.
+        /// The kind of an invariant violation, with the observed values.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[non_exhaustive]
         pub enum Breach {
@@ -240,7 +240,7 @@ breaches! {
     EarlierEpochCommitted "earlier-epoch-committed" { offset: i64, epoch: i32, found: i32 } => (
         "it leads epoch {epoch} with the high watermark {offset}, and the record before that is of epoch {found}");
 
-    // The pedantic checks.
+    // The checks of runs that declare `pedantic`.
     RaftSpins "raft-spins" { millis: u64 } => ("its raft thread has polled without waiting for more than {millis} ms");
     SlowHandover "slow-handover" { epoch: i32 } => ("it refuses a pre-vote, although it knows that the leader of epoch {epoch} has resigned");
     FetchWaits "fetch-waits" { epoch: i32 } => ("it does not lead epoch {epoch}, and leaves a fetch waiting until its timeout");
@@ -249,7 +249,7 @@ breaches! {
 }
 
 impl Breach {
-    /// Why the process exited, if that is what was observed.
+    /// The reason of a process exit; `None` for any other breach.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self {
             Breach::ProcessExits { reason, .. } => Some(*reason),

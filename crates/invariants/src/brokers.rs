@@ -1,4 +1,4 @@
-//! BRK-1 and BRK-2.
+//! BRK-1 and BRK-2: brokers act only on committed metadata, and support all finalized feature levels.
 
 use std::collections::BTreeMap;
 
@@ -26,19 +26,18 @@ impl Checker for BrokerImage {
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
             Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
-            Observed::BrokerImage(known) => {
-                let (offset, committed) =
-                    (known.offset, self.committed.max(cx.logs.imported_end()));
+            Observed::BrokerImage(view) => {
+                let (offset, committed) = (view.offset, self.committed.max(cx.logs.imported_end()));
                 cx.coverage.mark();
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
                 }
-                let replayed = cx
+                let replay_result = cx
                     .logs
                     .replays()
-                    .result_at(&known)
+                    .result_at(&view)
                     .filter(|_| cx.logs.begins_at_zero());
-                if matches!(replayed, Some(ReplayResult::Hash(hash)) if hash != known.hash) {
+                if matches!(replay_result, Some(ReplayResult::Hash(hash)) if hash != view.hash) {
                     return Err(Breach::BrokerImageDiffers { offset });
                 }
             }
@@ -48,12 +47,12 @@ impl Checker for BrokerImage {
     }
 }
 
-type Supported = Vec<(&'static str, VersionRange)>;
+type SupportedFeatures = Vec<(&'static str, VersionRange)>;
 
-/// Takes the supported levels from the release of a process, and not from its registration.
+/// Checks BRK-2. The supported levels come from the release of a broker process, and not from its registration.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerFeatures {
-    processes: BTreeMap<Uuid, (Release, Supported)>,
+    processes: BTreeMap<Uuid, (Release, SupportedFeatures)>,
     last_checked_hash: u64,
 }
 
@@ -74,15 +73,15 @@ impl Checker for BrokerFeatures {
                 self.processes
                     .insert(incarnation, (rules.release, supported));
             }
-            Observed::Image(known)
-                if !self.processes.is_empty() && self.last_checked_hash != known.hash =>
+            Observed::Image(view)
+                if !self.processes.is_empty() && self.last_checked_hash != view.hash =>
             {
-                self.last_checked_hash = known.hash;
-                let features = known.image.features();
+                self.last_checked_hash = view.hash;
+                let features = view.image.features();
                 let version = features
                     .metadata_version()
                     .map(|version| (METADATA_VERSION, version.0));
-                for broker in known
+                for broker in view
                     .image
                     .cluster()
                     .brokers()
@@ -124,7 +123,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn a_broker_that_acts_on_uncommitted_records() {
+    fn a_broker_must_not_act_on_uncommitted_records() {
         let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
         let mut harness = Harness::<BrokerImage>::default();
         let voters = Voters {
@@ -132,7 +131,7 @@ mod tests {
             at_home: &[],
         };
         harness.accept(1, Observed::Commits { offset: 5, voters });
-        let known = |offset| {
+        let view = |offset| {
             Observed::BrokerImage(KnownUpTo {
                 offset,
                 hash: 0,
@@ -140,7 +139,7 @@ mod tests {
                 rules,
             })
         };
-        harness.accept(11, known(4));
-        harness.reject(11, known(5));
+        harness.accept(11, view(4));
+        harness.reject(11, view(5));
     }
 }

@@ -1,4 +1,5 @@
-//! CB-1, CB-2, CB-3: `listener::Contract` finds these violations inside every node, and this module reports them.
+//! CB-1, CB-2 and CB-3: the contract between raft and its listeners. `listener::Contract` detects violations inside every node, and
+//! this module reports them.
 
 use super::{Breach, Checker, Context, Observed};
 
@@ -56,7 +57,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn each_is_reported_under_its_id() {
+    fn each_contract_violation_is_reported_under_its_invariant_id() {
         let gap = Observed::Contract(ContractViolation::Gap {
             expected: 4,
             base_offset: 7,

@@ -1,4 +1,4 @@
-//! LDR-4.
+//! LDR-4: a leader resigns when it loses its majority or is removed from the voters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use super::{Breach, Checker, Context, Observed};
 /// voters.
 ///
 /// The leader resets its timer when a majority has fetched since the last reset. Two rounds of this timer can therefore
-/// pass before it resigns. A process that was paused needs a moment until it notices.
+/// pass before it resigns. A process that was paused also needs time to notice the expired timer.
 #[derive(Clone, Debug, Default)]
 pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
@@ -19,8 +19,8 @@ pub struct CheckQuorum {
     /// The voter that each pending request removes, by request number.
     removals: BTreeMap<u32, NodeId>,
     /// Nodes whose removal was confirmed. If a request times out and its change is committed later, Kafka's leader
-    /// stays.
-    removed: BTreeSet<NodeId>,
+    /// does not resign.
+    removed_voters: BTreeSet<NodeId>,
 }
 
 /// The number of consecutive overdue observations that is a violation. There is at most one observation per [`CHECK_INTERVAL_MS`].
@@ -39,8 +39,11 @@ impl Checker for CheckQuorum {
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         let leadership = match *event {
             Observed::Leading(leadership) => leadership,
-            Observed::Asked { number, wish } => {
-                if let AdminChange::RemoveVoter(key) = wish {
+            Observed::Asked {
+                number,
+                wish: change,
+            } => {
+                if let AdminChange::RemoveVoter(key) = change {
                     self.removals.insert(number, key.id);
                 }
                 return Ok(());
@@ -48,29 +51,29 @@ impl Checker for CheckQuorum {
             Observed::Answered { number, answer } => {
                 let removal = self.removals.remove(&number);
                 let confirmed = removal.filter(|_| answer == Answer::Confirmed);
-                self.removed.extend(confirmed);
+                self.removed_voters.extend(confirmed);
                 return Ok(());
             }
             _ => return Ok(()),
         };
         let Leadership {
             epoch,
-            unheard_for,
+            unheard_for: since_majority_fetch,
             limit,
             is_voter,
         } = leadership;
         cx.coverage.mark();
 
         if is_voter {
-            self.removed.remove(&cx.node);
+            self.removed_voters.remove(&cx.node);
         }
-        let is_removed = self.removed.contains(&cx.node);
-        if unheard_for <= limit && !is_removed {
+        let is_removed = self.removed_voters.contains(&cx.node);
+        if since_majority_fetch <= limit && !is_removed {
             self.overdue.remove(&cx.node);
             return Ok(());
         }
         let before = self.overdue.get(&cx.node);
-        let count = before.filter(|(known, _)| *known == epoch);
+        let count = before.filter(|(last_epoch, _)| *last_epoch == epoch);
         let count = count.map_or(1, |(_, count)| count + 1);
         self.overdue.insert(cx.node, (epoch, count));
         if count < MAX_OVERDUE_OBSERVATIONS {
@@ -81,7 +84,7 @@ impl Checker for CheckQuorum {
         }
         Err(Breach::UnheardLeaderStays {
             epoch,
-            millis: unheard_for.as_millis(),
+            millis: since_majority_fetch.as_millis(),
         })
     }
 }
@@ -97,7 +100,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn a_leader_that_stays_alone() {
+    fn a_leader_without_fetches_from_a_majority_must_resign() {
         let mut harness = Harness::<CheckQuorum>::default();
         let mut observe = |epoch, seconds| {
             let leadership = Leadership {
@@ -123,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_leader_that_stays() {
+    fn a_removed_leader_must_resign() {
         let mut harness = Harness::<CheckQuorum>::default();
         let leading = |is_voter| {
             Observed::Leading(Leadership {
@@ -133,16 +136,22 @@ mod tests {
                 is_voter,
             })
         };
-        let wish = &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
+        let change = &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
         let number = 5;
         for _ in 0..MAX_OVERDUE_OBSERVATIONS {
             assert_eq!(
                 harness.observe(1, leading(false)),
                 Ok(()),
-                "nobody confirmed it"
+                "the removal is not confirmed"
             );
         }
-        harness.accept(1, Observed::Asked { number, wish });
+        harness.accept(
+            1,
+            Observed::Asked {
+                number,
+                wish: change,
+            },
+        );
         let answer = Answer::Confirmed;
         harness.accept(1, Observed::Answered { number, answer });
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
@@ -152,7 +161,7 @@ mod tests {
         assert_eq!(
             harness.observe(1, leading(true)),
             Ok(()),
-            "it was added again"
+            "the voter was added again"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! All invariants of a run. Each of them receives all observations.
+//! [`Invariants`] passes every observation of a run to all checkers, and collects the violations.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use super::known_failures::{
 use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
-use super::pedantic::Pedantic;
+use super::pedantic::PedanticChecks;
 use super::process_exit::ProcessExit;
 use super::remarks::{Remarks, Skip};
 use super::reports::Reports;
@@ -31,13 +31,13 @@ use super::violation::Violation;
 pub struct Invariants {
     logs: Logs,
     checkers: Checkers,
-    custom: Vec<Custom>,
+    custom: Vec<CustomChecker>,
     strict: Option<Box<StrictCheckers>>,
-    pedantic: Option<Pedantic>,
+    pedantic: Option<PedanticChecks>,
     pub(crate) reports: Reports,
     /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
     nodes: BTreeSet<NodeId>,
-    replaced: BTreeSet<NodeId>,
+    replaced_disks: BTreeSet<NodeId>,
 }
 
 impl Checkers {
@@ -52,16 +52,16 @@ impl Checkers {
 
 /// A custom invariant that the caller has added.
 #[derive(Clone, Debug)]
-struct Custom {
-    /// Its initial state, which is restored when all disks are replaced.
+struct CustomChecker {
+    /// The initial state of the invariant, which is restored when all disks are replaced.
     initial: Box<dyn CustomInvariant>,
     current: Box<dyn CustomInvariant>,
-    /// Whether it has received any observation. We cannot tell which observations a custom invariant uses.
+    /// Marked by any observation, because a custom invariant does not declare which observations it uses.
     coverage: Coverage,
 }
 
-impl Custom {
-    /// Passes on an observation. Requests are converted to their short forms, which existing custom invariants expect.
+impl CustomChecker {
+    /// Passes on an observation. Requests are converted to their single-item variants, which existing custom invariants expect.
     fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
         self.coverage.mark();
         if let Observed::Requested {
@@ -69,7 +69,7 @@ impl Custom {
             request,
             server,
         } = observation.what
-            && let Some(request) = &request.first_item()
+            && let Some(request) = &request.to_single_item()
         {
             let what = Observed::Requested {
                 number,
@@ -106,7 +106,7 @@ impl Invariants {
     /// The invariants of a run that declares `pedantic`.
     pub fn pedantic() -> Self {
         Invariants {
-            pedantic: Some(Pedantic::default()),
+            pedantic: Some(PedanticChecks::default()),
             ..Invariants::strict()
         }
     }
@@ -148,8 +148,9 @@ impl Invariants {
         self.violations().len() - before
     }
 
-    /// Records an exit, and in a strict run checks it. Returns its violation if that belongs in the journal.
+    /// Records a process exit, and checks it in a strict run. Returns the violation, if the journal must show one.
     #[doc(hidden)]
+    #[deprecated = "RENAME on_exit"]
     pub fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
         self.reports.record_exit(now, node, exit);
         self.strict.as_ref()?;
@@ -169,12 +170,14 @@ impl Invariants {
 
     /// Records that a circumstance of the whole cluster holds from now on.
     #[doc(hidden)]
+    #[deprecated = "RENAME begin_circumstance"]
     pub fn circumstance_begins(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.begin(now, circumstance);
     }
 
     /// Records that a circumstance of the whole cluster no longer holds.
     #[doc(hidden)]
+    #[deprecated = "RENAME end_circumstance"]
     pub fn circumstance_ends(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.end(now, circumstance);
     }
@@ -190,7 +193,7 @@ impl Invariants {
         self.reports.remarks.skipped.insert(skip);
     }
 
-    /// Whether [`Self::skip`] has recorded this.
+    /// Whether [`Self::skip`] has recorded `skip`.
     pub fn has_skipped(&self, skip: Skip) -> bool {
         self.reports.remarks.skipped.contains(&skip)
     }
@@ -199,7 +202,7 @@ impl Invariants {
     pub fn remarks(&self) -> Remarks {
         let (checked, sent) = self.exact_checks();
         let mut remarks = self.reports.remarks.clone();
-        remarks.checked = self.checked();
+        remarks.checked = self.checked_ids();
         remarks.is_strict = self.strict.is_some();
         if !self.logs.is_complete() {
             remarks.skipped.insert(Skip::Replay);
@@ -207,13 +210,13 @@ impl Invariants {
         if checked < sent {
             remarks.skipped.insert(Skip::ExactEffect);
         }
-        if self.checkers.partitions.checker.excused > 0 {
+        if self.checkers.partitions.checker.tolerated_states > 0 {
             remarks.skipped.insert(Skip::FencedLeader);
         }
         remarks
     }
 
-    fn checked(&self) -> BTreeSet<&'static str> {
+    fn checked_ids(&self) -> BTreeSet<&'static str> {
         let strict = self.strict.iter().flat_map(|strict| strict.all());
         let built_in = strict
             .chain(self.checkers.all())
@@ -222,11 +225,11 @@ impl Invariants {
             .custom
             .iter()
             .map(|custom| (custom.current.id(), custom.coverage));
-        let stricter = self.checkers.history().checked_strict_properties();
+        let history_properties = self.checkers.history().checked_strict_properties();
         built_in
             .chain(custom)
             .filter_map(|(id, coverage)| coverage.is_marked().then_some(id))
-            .chain(stricter.map(|property| property.definition().0))
+            .chain(history_properties.map(|property| property.definition().0))
             .chain(self.reports.remarks.checked.iter().copied())
             .collect()
     }
@@ -234,6 +237,7 @@ impl Invariants {
     /// Records a comparison that was made outside its checker.
     #[doc(hidden)]
     #[inline]
+    #[deprecated = "RENAME record_comparison"]
     pub fn compared(&mut self, comparison: Comparison) {
         let checkers = &mut self.checkers;
         match comparison {
@@ -247,19 +251,21 @@ impl Invariants {
 
     /// Records that a wait or an expectation has tested the liveness property `id`.
     #[doc(hidden)]
+    #[deprecated = "RENAME record_liveness_check"]
     pub fn awaited(&mut self, id: &str) {
         let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
         self.reports
             .remarks
             .checked
-            .extend(ids.find(|known| *known == id));
+            .extend(ids.find(|other_id| *other_id == id));
     }
 
-    /// What a run must have for the check `id` to compare anything, such as "a snapshot"; `None` if it is not built in. A
-    /// [`StrictProperty`] also needs a strict run.
+    /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
+    /// a strict run.
+    #[deprecated = "RENAME required_input"]
     pub fn input_of(id: &str) -> Option<&'static str> {
         let checkers = Checkers::default();
-        let observing = checkers
+        let event_checks = checkers
             .all()
             .into_iter()
             .map(|(checker, input, _)| (checker.id(), input));
@@ -267,10 +273,10 @@ impl Invariants {
             StrictProperty::all().map(|property| (property.definition().0, property.input()));
         let liveness = LIVENESS_PROPERTIES
             .map(|property| (property.id, "a wait or an expectation that names it"));
-        observing
+        event_checks
             .chain(strict)
             .chain(liveness)
-            .find_map(|(known, input)| (known == id).then_some(input))
+            .find_map(|(other_id, input)| (other_id == id).then_some(input))
     }
 
     /// [`Self::violations`], and then the [unhashed violations](Remarks::exits).
@@ -279,13 +285,14 @@ impl Invariants {
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
+    #[deprecated = "RENAME effect_check_counts"]
     pub fn exact_checks(&self) -> (u64, u64) {
         self.checkers.history().exact_checks()
     }
 
     /// Adds a custom invariant, which receives all later observations.
     pub fn add(&mut self, invariant: impl CustomInvariant + 'static) {
-        self.custom.push(Custom {
+        self.custom.push(CustomChecker {
             initial: invariant.copied(),
             current: Box::new(invariant),
             coverage: Coverage::default(),
@@ -394,15 +401,15 @@ impl Invariants {
         match observation.what {
             Observed::Started => {
                 if let Some(pedantic) = &mut self.pedantic {
-                    pedantic.process_starts(observation.node);
+                    pedantic.on_process_start(observation.node);
                 }
                 self.nodes.insert(observation.node);
-                self.replaced.remove(&observation.node);
+                self.replaced_disks.remove(&observation.node);
             }
             Observed::DiskReplaced => {
-                self.replaced.insert(observation.node);
-                if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced) {
-                    self.reports.remarks.checked = self.checked();
+                self.replaced_disks.insert(observation.node);
+                if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced_disks) {
+                    self.reports.remarks.checked = self.checked_ids();
                     if !self.logs.committed().is_empty() {
                         self.skip(Skip::NewCluster);
                     }
@@ -421,11 +428,13 @@ impl Invariants {
     }
 
     /// Like [`Self::judge_as`], with a [`Breach::NoProgress`] that `unmet` describes.
+    #[deprecated = "RENAME report_no_progress"]
     pub fn judge(&mut self, now: Time, id: &str, unmet: String) -> bool {
         self.judge_as(now, id, Breach::NoProgress { unmet })
     }
 
     /// Records the violation of a liveness property. Returns whether the violation is new.
+    #[deprecated = "RENAME report_liveness"]
     pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
         let property = LIVENESS_PROPERTIES
             .iter()
@@ -445,28 +454,29 @@ impl Invariants {
     }
 
     /// Resolves an invariant id to itself, and a `KAFKA-` issue id to the invariants that cite it.
+    #[deprecated = "RENAME resolve_id"]
     pub fn named(id: &str) -> Vec<&'static str> {
         let is_bug = id.starts_with("KAFKA-");
         let cites_id = |source: &str| {
             let mut words = source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
             words.any(|word| word == id)
         };
-        let matching = Self::catalogue().into_iter();
-        let matching =
-            matching.filter(|(known, _, source)| *known == id || (is_bug && cites_id(source)));
-        matching.map(|(known, ..)| known).collect()
+        let entries = Self::catalogue().into_iter();
+        let entries =
+            entries.filter(|(other_id, _, source)| *other_id == id || (is_bug && cites_id(source)));
+        entries.map(|(other_id, ..)| other_id).collect()
     }
 
     /// Id, description and source of all invariants, sorted by id.
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
         let (checkers, strict) = (Checkers::default(), StrictCheckers::default());
-        let observing = checkers.all().into_iter().chain(strict.all());
+        let event_checks = checkers.all().into_iter().chain(strict.all());
         let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
-        let stricter = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
-        let mut entries: Vec<_> = observing
+        let history_properties = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
+        let mut entries: Vec<_> = event_checks
             .map(|(checker, ..)| definition(checker))
             .chain(liveness)
-            .chain(stricter.map(StrictProperty::definition))
+            .chain(history_properties.map(StrictProperty::definition))
             .collect();
         entries.sort_unstable();
         entries

@@ -1,4 +1,4 @@
-//! SNAP-4.
+//! SNAP-4: a snapshot contains the voter set that applies at its end offset.
 
 use raft_log::batch::Batch;
 use records::Uuid;
@@ -11,7 +11,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointVoters {
     /// The committed voter sets, with their offsets.
-    committed: Vec<(i64, Members)>,
+    committed_sets: Vec<(i64, Members)>,
 }
 
 /// Voters, sorted by node id and directory id.
@@ -29,7 +29,7 @@ impl Checker for CheckpointVoters {
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
             Observed::Committed(batch) if batch.is_control() => {
-                self.committed.extend(voter_sets(batch));
+                self.committed_sets.extend(voter_sets(batch));
                 Ok(())
             }
             Observed::CheckpointContent { id, voters, .. } => {
@@ -47,7 +47,11 @@ impl CheckpointVoters {
         voters: Option<&VotersRecord>,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let Some((at, expected)) = self.committed.iter().rfind(|(at, _)| *at < end_offset) else {
+        let Some((voters_offset, expected)) = self
+            .committed_sets
+            .iter()
+            .rfind(|(voters_offset, _)| *voters_offset < end_offset)
+        else {
             return Ok(());
         };
         coverage.mark();
@@ -59,13 +63,13 @@ impl CheckpointVoters {
                 Err(Breach::SnapshotVoters {
                     end: end_offset,
                     found: ids(&found),
-                    offset: *at,
+                    offset: *voters_offset,
                     expected: ids(expected),
                 })
             }
             None => Err(Breach::SnapshotWithoutVoters {
                 end: end_offset,
-                offset: *at,
+                offset: *voters_offset,
             }),
         }
     }

@@ -1,4 +1,4 @@
-//! SNAP-1 and SNAP-2.
+//! SNAP-1 and SNAP-2: snapshots (checkpoint files) contain only committed records, and cover the deleted prefix of the log.
 
 use raft_log::batch::Batch;
 use releases::raft::SnapshotAlignment;
@@ -105,7 +105,7 @@ mod tests {
         harness.accept(1, snapshot(2, 1, BatchBoundary));
         assert!(
             harness.observe(1, snapshot(2, 2, BatchBoundary)).is_err(),
-            "the epoch"
+            "wrong epoch"
         );
         assert!(
             harness.observe(1, snapshot(1, 1, BatchBoundary)).is_err(),
@@ -115,27 +115,27 @@ mod tests {
     }
 
     #[test]
-    fn only_a_snapshot_that_was_there_at_a_start_counts_as_committed() {
+    fn only_a_snapshot_found_at_startup_counts_as_committed() {
         let mut harness = Harness::<CheckpointOfCommitted>::default();
         for offset in [30, 40] {
             let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
             harness.accept(1, Observed::LogBegins(LogBegin { start: 30, latest }));
         }
-        let mut fetched =
+        let mut fetch_snapshot =
             |offset| harness.observe(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
-        assert!(fetched(30).is_ok() && fetched(40).is_err());
+        assert!(fetch_snapshot(30).is_ok() && fetch_snapshot(40).is_err());
     }
 
     #[test]
-    fn a_log_start_without_a_snapshot() {
+    fn a_snapshot_must_cover_the_log_start() {
         let mut harness = Harness::<CheckpointAtLogStart>::default();
-        let mut begins = |start, offset: Option<i64>| {
+        let mut check_log_start = |start, offset: Option<i64>| {
             let latest = offset.map(|offset| OffsetAndEpoch { offset, epoch: 1 });
             harness.observe(1, Observed::LogBegins(LogBegin { start, latest }))
         };
-        assert_eq!(begins(0, None), Ok(()));
-        assert!(begins(4, None).is_err());
-        assert!(begins(4, Some(3)).is_err());
-        assert_eq!(begins(4, Some(4)), Ok(()));
+        assert_eq!(check_log_start(0, None), Ok(()));
+        assert!(check_log_start(4, None).is_err());
+        assert!(check_log_start(4, Some(3)).is_err());
+        assert_eq!(check_log_start(4, Some(4)), Ok(()));
     }
 }

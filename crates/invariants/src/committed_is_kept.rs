@@ -1,4 +1,4 @@
-//! LOG-1.
+//! LOG-1: committed records are never lost or changed.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::{Breach, Checker, Context, Observed};
 
 /// Records below a high watermark must never be lost or changed.
 ///
-/// For each process, this stores the high watermark, which must not decrease, and the offset up to which its log was
+/// For each process, the checker stores the high watermark, which must not decrease, and the offset up to which its log was
 /// compared with the committed records. A new leader must have all committed records.
 #[derive(Clone, Debug, Default)]
 pub struct CommittedIsKept {
@@ -21,7 +21,7 @@ pub struct CommittedIsKept {
 #[derive(Clone, Copy, Debug, Default)]
 struct ProcessState {
     high_watermark: Option<i64>,
-    compared_to: i64,
+    checked_end: i64,
 }
 
 impl Checker for CommittedIsKept {
@@ -56,8 +56,8 @@ impl Checker for CommittedIsKept {
                         to: offset,
                     });
                 }
-                let from = process.compared_to;
-                process.compared_to = offset;
+                let from = process.checked_end;
+                process.checked_end = offset;
                 check_committed_range(cx.logs, cx.node, from, offset)
             }
             Observed::Leads(epoch) => check_leader_completeness(cx.logs, cx.node, epoch),
@@ -75,20 +75,20 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
     while offset < end {
         if let Some(range) = logs.committed_range_at(offset) {
             // Before the start of the log, a snapshot covers the batches.
-            let covered = || {
+            let snapshot_end = || {
                 Some(range.prefix(log.start_offset())?.last().next_offset())
                     .filter(|end| *end > offset)
             };
-            if let Some(next) = log.common_end(range, offset).or_else(covered) {
+            if let Some(next) = log.common_end(range, offset).or_else(snapshot_end) {
                 offset = next;
                 continue;
             }
         }
         if let Some(epoch) = logs.forgotten_epoch_at(offset) {
-            if let Some(held) = log.batch_at(offset)
-                && (held.batch.leader_epoch() != epoch || !is_no_op(&held.batch))
+            if let Some(entry) = log.batch_at(offset)
+                && (entry.batch.leader_epoch() != epoch || !is_no_op(&entry.batch))
             {
-                return Err(replaced_batch(offset, epoch, &held.batch));
+                return Err(replaced_batch(offset, epoch, &entry.batch));
             }
             offset += 1;
             continue;
@@ -105,10 +105,10 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
         };
         offset = committed.next_offset();
         match log.batch_at(committed.base_offset()) {
-            Some(held) if identity(&held.batch) == identity(committed) => {}
-            Some(held) => {
+            Some(entry) if identity(&entry.batch) == identity(committed) => {}
+            Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
-                return Err(replaced_batch(offset, epoch, &held.batch));
+                return Err(replaced_batch(offset, epoch, &entry.batch));
             }
             // Before the start of the log, a snapshot covers the batch.
             None if committed.base_offset() < log.end_offset() => {}
@@ -123,11 +123,11 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
     Ok(())
 }
 
-fn replaced_batch(offset: i64, epoch: i32, held: &Batch) -> Breach {
+fn replaced_batch(offset: i64, epoch: i32, entry: &Batch) -> Breach {
     Breach::CommittedReplaced {
         offset,
         epoch,
-        found: held.leader_epoch(),
+        found: entry.leader_epoch(),
     }
 }
 
@@ -143,8 +143,8 @@ fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<()
     if last.last_offset() < log.start_offset() {
         return Ok(());
     }
-    let held = log.batch_at(last.last_offset());
-    if held.is_some_and(|held| identity(&held.batch) == identity(last)) {
+    let entry = log.batch_at(last.last_offset());
+    if entry.is_some_and(|entry| identity(&entry.batch) == identity(last)) {
         return Ok(());
     }
     Err(Breach::LeaderIncomplete {
@@ -160,7 +160,7 @@ mod tests {
     use super::{CommittedIsKept, Observed};
     use crate::testing::{Harness, data, metadata_version, no_op};
 
-    fn committed() -> Harness<CommittedIsKept> {
+    fn two_replicas() -> Harness<CommittedIsKept> {
         let mut harness = Harness::default();
         for offset in 0..3 {
             let batch = data(offset, 1, &[no_op()]);
@@ -174,7 +174,7 @@ mod tests {
 
     #[test]
     fn a_leader_needs_no_records_of_later_epochs() {
-        let mut harness = committed();
+        let mut harness = two_replicas();
         let batch = data(0, 1, &[no_op()]);
         harness.append(3, &batch);
         harness.accept(3, Observed::Leads(0));
@@ -182,9 +182,13 @@ mod tests {
     }
 
     #[test]
-    fn a_high_watermark_that_goes_down() {
-        assert!(committed().observe(1, Observed::HighWatermark(1)).is_err());
-        let mut restarted = committed();
+    fn the_high_watermark_may_decrease_only_after_a_restart() {
+        assert!(
+            two_replicas()
+                .observe(1, Observed::HighWatermark(1))
+                .is_err()
+        );
+        let mut restarted = two_replicas();
         restarted.accept(1, Observed::Started);
         let batch = data(0, 1, &[no_op()]);
         restarted.append(1, &batch);
@@ -197,21 +201,21 @@ mod tests {
 
     #[test]
     fn truncation_below_the_high_watermark() {
-        assert_eq!(committed().observe(1, Observed::Truncated(2)), Ok(()));
-        assert!(committed().observe(1, Observed::Truncated(1)).is_err());
+        assert_eq!(two_replicas().observe(1, Observed::Truncated(2)), Ok(()));
+        assert!(two_replicas().observe(1, Observed::Truncated(1)).is_err());
     }
 
     #[test]
-    fn a_leader_without_what_is_committed() {
-        let mut harness = committed();
+    fn a_leader_must_have_all_committed_records() {
+        let mut harness = two_replicas();
         harness.accept(2, Observed::Leads(2));
         harness.append(3, &data(0, 1, &[no_op()]));
         harness.reject(3, Observed::Leads(3));
     }
 
     #[test]
-    fn another_batch_where_one_was_committed() {
-        let mut harness = committed();
+    fn a_committed_batch_must_not_be_replaced() {
+        let mut harness = two_replicas();
         harness.append(3, &data(0, 1, &[no_op()]));
         let other = data(1, 2, &[metadata_version(7)]);
         harness.append(3, &other);
@@ -219,7 +223,11 @@ mod tests {
     }
 
     #[test]
-    fn a_high_watermark_past_the_log() {
-        assert!(committed().observe(2, Observed::HighWatermark(9)).is_err());
+    fn the_high_watermark_must_not_exceed_the_log_end() {
+        assert!(
+            two_replicas()
+                .observe(2, Observed::HighWatermark(9))
+                .is_err()
+        );
     }
 }

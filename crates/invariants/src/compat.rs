@@ -30,7 +30,7 @@ impl Invariants {
     }
 }
 
-/// Phrases of the frozen texts, each with its replacement. No replacement contains a phrase of this table.
+/// Phrases of the violation texts that run hashes cover, each with its replacement. No replacement contains a phrase of this table.
 #[rustfmt::skip]
 const PHRASES: &[(&str, &str)] = &[
     // The texts of `Breach`.
@@ -121,16 +121,16 @@ mod tests {
 
     #[test]
     fn a_violation_is_displayed_in_standard_terms_unless_its_invariant_is_custom() {
-        let displayed =
+        let display =
             |breach| Violation::new(Time::ZERO, None, ("X-1", "", ""), breach).to_string();
         let unmet = "it did not go on holding".to_owned();
         let what = unmet.clone();
         assert_eq!(
-            displayed(Breach::NoProgress { unmet }),
+            display(Breach::NoProgress { unmet }),
             "X-1 violated: it stopped holding"
         );
         assert_eq!(
-            displayed(Breach::Own { what }),
+            display(Breach::Own { what }),
             "X-1 violated: it did not go on holding"
         );
     }

@@ -1,4 +1,4 @@
-//! The content of batches.
+//! Decodes, classifies and hashes record batches.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -26,8 +26,8 @@ impl CommittedBatch {
                 .shared_data_records_in(Schemas::Declared)
                 .unwrap_or_else(|_| Arc::new(records(&batch)))
         };
-        let same = previous.filter(|previous| previous.metadata == records);
-        let metadata = same.map_or(records, |same| same.metadata.clone());
+        let duplicate = previous.filter(|previous| previous.metadata == records);
+        let metadata = duplicate.map_or(records, |duplicate| duplicate.metadata.clone());
         CommittedBatch { batch, metadata }
     }
 
@@ -36,7 +36,7 @@ impl CommittedBatch {
         &self.metadata
     }
 
-    /// The same records, each with its offset.
+    /// The records of [`Self::metadata`], each with its offset.
     pub fn with_offsets(&self) -> impl Iterator<Item = (i64, &VersionedRecord)> {
         (self.base_offset()..).zip(self.metadata())
     }
@@ -57,10 +57,10 @@ pub(super) fn from_offset(log: &[CommittedBatch], offset: i64) -> &[CommittedBat
 
 /// The records of a data batch. If a record cannot be read, it and all later ones are left out.
 pub fn records(batch: &Batch) -> Vec<VersionedRecord> {
-    decoded(batch).collect()
+    decode_records(batch).collect()
 }
 
-fn decoded(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
+fn decode_records(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
     let values = batch
         .records()
         .map_while(Result::ok)
@@ -73,10 +73,10 @@ pub(crate) fn newer_builds(record: &VersionedRecord) -> impl Iterator<Item = &'s
     let kind = record.record.kind();
     // Kafka also writes and reads a version that no schema declares.
     let is_unknown = move || {
-        let mut known = Line::ALL
+        let mut version_ranges = Line::ALL
             .into_iter()
             .filter_map(|line| valid_versions(line, kind));
-        known.all(|(_, highest)| record.version > highest)
+        version_ranges.all(|(_, highest)| record.version > highest)
     };
     Build::all()
         .filter(move |build| build.record(kind.api_key(), record.version).is_some() || is_unknown())
@@ -89,13 +89,14 @@ pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
 
 /// Whether a batch contains only no-op records.
 pub fn is_no_op(batch: &Batch) -> bool {
-    let mut no_ops = decoded(batch).map(|record| {
+    let mut no_ops = decode_records(batch).map(|record| {
         matches!(record.record, MetadataRecord::NoOp(_)) && record.carried().is_none()
     });
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
 }
 
 /// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
+#[deprecated = "RENAME batch_hash"]
 pub fn identity(batch: &Batch) -> u64 {
     let mut digest = Digest::new();
     digest.write_i64(batch.base_offset());

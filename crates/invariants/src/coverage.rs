@@ -1,8 +1,8 @@
-//! The evidence that a check has received its input.
+//! Tracks which checks a run has exercised, so that a check without input is not reported as passed.
 
 use std::fmt;
 
-/// Whether a checker has compared anything. A checker marks it after its early returns, so the default is "not checked".
+/// Whether a checker has made at least one comparison.
 #[derive(Clone, Copy, Default)]
 pub struct Coverage(bool);
 
@@ -29,7 +29,7 @@ impl fmt::Debug for Coverage {
     }
 }
 
-/// A comparison that the observer or a node makes, and of which a checker receives only the failures.
+/// A comparison that the observer or a node makes. The checker receives only its failures, so its coverage is reported separately.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Comparison {

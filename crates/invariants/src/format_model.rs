@@ -7,7 +7,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::Breach;
 
-/// The options of a release from 3.9 on.
+/// The options of `kafka-storage format` in Kafka 3.9 and later.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct FormatOptions<'a> {
@@ -20,10 +20,11 @@ pub struct FormatOptions<'a> {
     pub users: &'a [String],
 }
 
-/// What the options say about the voters.
+/// The command-line option that selects the initial voters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum QuorumOption {
+    /// No quorum option was passed.
     #[default]
     Nothing,
     /// `--standalone` or `--initial-controllers`
@@ -39,18 +40,18 @@ impl FormatOptions<'_> {
         table: &FeatureTable,
         outcome: Result<&[VersionedRecord], String>,
     ) -> Result<(), Breach> {
-        match (self.refusal(table), outcome) {
+        match (self.rejection_reason(table), outcome) {
             (Some(reason), Ok(_)) => Err(Breach::FormatAccepted { reason }),
             (None, Ok(records)) => self.check_records(records),
             // Releases differ in the explicit levels of kraft.version that they accept.
-            (None, Err(error)) if self.given_level(KRAFT_VERSION).is_none() => {
+            (None, Err(error)) if self.requested_level(KRAFT_VERSION).is_none() => {
                 Err(Breach::FormatRefused { error })
             }
             (_, Err(_)) => Ok(()),
         }
     }
 
-    fn given_level(&self, feature: &str) -> Option<i16> {
+    fn requested_level(&self, feature: &str) -> Option<i16> {
         self.features
             .iter()
             .rfind(|(name, _)| name == feature)
@@ -58,8 +59,8 @@ impl FormatOptions<'_> {
     }
 
     /// Why the tool must refuse these options; `None` if it must accept them.
-    fn refusal(&self, table: &FeatureTable) -> Option<&'static str> {
-        let version = match (self.release_version, self.given_level(METADATA_VERSION)) {
+    fn rejection_reason(&self, table: &FeatureTable) -> Option<&'static str> {
+        let version = match (self.release_version, self.requested_level(METADATA_VERSION)) {
             (Some(_), Some(_)) => return Some("the metadata.version is given twice"),
             (Some(name), None) => table.metadata_version_named(name).map(|info| info.version),
             (None, level) => Some(level.map_or(table.latest_production, MetadataVersion)),
@@ -72,11 +73,11 @@ impl FormatOptions<'_> {
         let level_of = |name: &str| match table.feature(name) {
             _ if name == METADATA_VERSION => version.0,
             Some(feature) => self
-                .given_level(name)
+                .requested_level(name)
                 .unwrap_or(feature.default_level(version)),
             None => 0,
         };
-        let is_possible = |name: &str, level: i16| {
+        let is_valid_level = |name: &str, level: i16| {
             let level = table.feature(name).and_then(|feature| feature.level(level));
             level.is_some_and(|level| {
                 level
@@ -85,7 +86,7 @@ impl FormatOptions<'_> {
                     .all(|(other, min)| level_of(other) >= *min)
             })
         };
-        let mut others = self
+        let mut other_features = self
             .features
             .iter()
             .filter(|(name, _)| name != METADATA_VERSION);
@@ -94,10 +95,10 @@ impl FormatOptions<'_> {
             (false, QuorumOption::Nothing) => {
                 Some("neither the configuration nor an option names the voters")
             }
-            (false, _) if !is_possible(KRAFT_VERSION, 1) => {
+            (false, _) if !is_valid_level(KRAFT_VERSION, 1) => {
                 Some("a dynamic quorum needs a newer metadata.version")
             }
-            _ if !others.all(|(name, level)| is_possible(name, *level)) => {
+            _ if !other_features.all(|(name, level)| is_valid_level(name, *level)) => {
                 Some("a feature level is unknown, or lacks a dependency")
             }
             _ if !self.users.is_empty() && !table.supports(version, Capability::Scram) => {
@@ -108,7 +109,7 @@ impl FormatOptions<'_> {
     }
 
     fn check_records(&self, records: &[VersionedRecord]) -> Result<(), Breach> {
-        let written = |feature: &str| {
+        let written_level = |feature: &str| {
             records.iter().find_map(|record| match &record.record {
                 MetadataRecord::FeatureLevel(record) if record.name == feature => {
                     Some(record.feature_level)
@@ -116,13 +117,13 @@ impl FormatOptions<'_> {
                 _ => None,
             })
         };
-        let mut given = self
+        let mut requested_features = self
             .features
             .iter()
             .filter(|(name, _)| name != KRAFT_VERSION);
-        if let Some((name, level)) = given
-            .find(|(name, _)| written(name).unwrap_or(0) != self.given_level(name).unwrap_or(0))
-        {
+        if let Some((name, level)) = requested_features.find(|(name, _)| {
+            written_level(name).unwrap_or(0) != self.requested_level(name).unwrap_or(0)
+        }) {
             return Err(Breach::FormattedLevel {
                 name: name.clone(),
                 level: *level,

@@ -1,4 +1,4 @@
-//! TOOL-1, for the content of a formatted disk.
+//! TOOL-1: a formatted disk contains the requested voters and feature levels.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use records::metadata::MetadataRecord;
 use super::observation::FormattedDisk;
 use super::{Breach, Checker, Context, Observed};
 
-/// The storage tool must write all given voters, and the default level of each feature for which no other level was given.
+/// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
 ///
 /// The tests of the tool compare its files with those of Kafka's tool byte by byte. This invariant sees the files of every run.
 #[derive(Clone, Debug, Default)]
@@ -34,11 +34,14 @@ impl Checker for FormattedAsRequested {
 }
 
 fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
-    let found = disk.voters.iter().flat_map(|record| &record.voters);
-    let found: BTreeSet<i32> = found.map(|voter| voter.voter_id).collect();
-    let given: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
-    if found != given {
-        return Err(Breach::FormattedVoters { given, found });
+    let written_ids = disk.voters.iter().flat_map(|record| &record.voters);
+    let written_ids: BTreeSet<i32> = written_ids.map(|voter| voter.voter_id).collect();
+    let requested_ids: BTreeSet<i32> = disk.given_voters.iter().map(|id| id.0).collect();
+    if written_ids != requested_ids {
+        return Err(Breach::FormattedVoters {
+            given: requested_ids,
+            found: written_ids,
+        });
     }
     let is_written = |name: &str, level: i16| {
         disk.records.iter().any(|record| match &record.record {

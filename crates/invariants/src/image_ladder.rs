@@ -7,7 +7,7 @@ use super::inspection::Inspection;
 use super::logs::Logs;
 use super::observation::KnownUpTo;
 use super::plain_state::PlainState;
-use super::{Breach, Checker, Coverage, Context, Observed};
+use super::{Breach, Checker, Context, Coverage, Observed};
 
 // The values of the type parameter of `ImageLadder`. They are part of the public API.
 const TXN_1: u8 = 1;
@@ -21,6 +21,7 @@ pub(crate) type ImagesMatchLog = ImageLadder<SNAP_3>;
 /// The invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three use the same two replays: one with Kafka's rules and
 /// the same types as the nodes, and one into a plain map.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME ImageChecker"]
 pub struct ImageLadder<const K: u8>;
 
 impl<const K: u8> Checker for ImageLadder<K> {
@@ -60,8 +61,8 @@ impl<const K: u8> Checker for ImageLadder<K> {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match (K, *event) {
-            (TXN_1 | SNAP_3, Observed::Image(known)) | (BOOT_2, Observed::Stable(known)) => {
-                Self::compare(cx.logs, &known, cx.coverage)
+            (TXN_1 | SNAP_3, Observed::Image(view)) | (BOOT_2, Observed::Stable(view)) => {
+                Self::compare(cx.logs, &view, cx.coverage)
             }
             (SNAP_3, Observed::CheckpointContent { id, records, .. }) => {
                 check_snapshot(cx.logs, id.offset, records, cx.coverage)
@@ -82,17 +83,18 @@ impl<const K: u8> Checker for ImageLadder<K> {
 }
 
 impl<const K: u8> ImageLadder<K> {
-    fn compare(logs: &Logs, known: &KnownUpTo<'_>, coverage: &mut Coverage) -> Result<(), Breach> {
-        if !is_known(logs, known.offset) || K != TXN_1 && known.offset < logs.first_checked_image {
+    fn compare(logs: &Logs, view: &KnownUpTo<'_>, coverage: &mut Coverage) -> Result<(), Breach> {
+        if !is_replayable(logs, view.offset) || K != TXN_1 && view.offset < logs.first_checked_image
+        {
             return Ok(());
         }
         let replays = logs.replays();
-        let offset = known.offset;
+        let offset = view.offset;
         // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
-        if K == BOOT_2 && known.rules.release.is_jars() && replays.has_had_tokens() {
+        if K == BOOT_2 && view.rules.release.is_jars() && replays.has_had_tokens() {
             return Ok(());
         }
-        let result = replays.result_at(known);
+        let result = replays.result_at(view);
         coverage.mark_if(
             result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
         );
@@ -104,7 +106,7 @@ impl<const K: u8> ImageLadder<K> {
             {
                 Err(Breach::TransactionVisible { offset })
             }
-            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != known.hash => {
+            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != view.hash => {
                 Err(match replays.difference() {
                     Some(difference) => Breach::RecordDiffers {
                         offset,
@@ -126,7 +128,7 @@ impl<const K: u8> ImageLadder<K> {
 }
 
 /// Whether the log up to this offset is known from its beginning, and committed.
-fn is_known(logs: &Logs, offset: i64) -> bool {
+fn is_replayable(logs: &Logs, offset: i64) -> bool {
     logs.begins_at_zero() && (0..logs.committed_end()).contains(&offset)
 }
 
@@ -137,18 +139,18 @@ fn check_snapshot(
     records: &[VersionedRecord],
     coverage: &mut Coverage,
 ) -> Result<(), Breach> {
-    let Some(plain) = logs.replays().plain() else {
+    let Some(history) = logs.replays().plain_history() else {
         return Ok(());
     };
-    if !is_known(logs, end_offset - 1) {
+    if !is_replayable(logs, end_offset - 1) {
         return Ok(());
     }
     coverage.mark();
     if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
         return Ok(());
     }
-    let expected = plain.state(logs.committed(), plain.index_at(end_offset - 1));
-    let difference = expected.difference(&PlainState::of_records(records));
+    let expected = history.state(logs.committed(), history.index_at(end_offset - 1));
+    let difference = expected.difference(&PlainState::from_records(records));
     difference.map_or(Ok(()), |difference| {
         Err(Breach::SnapshotDiffers {
             end: end_offset,
@@ -190,46 +192,46 @@ mod tests {
 
     fn image_of(records: &[VersionedRecord]) -> MetadataImage {
         crate::testing::replay(records, &Dialect::of(&Release::V4_0_2.rules()))
-                .apply(record, &dialect, &mut Delta::default())
-                .unwrap();
-        }
-        image
     }
 
     #[test]
     fn an_image_that_differs_from_the_replay() {
         let rules = Release::V4_0_2.rules();
-        let right = &image_of(&[metadata_version(20)]);
-        let wrong = &image_of(&[metadata_version(21)]);
-        assert_ne!(right, wrong);
-        let known = |offset, image| KnownUpTo {
+        let correct_image = &image_of(&[metadata_version(20)]);
+        let wrong_image = &image_of(&[metadata_version(21)]);
+        assert_ne!(correct_image, wrong_image);
+        let view = |offset, image| KnownUpTo {
             offset,
             hash: MetadataImage::hash(image),
             image,
             rules: &rules,
         };
         let mut snapshots = harness::<SNAP_3>();
-        snapshots.accept(2, Observed::Image(known(0, right)));
-        snapshots.accept(2, Observed::Image(known(3, right)));
-        snapshots.reject(2, Observed::Image(known(3, wrong)));
+        snapshots.accept(2, Observed::Image(view(0, correct_image)));
+        snapshots.accept(2, Observed::Image(view(3, correct_image)));
+        snapshots.reject(2, Observed::Image(view(3, wrong_image)));
         let mut stable = harness::<BOOT_2>();
-        stable.accept(2, Observed::Stable(known(5, right)));
-        stable.reject(2, Observed::Stable(known(5, wrong)));
+        stable.accept(2, Observed::Stable(view(5, correct_image)));
+        stable.reject(2, Observed::Stable(view(5, wrong_image)));
     }
 
     /// A bug in `MetadataImage` would affect the node and the replay alike, so only the plain state can show it.
     #[test]
-    fn an_image_with_the_hash_of_the_replay_and_other_content() {
+    fn wrong_content_is_found_even_if_the_hash_matches() {
         let rules = Release::V4_0_2.rules();
-        let right = image_of(&[metadata_version(20)]);
-        let wrong = image_of(&[metadata_version(21)]);
-        let known = KnownUpTo {
+        let correct_image = image_of(&[metadata_version(20)]);
+        let wrong_image = image_of(&[metadata_version(21)]);
+        let view = KnownUpTo {
             offset: 0,
-            hash: right.hash(),
-            image: &wrong,
+            hash: correct_image.hash(),
+            image: &wrong_image,
             rules: &rules,
         };
-        assert!(harness::<SNAP_3>().observe(2, Observed::Image(known)).is_err());
+        assert!(
+            harness::<SNAP_3>()
+                .observe(2, Observed::Image(view))
+                .is_err()
+        );
     }
 
     #[test]
@@ -253,14 +255,14 @@ mod tests {
     fn an_image_from_inside_a_transaction() {
         let rules = Release::V4_0_2.rules();
         let image = image_of(&[no_op()]);
-        let known = |offset| KnownUpTo {
+        let view = |offset| KnownUpTo {
             offset,
             hash: image.hash(),
             image: &image,
             rules: &rules,
         };
         let mut harness = harness::<TXN_1>();
-        harness.reject(2, Observed::Image(known(2)));
-        harness.accept(2, Observed::Image(known(3)));
+        harness.reject(2, Observed::Image(view(2)));
+        harness.accept(2, Observed::Image(view(3)));
     }
 }

@@ -1,4 +1,5 @@
-//! Replays of the committed records, for comparison with the metadata of the nodes.
+//! Replays the committed records, for comparison with the metadata of the nodes. One replay builds a `MetadataImage`. An independent
+//! second replay builds a simple map, the plain state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,9 +8,9 @@ use image::{Delta, Dialect, MetadataImage};
 use records::metadata::MetadataRecord;
 use releases::SupportedConfigs;
 
-use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset};
 use super::observation::{KnownUpTo, Observed};
+use super::offset_map::OffsetMap;
 use super::plain_state::PlainHistory;
 use super::record_difference::record_difference;
 use super::shared_batches::SharedBatches;
@@ -27,11 +28,11 @@ pub(super) enum ReplayResult {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
-    plain: PlainHistory,
+    plain_history: PlainHistory,
     /// The hashes of the images that match a plain state, each with the index of that state. This avoids repeated comparisons, because
     /// most nodes have the same images.
     verified_images: BTreeSet<(u64, usize)>,
-    /// How the last observed image differs from what is expected.
+    /// How the last observed image differs from the expected metadata.
     difference: Option<String>,
     /// Caches the differing record by the difference of the two hashes. A hash is a sum over entries, so that key stays
     /// the same while the same records differ.
@@ -52,9 +53,9 @@ pub(super) struct ImageReplays {
 struct ImageReplay {
     image: MetadataImage,
     /// The image before the open transaction.
-    before: Option<MetadataImage>,
+    pre_transaction: Option<MetadataImage>,
     /// The hash of the image after each record.
-    hashes: ByOffset<u64>,
+    hashes: OffsetMap<u64>,
     /// The replays of shared batches, which have the hashes for their own offsets.
     shared: Vec<Arc<ImageReplay>>,
     /// The offset after the last replayed batch.
@@ -65,18 +66,18 @@ struct ImageReplay {
 }
 
 impl ImageReplays {
-    /// The result at the offset that a node knows; `None` if a comparison is impossible.
-    pub(super) fn result_at(&self, known: &KnownUpTo<'_>) -> Option<ReplayResult> {
+    /// The result of the replay at the offset of a node's image; `None` if a comparison is impossible.
+    pub(super) fn result_at(&self, view: &KnownUpTo<'_>) -> Option<ReplayResult> {
         let replay = self
             .by_release
-            .get(known.rules.release.name())
+            .get(view.rules.release.name())
             .filter(|_| !self.is_disabled)?;
-        let hash = replay.hashes.at(known.offset);
+        let hash = replay.hashes.at(view.offset);
         let hash = hash.or_else(|| {
             replay
                 .shared
                 .iter()
-                .find_map(|part| part.hashes.at(known.offset))
+                .find_map(|range_replay| range_replay.hashes.at(view.offset))
         });
         Some(hash.map_or(ReplayResult::InsideTransaction, ReplayResult::Hash))
     }
@@ -93,8 +94,8 @@ impl ImageReplays {
     }
 
     /// The plain states; `None` if a comparison is impossible.
-    pub(super) fn plain(&self) -> Option<&PlainHistory> {
-        (!self.is_disabled).then_some(&self.plain)
+    pub(super) fn plain_history(&self) -> Option<&PlainHistory> {
+        (!self.is_disabled).then_some(&self.plain_history)
     }
 
     /// Ends all comparisons, because a record of an unknown type may have changed the metadata.
@@ -109,13 +110,13 @@ impl ImageReplays {
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        self.plain.catch_up(committed, 0);
-        let is_right = self
-            .plain
-            .state(committed, self.plain.index_at(end - 1))
+        self.plain_history.catch_up(committed, 0);
+        let is_match = self
+            .plain_history
+            .state(committed, self.plain_history.index_at(end - 1))
             .matches_records(values);
-        self.verified_snapshot = is_right.then_some(end);
-        is_right
+        self.verified_snapshot = is_match.then_some(end);
+        is_match
     }
 
     /// Handles an observation, with all committed batches so far.
@@ -123,70 +124,72 @@ impl ImageReplays {
         &mut self,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
-        what: &Observed<'_>,
+        event: &Observed<'_>,
     ) {
         let shared_end = ranges.last().map_or(0, |range| range.last().next_offset());
-        match what {
+        match event {
             Observed::RecordsFromZeroCheckpoint => self.is_disabled = true,
-            Observed::Image(known) | Observed::Stable(known) => {
+            Observed::Image(view) | Observed::Stable(view) => {
                 let replay = self
                     .by_release
-                    .entry(known.rules.release.name())
+                    .entry(view.rules.release.name())
                     .or_default();
-                replay.catch_up(committed, ranges, &Dialect::of(known.rules));
+                replay.catch_up(committed, ranges, &Dialect::of(view.rules));
                 self.is_disabled |= replay.has_unsupported_config;
-                self.plain.catch_up(committed, shared_end);
-                self.compare_with_plain_state(committed, known);
-                self.has_real_nodes |= known.rules.release.is_jars();
+                self.plain_history.catch_up(committed, shared_end);
+                self.compare_with_plain_state(committed, view);
+                self.has_real_nodes |= view.rules.release.is_jars();
                 if self.has_real_nodes {
-                    self.find_differing_record(committed, ranges, known);
+                    self.find_differing_record(committed, ranges, view);
                 }
             }
-            Observed::CheckpointContent { .. } => self.plain.catch_up(committed, shared_end),
+            Observed::CheckpointContent { .. } => {
+                self.plain_history.catch_up(committed, shared_end)
+            }
             _ => {}
         }
     }
 
-    /// A replay keeps only the hashes of earlier images, so this repeats it up to the offset.
+    /// Finds a record in which a node's image differs from the replay. Only the hashes of earlier images are kept, so the log is
+    /// replayed again.
     fn find_differing_record(
         &mut self,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
-        known: &KnownUpTo<'_>,
+        view: &KnownUpTo<'_>,
     ) {
-        let hash = match self.result_at(known) {
-            Some(ReplayResult::Hash(hash)) if hash != known.hash => hash,
+        let hash = match self.result_at(view) {
+            Some(ReplayResult::Hash(hash)) if hash != view.hash => hash,
             _ => return,
         };
         let search = || {
-            let (mut replay, dialect) = (ImageReplay::default(), Dialect::of(known.rules));
-            let batches = committed.partition_point(|batch| batch.base_offset() <= known.offset);
-            let shared =
-                ranges.partition_point(|range| range.first().base_offset() <= known.offset);
+            let (mut replay, dialect) = (ImageReplay::default(), Dialect::of(view.rules));
+            let batches = committed.partition_point(|batch| batch.base_offset() <= view.offset);
+            let shared = ranges.partition_point(|range| range.first().base_offset() <= view.offset);
             replay.catch_up(&committed[..batches], &ranges[..shared], &dialect);
-            record_difference(&replay.image, known.image, &dialect)
+            record_difference(&replay.image, view.image, &dialect)
                 .filter(|_| replay.image.hash() == hash)
         };
-        let found = self.differing_records.entry(hash.wrapping_sub(known.hash));
-        self.difference.clone_from(found.or_insert_with(search));
+        let entry = self.differing_records.entry(hash.wrapping_sub(view.hash));
+        self.difference.clone_from(entry.or_insert_with(search));
     }
 
-    /// Compares an image with the plain state, if the other replay has the same hash there.
-    fn compare_with_plain_state(&mut self, committed: &[CommittedBatch], known: &KnownUpTo<'_>) {
+    /// Compares an image with the plain state, if its hash matches the image replay.
+    fn compare_with_plain_state(&mut self, committed: &[CommittedBatch], view: &KnownUpTo<'_>) {
         self.difference = None;
-        if self.result_at(known) != Some(ReplayResult::Hash(known.hash)) {
+        if self.result_at(view) != Some(ReplayResult::Hash(view.hash)) {
             return;
         }
-        let index = self.plain.index_at(known.offset);
-        if self.verified_images.contains(&(known.hash, index)) {
+        let index = self.plain_history.index_at(view.offset);
+        if self.verified_images.contains(&(view.hash, index)) {
             return;
         }
         self.difference = self
-            .plain
+            .plain_history
             .state(committed, index)
-            .difference_of_image(known.image);
+            .difference_of_image(view.image);
         if self.difference.is_none() {
-            self.verified_images.insert((known.hash, index));
+            self.verified_images.insert((view.hash, index));
         }
     }
 }
@@ -200,9 +203,9 @@ impl ImageReplay {
         dialect: &Dialect,
     ) {
         for range in &ranges[self.shared.len()..] {
-            let before = committed
+            let count = committed
                 .partition_point(|batch| batch.base_offset() < range.first().base_offset());
-            self.apply_new_batches(&committed[..before], dialect);
+            self.apply_new_batches(&committed[..count], dialect);
             self.apply_shared(range, dialect);
         }
         self.apply_new_batches(committed, dialect);
@@ -215,30 +218,33 @@ impl ImageReplay {
         }
     }
 
-    /// Replays shared batches, once for all runs. The result is not shared with the nodes, which it must check.
+    /// Replays a range of an imported log. The result is cached across runs, separately from the images of the nodes under test.
     fn apply_shared(&mut self, range: &SharedBatches, dialect: &Dialect) {
         let state = (
             self.image.hash(),
-            self.before.as_ref().map(MetadataImage::hash),
+            self.pre_transaction.as_ref().map(MetadataImage::hash),
         );
-        let part = range
+        let range_replay = range
             .memo()
             .get_or_compute((range.in_file(), *dialect, state), || {
-                let mut part = ImageReplay {
+                let mut range_replay = ImageReplay {
                     image: self.image.clone(),
-                    before: self.before.clone(),
+                    pre_transaction: self.pre_transaction.clone(),
                     ..ImageReplay::default()
                 };
                 for batch in range.scan() {
-                    part.apply_batch(&CommittedBatch::new(batch, None), dialect);
+                    range_replay.apply_batch(&CommittedBatch::new(batch, None), dialect);
                 }
-                part
+                range_replay
             });
-        (self.image, self.before) = (part.image.clone(), part.before.clone());
+        (self.image, self.pre_transaction) = (
+            range_replay.image.clone(),
+            range_replay.pre_transaction.clone(),
+        );
         self.next_offset = range.last().next_offset();
-        self.has_unsupported_config |= part.has_unsupported_config;
-        self.has_had_tokens |= part.has_had_tokens;
-        self.shared.push(part);
+        self.has_unsupported_config |= range_replay.has_unsupported_config;
+        self.has_had_tokens |= range_replay.has_had_tokens;
+        self.shared.push(range_replay);
     }
 
     fn apply_batch(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
@@ -253,11 +259,13 @@ impl ImageReplay {
             }
             self.has_had_tokens |= matches!(record.record, MetadataRecord::DelegationToken(_));
             match &record.record {
-                MetadataRecord::BeginTransaction(_) => self.before = Some(self.image.clone()),
-                MetadataRecord::EndTransaction(_) => self.before = None,
+                MetadataRecord::BeginTransaction(_) => {
+                    self.pre_transaction = Some(self.image.clone())
+                }
+                MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
                 MetadataRecord::AbortTransaction(_) => {
-                    if let Some(before) = self.before.take() {
-                        self.image = before;
+                    if let Some(pre_transaction) = self.pre_transaction.take() {
+                        self.image = pre_transaction;
                     }
                 }
                 _ => {
@@ -270,7 +278,7 @@ impl ImageReplay {
     }
 
     fn record_hash(&mut self, offset: i64) {
-        if self.before.is_none() {
+        if self.pre_transaction.is_none() {
             self.hashes
                 .push(offset..offset.saturating_add(1), self.image.hash());
         }

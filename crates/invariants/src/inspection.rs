@@ -1,4 +1,5 @@
-//! Data that only the built-in invariants receive. Unlike an [`Observation`](crate::Observation), it is not a stable API.
+//! Inspections: internal events that only the built-in invariants receive. Unlike an [`Observation`](crate::Observation), they are not
+//! a stable API.
 
 use std::collections::BTreeSet;
 
@@ -27,6 +28,7 @@ pub enum Inspection<'a> {
         now: Time,
         node: NodeView<'a>,
         /// The epoch in which its controller was active before the event.
+        #[deprecated = "RENAME "]
         claimed: Option<i32>,
         /// Its latest durable snapshot.
         snapshot: Option<OffsetAndEpoch>,
@@ -57,6 +59,7 @@ pub enum Inspection<'a> {
         outcome: Result<&'a [VersionedRecord], &'a str>,
     },
     /// The rate of recent events, most of which belonged to this node.
+    #[deprecated = "RENAME EventRate"]
     Pace(Pace),
     /// An administrator has sent a request.
     Sent {
@@ -70,7 +73,7 @@ pub enum Inspection<'a> {
     Received {
         number: u32,
         reply: Option<Reply<'a>>,
-        /// Whether the request may still arrive.
+        /// Whether the client gave up on a request that may still reach the controller.
         is_lost: bool,
         highest_epoch: i32,
     },
@@ -95,12 +98,12 @@ pub struct Exit {
     pub damage: BTreeSet<Damage>,
     /// Whether the committed log or its own files have a feature level that is too new for its release.
     pub has_too_new_level: bool,
-    /// Whether the quorum was unavailable to it so recently that it could not have retried.
+    /// Whether the quorum was unavailable so recently that the process had no time to retry.
     pub had_outage: bool,
     pub circumstances: BTreeSet<Circumstance>,
 }
 
-/// What was done to the disk of a node.
+/// A fault or an external change that has affected the disk of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Damage {
@@ -153,15 +156,18 @@ pub struct Reply<'a> {
 
 /// The rate of the most recent events.
 #[derive(Clone, Copy, Debug)]
+#[deprecated = "RENAME EventRate"]
 pub struct Pace {
     pub events: u64,
     pub elapsed: Time,
     /// Whether the events were message exchanges in which each side waits for the other.
+    #[deprecated = "RENAME is_request_response"]
     pub waits: bool,
 }
 
 impl Pace {
-    /// One thread that never waits has 50,000 events a second, and a busy cluster a few thousand.
+    /// Whether the rate indicates a busy loop. A thread that never waits causes 50,000 events per second, and a busy cluster a few
+    /// thousand.
     pub fn is_busy_loop(self) -> bool {
         self.elapsed < Time::from_millis(500) && !self.waits
     }

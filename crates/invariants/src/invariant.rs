@@ -1,3 +1,5 @@
+//! The traits that built-in and custom invariants implement.
+
 use std::fmt;
 
 use records::NodeId;
@@ -45,9 +47,10 @@ pub trait Checker {
     const ID: &str;
     const SENTENCE: &str;
     const SOURCE: &str;
-    /// What a run must have for this check to compare anything, as a noun phrase.
+    /// The input that this check needs from a run, as a noun phrase such as "a new snapshot".
     const INPUT: &str;
 
+    /// Handles an observed event, and returns the violation that it reveals, if any.
     fn check(&mut self, _cx: &mut Context<'_>, _event: &Observed<'_>) -> Result<(), Breach> {
         Ok(())
     }

@@ -55,9 +55,9 @@ pub enum Circumstance {
     RetiredController,
     /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
     ClearedElr,
-    /// A wait has ended while the leader was not among its own voters.
+    /// A scenario's wait for a condition has ended while the leader was not among its own voters.
     RemovedLeader,
-    /// A wait has ended while a controller of 4.2.0 or earlier followed a leader without being registered.
+    /// A scenario's wait for a condition has ended while a controller of 4.2.0 or earlier followed a leader without being registered.
     UnregisteredController,
     /// The committed log disables eligible leader replicas.
     DisabledElr,
@@ -71,7 +71,7 @@ pub enum Circumstance {
 pub struct KnownFailure {
     /// The name and description of the finding; `None` for a row that only lists known bugs.
     pub finding: Option<(&'static str, &'static str)>,
-    /// The known bugs that cause it. The model can run without each of them.
+    /// The known bugs that cause the failure. The model can run without each of them.
     pub bugs: &'static [&'static str],
     /// The preconditions, all of which must hold.
     pub needs: &'static [Circumstance],
@@ -83,9 +83,10 @@ pub struct KnownFailure {
 }
 
 /// Replicas disagree about the metadata.
-const DIVERGED: &[Symptom] = &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
+const DIVERGED_METADATA: &[Symptom] =
+    &[ImageDiffers, ReplayDiffers, SnapshotDiffers, FeaturesDiffer];
 /// Committed records are lost.
-const LOST: &[Symptom] = &[
+const LOST_RECORDS: &[Symptom] = &[
     CommittedTruncated,
     CommittedMissing,
     CommittedReplaced,
@@ -94,7 +95,7 @@ const LOST: &[Symptom] = &[
 /// A replica fails to detect where its log diverges.
 const WRONG_EPOCHS: &[Symptom] = &[LogsDiffer, CommittedReplaced, EpochsIncomplete];
 /// The log has no metadata.version.
-const UNVERSIONED: &[Symptom] = &[
+const MISSING_VERSION: &[Symptom] = &[
     ActiveWithoutVersion,
     RecordBeforeVersion,
     NoVersionCommitted,
@@ -121,7 +122,7 @@ pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
 /// The number of leading rows that have a page in `docs/findings`.
 pub const DOCUMENTED_FINDINGS: usize = 11;
 
-/// Known bugs that violate no invariant, for example because they only cost time, have no row.
+/// All known failures. Known bugs that violate no invariant, for example because they only cost time, have no row.
 #[rustfmt::skip]
 pub const KNOWN_FAILURES: &[KnownFailure] = &[
     finding("first-level-too-old", "A cluster that was created below metadata.version 3.3-IV3 and raised later cannot be \
@@ -167,14 +168,14 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
                    the partition stays without a leader.")
         .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
-    bugs(&["ABORTED-RECORDS", "KAFKA-14104", "KAFKA-14275"]).symptoms(&[DIVERGED]).exits(&[Exit::Replay]),
-    bugs(&["KAFKA-14618"]).symptoms(&[DIVERGED, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
-    bugs(&["KAFKA-14894"]).symptoms(&[DIVERGED, &[NodeBehind]]).exits(&[Exit::Replay]),
+    bugs(&["ABORTED-RECORDS", "KAFKA-14104", "KAFKA-14275"]).symptoms(&[DIVERGED_METADATA]).exits(&[Exit::Replay]),
+    bugs(&["KAFKA-14618"]).symptoms(&[DIVERGED_METADATA, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
+    bugs(&["KAFKA-14894"]).symptoms(&[DIVERGED_METADATA, &[NodeBehind]]).exits(&[Exit::Replay]),
     bugs(&["CLOCK-GOES-BACK"]).symptoms(&[&[ClockBehind]]),
     bugs(&["FORGOTTEN-TRANSACTION"]).exits(&[Exit::Transaction]),
-    bugs(&["MISSING-EPOCHS"]).symptoms(&[WRONG_EPOCHS, DIVERGED, &[RequestNotRefused]]),
-    bugs(&["PARTIAL-BOOTSTRAP"]).symptoms(&[UNVERSIONED]).exits(&[Exit::NoMetadataVersion, Exit::Controller]),
-    bugs(&["KAFKA-13966", "KAFKA-20839"]).symptoms(&[UNVERSIONED]).exits(&[Exit::NoMetadataVersion]),
+    bugs(&["MISSING-EPOCHS"]).symptoms(&[WRONG_EPOCHS, DIVERGED_METADATA, &[RequestNotRefused]]),
+    bugs(&["PARTIAL-BOOTSTRAP"]).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion, Exit::Controller]),
+    bugs(&["KAFKA-13966", "KAFKA-20839"]).symptoms(&[MISSING_VERSION]).exits(&[Exit::NoMetadataVersion]),
     // A controller whose memory differs from its log never counts as caught up.
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
@@ -185,29 +186,29 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
     bugs(&["REFUSED-UPGRADE"]).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending]]),
     // The fix adds a sync to every start, and so changes every run.
-    bugs(&["UNSYNCED-TAIL"]).symptoms(&[LOST, DIVERGED]).needs(&[LostUnsyncedTail]),
-    bugs(&["KAFKA-12619"]).symptoms(&[LOST, DIVERGED, &[HighWatermarkDecreased]]),
+    bugs(&["UNSYNCED-TAIL"]).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),
+    bugs(&["KAFKA-12619"]).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased]]),
     bugs(&["VOTERS-AFTER-CHECKPOINT"]).symptoms(&[WRONG_VOTERS, &[NoActiveController]]),
     // A node registers only with a leader that is among its voters. A majority of the wrong voters can elect a leader that lacks
     // committed records, and its followers exit when it tells them to truncate.
-    bugs(&["VOTERS-AFTER-TRUNCATION"]).symptoms(&[WRONG_VOTERS, LOST, &[NodeBehind, NoActiveController]])
+    bugs(&["VOTERS-AFTER-TRUNCATION"]).symptoms(&[WRONG_VOTERS, LOST_RECORDS, &[NodeBehind, NoActiveController]])
         .exits(&[Exit::Raft]),
     bugs(&["KAFKA-17973"]).symptoms(&[WRONG_VOTERS]).exits(&[Exit::Raft]),
-    bugs(&["KAFKA-3968", "KAFKA-17332"]).symptoms(&[&[NotDurable], LOST, DIVERGED]),
+    bugs(&["KAFKA-3968", "KAFKA-17332"]).symptoms(&[&[NotDurable], LOST_RECORDS, DIVERGED_METADATA]),
     bugs(&["KAFKA-12181"]).symptoms(&[&[NoProgress, NoActiveController]]),
     bugs(&["KAFKA-13104"]).symptoms(&[&[Contract, NoActiveController, UnexpectedError]]),
     bugs(&["KAFKA-14238", "KAFKA-14240"]).symptoms(&[&[LogStartUncovered]]).exits(&[Exit::DamagedFile]),
     bugs(&["KAFKA-14857", "KAFKA-15389"]).exits(&[Exit::NoMetadataVersion]),
-    bugs(&["KAFKA-15312"]).symptoms(&[DIVERGED, &[LogStartUncovered, VotersNotStored]])
+    bugs(&["KAFKA-15312"]).symptoms(&[DIVERGED_METADATA, &[LogStartUncovered, VotersNotStored]])
         .exits(&[Exit::DamagedFile, Exit::Controller, Exit::NoMetadataVersion]),
     bugs(&["KAFKA-15345"]).symptoms(&[&[Contract]]),
     bugs(&["KAFKA-17333"]).symptoms(&[&[Contract, OtherBootstrapSource]]),
     bugs(&["KAFKA-15489", "KAFKA-16531"]).symptoms(&[&[UnheardLeaderStays]]),
     bugs(&["KAFKA-16144"]).symptoms(&[&[LeaderDeposed]]),
-    bugs(&["KAFKA-16530"]).symptoms(&[&[NoMajority], LOST]),
+    bugs(&["KAFKA-16530"]).symptoms(&[&[NoMajority], LOST_RECORDS]),
     bugs(&["KAFKA-16541"]).exits(&[Exit::DamagedFile]),
     bugs(&["KAFKA-16842", "KAFKA-18281"]).exits(&[Exit::Configuration]),
-    bugs(&["KAFKA-17608"]).symptoms(&[UNVERSIONED, &[WrongResponse]]).exits(&[Exit::Controller]),
+    bugs(&["KAFKA-17608"]).symptoms(&[MISSING_VERSION, &[WrongResponse]]).exits(&[Exit::Controller]),
     bugs(&["KAFKA-18001"]).symptoms(&[&[NoActiveController]]).exits(&[Exit::Raft]),
     bugs(&["KAFKA-18345"]).symptoms(&[&[NoActiveController]]),
     bugs(&["KAFKA-18979"]).symptoms(&[&[FeaturesDiffer]]),
@@ -222,7 +223,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-17636"]).symptoms(&[&[FormattedCredential]]),
     bugs(&["KAFKA-17794", "KAFKA-17868"]).symptoms(&[&[FormatAccepted, FormattedLevel]]),
     bugs(&["KAFKA-19719"]).symptoms(&[&[FormatRefused]]),
-    bugs(&["KAFKA-19489"]).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST, DIVERGED])
+    bugs(&["KAFKA-19489"]).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST_RECORDS, DIVERGED_METADATA])
         .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]),
     bugs(&["KAFKA-20895"]).symptoms(&[&[SlowHandover]]),
     bugs(&["KAFKA-20914"]).symptoms(&[&[FetchWaits]]),
@@ -242,9 +243,9 @@ const fn bugs(bugs: &'static [&'static str]) -> KnownFailure {
     }
 }
 
-const fn finding(name: &'static str, sentence: &'static str) -> KnownFailure {
+const fn finding(name: &'static str, description: &'static str) -> KnownFailure {
     KnownFailure {
-        finding: Some((name, sentence)),
+        finding: Some((name, description)),
         ..bugs(&[])
     }
 }
@@ -296,12 +297,16 @@ pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 /// Whether run hashes and the verdicts of version 1 scenarios omit an exit for this reason in these circumstances.
-pub(crate) fn is_unhashed_exit(reason: ExitReason, held: &BTreeSet<Circumstance>) -> bool {
+pub(crate) fn is_unhashed_exit(reason: ExitReason, circumstances: &BTreeSet<Circumstance>) -> bool {
     let rows = KNOWN_FAILURES
         .iter()
         .filter(|row| row.exits.contains(&reason));
     let mut groups = rows.flat_map(|row| row.unhashed_if);
-    groups.any(|group| group.iter().all(|needed| held.contains(needed)))
+    groups.any(|group| {
+        group
+            .iter()
+            .all(|precondition| circumstances.contains(precondition))
+    })
 }
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.

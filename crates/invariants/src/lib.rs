@@ -50,7 +50,6 @@ mod audit;
 pub mod bootstrap_as_formatted;
 mod breach;
 mod brokers;
-mod by_offset;
 pub mod callback_contract;
 pub mod check_quorum;
 mod checker_groups;
@@ -81,6 +80,7 @@ pub mod memory_is_stored;
 pub mod metadata_version_first;
 pub mod monotonic_epoch;
 pub mod observation;
+mod offset_map;
 #[doc(hidden)]
 pub mod one_line;
 pub mod one_voter_change;

@@ -76,9 +76,10 @@ const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
     ("LIVE-5/raft-spins", &["KAFKA-21657"]),
 ];
 
-/// The beginnings of signatures that point to a bug only in a circumstance. The first row that fits decides.
+/// Signature prefixes that indicate a bug only under a precondition: the prefix, the precondition and the bug. The first matching row
+/// applies.
 #[rustfmt::skip]
-const CIRCUMSTANTIAL: &[(&str, Circumstance, &str)] = &[
+const CONDITIONAL_SIGNATURES: &[(&str, Circumstance, &str)] = &[
     ("LIVE-3/node-behind", Circumstance::RemovedLeader, "TIMED-OUT-REMOVAL"),
     ("LIVE-3/node-behind", Circumstance::UnregisteredController, "KAFKA-20247"),
     ("EXIT-1/process-exits/replay", Circumstance::ClearedElrAfterDeletion, "KAFKA-19497"),
@@ -114,13 +115,14 @@ pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
         .filter(|name| KnownBug::named(name).is_err())
 }
 
-/// Whether a known bug or finding that has shown in a run is known to lead to such a violation.
+/// Whether `violation` is a known consequence of the bug or finding `cause`.
+#[deprecated = "RENAME is_known_consequence"]
 pub fn can_follow(cause: &str, violation: &Violation) -> bool {
-    let actual = signature(violation).to_lowercase();
+    let actual_signature = signature(violation).to_lowercase();
     let exit = violation.breach.exit_reason();
     match ENTITY_BUGS.iter().find(|(name, ..)| *name == cause) {
         Some((.., follow_up)) => {
-            actual.contains(follow_up)
+            actual_signature.contains(follow_up)
                 || KnownFailure::named(cause).is_some()
                     && violation.breach.symptom() == Symptom::BrokerImageDiffers
         }
@@ -140,49 +142,55 @@ pub fn likely_causes(
             .ok()
             .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
     };
-    let actual = signature(violation);
+    let actual_signature = signature(violation);
     if let Some((_, names)) = INITIAL_SIGNATURES
         .iter()
-        .find(|(pattern, _)| actual.starts_with(pattern))
+        .find(|(pattern, _)| actual_signature.starts_with(pattern))
     {
         return names.iter().copied().filter(is_present).collect();
     }
     if let Some((name, ..)) = ENTITY_BUGS
         .iter()
-        .find(|(_, pattern, _)| actual.ends_with(pattern))
+        .find(|(_, pattern, _)| actual_signature.ends_with(pattern))
     {
         return vec![name];
     }
     let exit = violation.breach.exit_reason();
-    let held = remarks.circumstances_at(violation.at, exit);
+    let circumstances = remarks.circumstances_at(violation.at, exit);
     // No model has KAFKA-20247, so its circumstance includes the release.
-    if let Some((.., name)) = CIRCUMSTANTIAL.iter().find(|(pattern, needed, name)| {
-        actual.starts_with(pattern)
-            && held.contains(needed)
-            && (*needed == Circumstance::UnregisteredController || is_present(name))
-    }) {
+    if let Some((.., name)) = CONDITIONAL_SIGNATURES
+        .iter()
+        .find(|(pattern, precondition, name)| {
+            actual_signature.starts_with(pattern)
+                && circumstances.contains(precondition)
+                && (*precondition == Circumstance::UnregisteredController || is_present(name))
+        })
+    {
         return vec![name];
     }
-    let thrown = THROWING_METHODS
+    let throw_site = THROWING_METHODS
         .iter()
         .find(|(method, _)| exit == Some(ExitReason::Thrown(method)));
-    let exit = thrown
+    let exit = throw_site
         .map(|(_, assertion)| ExitReason::Assertion(*assertion))
         .or(exit);
     // Kafka refuses a level that is too old in the same place as one that is too new.
-    let is_too_old =
-        exit == Some(ExitReason::LevelTooNew) && held.contains(&Circumstance::OldFirstLevel);
+    let is_too_old = exit == Some(ExitReason::LevelTooNew)
+        && circumstances.contains(&Circumstance::OldFirstLevel);
     let exit = if is_too_old {
         Some(ExitReason::LevelTooOld)
     } else {
         exit
     };
-    let fits = |row: &&KnownFailure| {
+    let is_match = |row: &&KnownFailure| {
         row.matches(violation.breach.symptom(), exit)
             && (row.finding.is_some() || !row.needs.is_empty())
-            && row.needs.iter().all(|needed| held.contains(needed))
+            && row
+                .needs
+                .iter()
+                .all(|precondition| circumstances.contains(precondition))
     };
-    let names = KNOWN_FAILURES.iter().filter(fits).flat_map(|row| {
+    let names = KNOWN_FAILURES.iter().filter(is_match).flat_map(|row| {
         let finding = row.finding.filter(|_| row.bugs.is_empty());
         row.bugs
             .iter()

@@ -1,5 +1,5 @@
-/// An invariant that no single event can violate. It requires that something happens within a certain time, and an
-/// agent that waits for this checks it.
+/// A property that requires progress within a time limit. No single event can violate it, so the code that waits for the progress
+/// checks it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LivenessProperty {
     pub id: &'static str,

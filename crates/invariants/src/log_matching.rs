@@ -1,59 +1,60 @@
-//! LOG-2.
+//! LOG-2: Raft's log matching property.
 
 use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
 use super::logs::{Held, Logs, identity};
-use super::replica_log::HeldRange;
+use super::replica_log::StoredRange;
 use super::shared_batches::SharedBatches;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
-/// For every position of a batch (last offset and epoch), this stores a digest of the batch and of all earlier ones,
+/// For every position of a batch (last offset and epoch), the checker stores a digest of the batch and of all earlier ones,
 /// and the first node that had it. If a log does not begin at offset 0, its batches are compared without their prefixes.
 #[derive(Clone, Debug, Default)]
 pub struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
-    batches: Vec<SeenBatch>,
-    /// Shared batches, in the order of their observation. If a position is also in `batches`, that entry is the earlier one.
-    ranges: Vec<SeenRange>,
+    batches: Vec<BatchDigest>,
+    /// Ranges of imported batches, in the order of their observation. If a position is also in `batches`, that entry is the earlier
+    /// one.
+    ranges: Vec<ObservedRange>,
 }
 
 #[derive(Clone, Debug)]
-struct SeenRange {
+struct ObservedRange {
     node: NodeId,
-    held: HeldRange,
+    stored: StoredRange,
     starts_at_zero: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct SeenBatch {
+struct BatchDigest {
     /// Last offset and epoch.
     position: (i64, i32),
-    /// The first node that had it.
+    /// The first node that had the batch.
     node: NodeId,
     identity: u64,
     /// The digest of this batch and all earlier ones; 0 if the log does not begin at offset 0.
     prefix: u64,
 }
 
-impl SeenBatch {
-    fn new(node: NodeId, held: &Held, starts_at_zero: bool) -> Self {
-        SeenBatch {
-            position: (held.batch.last_offset(), held.batch.leader_epoch()),
+impl BatchDigest {
+    fn new(node: NodeId, stored: &Held, starts_at_zero: bool) -> Self {
+        BatchDigest {
+            position: (stored.batch.last_offset(), stored.batch.leader_epoch()),
             node,
-            identity: identity(&held.batch),
-            prefix: if starts_at_zero { held.prefix } else { 0 },
+            identity: identity(&stored.batch),
+            prefix: if starts_at_zero { stored.prefix } else { 0 },
         }
     }
 }
 
-impl SeenRange {
-    fn at(&self, offset: i64) -> Option<SeenBatch> {
-        Some(SeenBatch::new(
+impl ObservedRange {
+    fn at(&self, offset: i64) -> Option<BatchDigest> {
+        Some(BatchDigest::new(
             self.node,
-            self.held.batch_at(offset)?,
+            self.stored.batch_at(offset)?,
             self.starts_at_zero,
         ))
     }
@@ -61,14 +62,14 @@ impl SeenRange {
 
 impl LogMatching {
     /// Returns the first batch that was seen at the same position. If there is none, stores `new` and returns `None`.
-    fn find_or_insert(&mut self, new: SeenBatch) -> Option<SeenBatch> {
+    fn find_or_insert(&mut self, new: BatchDigest) -> Option<BatchDigest> {
         let at = partition_point_near_end(&self.batches, |batch| batch.position < new.position);
         let shared = self
             .ranges
             .iter()
             .filter_map(|range| range.at(new.position.0));
-        let mut known = self.batches.get(at).copied().into_iter().chain(shared);
-        let first = known.find(|batch| batch.position == new.position);
+        let mut existing = self.batches.get(at).copied().into_iter().chain(shared);
+        let first = existing.find(|batch| batch.position == new.position);
         if first.is_none() {
             self.batches.insert(at, new);
         }
@@ -78,10 +79,10 @@ impl LogMatching {
     fn compare(
         &mut self,
         logs: &Logs,
-        new: SeenBatch,
+        new: BatchDigest,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let is_forgotten = |batch: &SeenBatch| batch.position.0 < logs.forgotten_before();
+        let is_forgotten = |batch: &BatchDigest| batch.position.0 < logs.forgotten_before();
         if self.batches.first().is_some_and(is_forgotten) {
             self.batches.retain(|batch| !is_forgotten(batch));
         }
@@ -114,22 +115,20 @@ impl LogMatching {
         node: NodeId,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let Some((log, held)) = logs
+        let Some((log, stored)) = logs
             .of(node)
             .and_then(|log| Some((log, log.ranges.last()?)))
         else {
             return Ok(());
         };
-        let new = SeenRange {
+        let new = ObservedRange {
             node,
-            held: held.clone(),
+            stored: stored.clone(),
             starts_at_zero: log.starts_at_zero(),
         };
-        if self
-            .ranges
-            .iter()
-            .any(|known| known.held.is_same(held) && known.starts_at_zero == new.starts_at_zero)
-        {
+        if self.ranges.iter().any(|existing| {
+            existing.stored.is_same(stored) && existing.starts_at_zero == new.starts_at_zero
+        }) {
             coverage.mark();
 
             return Ok(());
@@ -139,10 +138,10 @@ impl LogMatching {
             .iter()
             .flat_map(|batch| [batch.position.0, batch.position.0.saturating_add(1)])
             .collect();
-        for known in &self.ranges {
+        for existing in &self.ranges {
             offsets.extend(offsets_to_compare(
-                &held.batches,
-                &known.held.batches,
+                &stored.batches,
+                &existing.stored.batches,
                 logs.forgotten_before(),
             ));
         }
@@ -160,7 +159,7 @@ impl LogMatching {
 /// first position with different batches. The offset after a run is included too, because from there on the comparison may be with a
 /// third log, whose prefix is known.
 fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
-    let mut points = Vec::new();
+    let mut offsets = Vec::new();
     while let (Some(first), Some(other)) = (first.suffix(offset), other.suffix(offset)) {
         let (a, b) = (first.first(), other.first());
         if a.leader_epoch() != b.leader_epoch() {
@@ -168,17 +167,17 @@ fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: 
                 |range: &SharedBatches| range.batch(range.epoch_end(0) - 1).next_offset();
             offset = epoch_end(&first).min(epoch_end(&other));
         } else if a.last_offset() == b.last_offset() {
-            points.push(a.last_offset());
+            offsets.push(a.last_offset());
             let Some(end) = first.common_end(&other, a.last_offset()) else {
                 break;
             };
-            points.push(end);
+            offsets.push(end);
             offset = end;
         } else {
             offset = a.last_offset().max(b.last_offset());
         }
     }
-    points
+    offsets
 }
 
 impl Checker for LogMatching {
@@ -195,12 +194,12 @@ impl Checker for LogMatching {
         let Some(log) = cx.logs.of(cx.node) else {
             return Ok(());
         };
-        let Some(held) = log.last() else {
+        let Some(stored) = log.last() else {
             return Ok(());
         };
         self.compare(
             cx.logs,
-            SeenBatch::new(cx.node, held, log.starts_at_zero()),
+            BatchDigest::new(cx.node, stored, log.starts_at_zero()),
             cx.coverage,
         )
     }
@@ -223,7 +222,7 @@ mod tests {
         harness.reject(3, Observed::Appended(&theirs));
         assert!(
             harness.observe(3, Observed::Appended(&later)).is_err(),
-            "same there, not before"
+            "the batch matches, but its prefix differs"
         );
     }
 

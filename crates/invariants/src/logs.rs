@@ -1,8 +1,8 @@
 //! The batches in the log of every replica, and the committed batches.
 //!
-//! An idle quorum writes two no-op records in each second. They are forgotten some time after a snapshot covers them on every
+//! An idle quorum writes two no-op records in each second. They are pruned some time after a snapshot covers them on every
 //! node, so the memory of the invariants does not grow with time. All other batches stay, and so do the epochs of the
-//! forgotten ones. Only their timestamps cannot be compared any more, except by LOG-2 in logs that begin at offset 0.
+//! pruned ones. Only their timestamps cannot be compared any more, except by LOG-2 in logs that begin at offset 0.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,16 +10,16 @@ use std::ops::Range;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
-use super::by_offset::ByOffset;
 pub use super::content::identity;
 use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::image_replays::ImageReplays;
 use super::observation::{Observation, Observed};
+use super::offset_map::OffsetMap;
 pub use super::replica_log::{Held, ReplicaLog};
 use super::shared_batches::SharedBatches;
 use super::unknown_records::UnknownRecords;
 
-/// At least this many records before the latest snapshots are not forgotten.
+/// At least this many records before the latest snapshots are not pruned.
 const KEPT_RECORDS: i64 = 1_000;
 
 /// The logs of all replicas, and the committed batches.
@@ -27,10 +27,10 @@ const KEPT_RECORDS: i64 = 1_000;
 pub struct Logs {
     replicas: BTreeMap<NodeId, ReplicaLog>,
     committed: Vec<CommittedBatch>,
-    /// The committed parts of long imported logs. Their significant batches are in `committed` too.
+    /// The committed parts of long imported logs. The batches that checkers must see individually are in `committed` too.
     committed_ranges: Vec<SharedBatches>,
-    /// The epochs of the forgotten no-op records.
-    forgotten: ByOffset<i32>,
+    /// The epochs of the pruned no-op records.
+    pruned_epochs: OffsetMap<i32>,
     forgotten_before: i64,
     committed_end: i64,
     imported_end: i64,
@@ -41,7 +41,8 @@ pub struct Logs {
 }
 
 impl Logs {
-    /// A node's log.
+    /// The log of `node`; `None` if the node has not been observed.
+    #[deprecated = "RENAME replica"]
     pub fn of(&self, node: NodeId) -> Option<&ReplicaLog> {
         self.replicas.get(&node)
     }
@@ -80,7 +81,9 @@ impl Logs {
 
     /// Whether every committed record was written in this run and is known, so that the committed batches give the whole state.
     pub(super) fn is_complete(&self) -> bool {
-        self.begins_at_zero() && self.committed_ranges.is_empty() && self.replays.plain().is_some()
+        self.begins_at_zero()
+            && self.committed_ranges.is_empty()
+            && self.replays.plain_history().is_some()
     }
 
     /// Whether the committed log is known from its beginning.
@@ -90,12 +93,14 @@ impl Logs {
             .is_none_or(|first| first.base_offset() == 0)
     }
 
-    /// The epoch of the committed no-op record at `offset`, if it is forgotten.
+    /// The epoch of the committed no-op record at `offset`, if it is pruned.
+    #[deprecated = "RENAME pruned_epoch_at"]
     pub fn forgotten_epoch_at(&self, offset: i64) -> Option<i32> {
-        self.forgotten.at(offset)
+        self.pruned_epochs.at(offset)
     }
 
     /// Before this offset, batches of no-op records can be missing, among the committed ones and in each log.
+    #[deprecated = "RENAME pruned_before"]
     pub fn forgotten_before(&self) -> i64 {
         self.forgotten_before
     }
@@ -138,28 +143,28 @@ impl Logs {
                 log.high_watermark = Some(offset);
                 let first_new = self.committed.len();
                 if offset <= self.imported_end
-                    && log.held.is_empty()
+                    && log.entries.is_empty()
                     && log.ranges.is_empty()
                     && self.committed_end == 0
                 {
                     // The node has only an imported snapshot, which gives no information about the batches.
                     return first_new;
                 }
-                let is_old = |held: &Held| held.batch.base_offset() < self.committed_end;
-                let new = log.held[partition_point_near_end(&log.held, is_old)..].iter();
-                for held in new.take_while(|held| held.batch.last_offset() < offset) {
-                    let batch = CommittedBatch::new(held.batch.clone(), self.committed.last());
+                let is_old = |entry: &Held| entry.batch.base_offset() < self.committed_end;
+                let new = log.entries[partition_point_near_end(&log.entries, is_old)..].iter();
+                for entry in new.take_while(|entry| entry.batch.last_offset() < offset) {
+                    let batch = CommittedBatch::new(entry.batch.clone(), self.committed.last());
                     self.committed.push(batch);
                 }
                 for range in &log.ranges {
-                    if let Some(new) = between(&range.batches, self.committed_end..offset) {
+                    if let Some(new) = batches_within(&range.batches, self.committed_end..offset) {
                         self.committed.extend(new.significant());
                         self.committed[first_new..].sort_by_key(|batch| batch.base_offset());
                         self.committed_ranges.push(new);
                     }
                 }
                 self.committed_end = self.committed_end.max(offset);
-                self.unknown_records.committed(&self.committed[first_new..]);
+                self.unknown_records.on_commit(&self.committed[first_new..]);
                 return first_new;
             }
             Observed::LogBegins(begin) => {
@@ -167,20 +172,20 @@ impl Logs {
                 if log.snapshot_end.replace(end).is_none() {
                     self.imported_end = self.imported_end.max(end);
                 }
-                self.forget_no_ops();
+                self.prune();
             }
             // Without the beginning of the log, a replay cannot be compared with anything.
             _ if !self.begins_at_zero() => {}
-            what => {
+            event => {
                 self.replays
-                    .observe(&self.committed, &self.committed_ranges, &what);
+                    .observe(&self.committed, &self.committed_ranges, &event);
                 self.unknown_records.observe(observation, &mut self.replays);
             }
         }
         self.committed.len()
     }
 
-    fn forget_no_ops(&mut self) {
+    fn prune(&mut self) {
         let ends = self.replicas.values().filter_map(|log| log.snapshot_end);
         let end = ends
             .fold(self.committed_end, i64::min)
@@ -189,8 +194,8 @@ impl Logs {
             return;
         }
         let from = std::mem::replace(&mut self.forgotten_before, end);
-        for batch in forget(&mut self.committed, |batch| batch, from..end) {
-            self.forgotten.push(
+        for batch in prune_no_ops(&mut self.committed, |batch| batch, from..end) {
+            self.pruned_epochs.push(
                 batch.base_offset()..batch.next_offset(),
                 batch.leader_epoch(),
             );
@@ -199,20 +204,20 @@ impl Logs {
             // LOG-1 has not compared the later batches yet.
             let end = end.min(log.high_watermark.unwrap_or(0));
             let from = std::mem::replace(&mut log.forgotten_before, end);
-            forget(&mut log.held, |held| &held.batch, from..end);
+            prune_no_ops(&mut log.entries, |entry| &entry.batch, from..end);
         }
     }
 }
 
 /// The batches that lie completely within these offsets.
-fn between(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches> {
+fn batches_within(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches> {
     let later = batches.suffix(offsets.start)?;
     let first = usize::from(later.first().base_offset() < offsets.start);
     later.slice(first..later.index_at(offsets.end))
 }
 
 /// Removes and returns the no-op batches at these offsets. The first and the last batch stay, because they mark the bounds of the log.
-fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) -> Vec<T> {
+fn prune_no_ops<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) -> Vec<T> {
     let index_of = |offset| log.partition_point(|entry| batch(entry).last_offset() < offset);
     let indexes =
         index_of(offsets.start).max(1)..index_of(offsets.end).min(log.len().saturating_sub(1));

@@ -1,4 +1,4 @@
-//! LOG-3.
+//! LOG-3: a majority of the voters has every committed record.
 
 use records::NodeId;
 
@@ -24,23 +24,25 @@ impl Checker for MajorityHolds {
             return Ok(());
         };
         cx.coverage.mark();
-        let holds = |id: &&NodeId| {
+        let has_offset = |id: &&NodeId| {
             cx.logs
                 .of(**id)
                 .is_some_and(|log| log.end_offset() >= offset)
         };
-        let holding = voters.at_home.iter().filter(holds).count();
-        if holding > voters.count / 2 {
+        let current_voters = voters.at_home;
+        let replica_count = current_voters.iter().filter(has_offset).count();
+        if replica_count > voters.count / 2 {
             return Ok(());
         }
         Err(Breach::NoMajority {
             offset,
-            holding,
+            holding: replica_count,
             voters: voters.count,
         })
     }
 
-    /// A later leader can still overwrite records of earlier epochs that a majority has (Raft §5.4.2).
+    /// Checks that a leader's high watermark ends in its own epoch. A later leader can still overwrite records of earlier epochs that a
+    /// majority has (Raft §5.4.2).
     #[inline]
     fn inspect(&mut self, cx: &mut Context<'_>, event: &Inspection<'_>) -> Result<(), Breach> {
         let Inspection::Committed { offset, epoch } = *event else {
@@ -103,11 +105,11 @@ mod tests {
         harness.accept(1, commits(1, &ids));
         assert!(
             harness.observe(1, commits(2, &ids)).is_err(),
-            "one offset more"
+            "no voter has the offset"
         );
         assert!(
             harness.observe(1, commits(1, &ids[..2])).is_err(),
-            "the third has another disk now"
+            "voter 3 has a new directory id"
         );
     }
 }

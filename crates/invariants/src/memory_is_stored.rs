@@ -1,4 +1,4 @@
-//! DUR-2.
+//! DUR-2: the election state and the log end offset in memory match the durable files.
 
 use super::observation::ElectionState;
 use super::{Breach, Checker, Context, Observed};

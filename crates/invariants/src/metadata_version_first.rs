@@ -1,4 +1,4 @@
-//! BOOT-1.
+//! BOOT-1: the first committed metadata record sets metadata.version.
 
 use std::collections::BTreeMap;
 
@@ -12,20 +12,20 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 
 /// The first committed metadata record must set metadata.version.
 ///
-/// This follows the committed records, to know the records of an open transaction, and whether metadata.version has
+/// The checker follows the committed records. It tracks the open transaction, and whether metadata.version has
 /// been set. An activation is checked when all its records are committed.
 #[derive(Clone, Debug, Default)]
 pub struct MetadataVersionFirst {
     has_version: bool,
     /// Whether the committed log begins after offset 0, so that a snapshot replaces the earlier records.
     starts_after_zero: bool,
-    open: Option<OpenTransaction>,
+    transaction: Option<OpenTransaction>,
     /// The offset after the last committed batch that was observed.
     next_offset: i64,
     /// The nodes whose controllers loaded a snapshot, and whether that snapshot sets metadata.version.
     snapshots: BTreeMap<NodeId, SnapshotContent>,
     /// Nodes whose activation is not checked yet: the epoch, and the log end offset after the activation.
-    pending: BTreeMap<NodeId, (i32, i64)>,
+    pending_activations: BTreeMap<NodeId, (i32, i64)>,
 }
 
 /// The effects of an open transaction.
@@ -47,7 +47,7 @@ impl Checker for MetadataVersionFirst {
         match *event {
             Observed::Started => {
                 self.snapshots.remove(&cx.node);
-                self.pending.remove(&cx.node);
+                self.pending_activations.remove(&cx.node);
                 Ok(())
             }
             Observed::SnapshotLoaded(content) => {
@@ -55,30 +55,34 @@ impl Checker for MetadataVersionFirst {
                 Ok(())
             }
             Observed::Activated(activation) => {
-                self.pending
+                self.pending_activations
                     .insert(cx.node, (activation.epoch, activation.end_offset));
                 self.check_activation(cx.logs, cx.node, cx.coverage)
             }
             Observed::Committed(batch) => {
                 cx.coverage
                     .mark_if(!batch.is_control() && cx.logs.begins_at_zero());
-                self.committed(cx.node, batch)
+                self.on_commit(cx.node, batch)
             }
             Observed::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
             Observed::Appended(batch) => {
                 // Another epoch has taken the offsets of records that were never appended.
-                let is_overtaken = |(epoch, end): &(i32, i64)| {
+                let is_superseded = |(epoch, end): &(i32, i64)| {
                     batch.leader_epoch() > *epoch && batch.base_offset() < *end
                 };
-                if self.pending.get(&cx.node).is_some_and(is_overtaken) {
-                    self.pending.remove(&cx.node);
+                if self
+                    .pending_activations
+                    .get(&cx.node)
+                    .is_some_and(is_superseded)
+                {
+                    self.pending_activations.remove(&cx.node);
                 }
                 Ok(())
             }
             Observed::Truncated(_) => {
                 // The node has lost the records of its activation, or will lose them. A later write is not its first
                 // one any more.
-                self.pending.remove(&cx.node);
+                self.pending_activations.remove(&cx.node);
                 Ok(())
             }
             _ => Ok(()),
@@ -102,7 +106,7 @@ impl MetadataVersionFirst {
         node: NodeId,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let Some((epoch, end_offset)) = self.pending.get(&node).copied() else {
+        let Some((epoch, end_offset)) = self.pending_activations.get(&node).copied() else {
             return Ok(());
         };
         let high_watermark = logs
@@ -113,11 +117,14 @@ impl MetadataVersionFirst {
         }
         // The batches below this high watermark are observed immediately after it.
         let unobserved = from_offset(logs.committed(), self.next_offset);
-        let open = self.open.as_ref().is_some_and(|open| open.has_version);
+        let has_pending_version = self
+            .transaction
+            .as_ref()
+            .is_some_and(|transaction| transaction.has_version);
         let is_version_imminent = unobserved
             .iter()
-            .any(|batch| sets_version(batch) || open && ends_transaction(batch));
-        self.pending.remove(&node);
+            .any(|batch| sets_version(batch) || has_pending_version && ends_transaction(batch));
+        self.pending_activations.remove(&node);
         coverage.mark();
         if is_version_imminent || self.has_version_on(node) {
             return Ok(());
@@ -125,7 +132,7 @@ impl MetadataVersionFirst {
         Err(Breach::ActiveWithoutVersion { epoch, end_offset })
     }
 
-    fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
+    fn on_commit(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
         self.starts_after_zero |= self.next_offset == 0 && batch.base_offset() > 0;
         self.next_offset = batch.next_offset();
         batch
@@ -140,24 +147,29 @@ impl MetadataVersionFirst {
         record: &VersionedRecord,
     ) -> Result<(), Breach> {
         match &record.record {
-            MetadataRecord::BeginTransaction(_) => self.open = Some(OpenTransaction::default()),
-            MetadataRecord::AbortTransaction(_) => self.open = None,
+            MetadataRecord::BeginTransaction(_) => {
+                self.transaction = Some(OpenTransaction::default())
+            }
+            MetadataRecord::AbortTransaction(_) => self.transaction = None,
             MetadataRecord::EndTransaction(_) => {
-                let open = self.open.take().unwrap_or_default();
-                self.has_version |= open.has_version;
-                return open.breach.map_or(Ok(()), Err);
+                let transaction = self.transaction.take().unwrap_or_default();
+                self.has_version |= transaction.has_version;
+                return transaction.breach.map_or(Ok(()), Err);
             }
             other => {
                 let has_version = self.has_version_on(node)
-                    || self.open.as_ref().is_some_and(|open| open.has_version);
+                    || self
+                        .transaction
+                        .as_ref()
+                        .is_some_and(|transaction| transaction.has_version);
                 let is_version_record = sets_metadata_version(record);
                 let breach = (!has_version && !is_version_record).then(|| {
                     let record = other.kind().name();
                     Breach::RecordBeforeVersion { record, offset }
                 });
-                if let Some(open) = &mut self.open {
-                    open.has_version |= is_version_record;
-                    open.breach = open.breach.take().or(breach);
+                if let Some(transaction) = &mut self.transaction {
+                    transaction.has_version |= is_version_record;
+                    transaction.breach = transaction.breach.take().or(breach);
                 } else {
                     self.has_version |= is_version_record;
                     return breach.map_or(Ok(()), Err);
@@ -187,7 +199,7 @@ mod tests {
     use crate::SourceKind;
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
 
-    fn active(end_offset: i64) -> ObservedActivation {
+    fn activation(end_offset: i64) -> ObservedActivation {
         ObservedActivation {
             epoch: 1,
             source: SourceKind::None,
@@ -199,60 +211,56 @@ mod tests {
     }
 
     /// One node appends and commits these batches.
-    fn committed(
+    fn commit(
         batches: &[&[VersionedRecord]],
     ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
         let mut harness = Harness::default();
-        let mut at = 0;
+        let mut offset = 0;
         for records in batches {
-            let batch = data(at, 1, records);
-            at = batch.next_offset();
+            let batch = data(offset, 1, records);
+            offset = batch.next_offset();
             harness.append(1, &batch);
         }
-        let outcome = harness.observe(1, Observed::HighWatermark(at));
+        let outcome = harness.observe(1, Observed::HighWatermark(offset));
         (harness, outcome)
     }
 
     #[test]
-    fn active_over_a_log_without_metadata_version() {
-        let (mut harness, outcome) = committed(&[]);
+    fn activation_without_metadata_version_is_rejected() {
+        let (mut harness, outcome) = commit(&[]);
         assert_eq!(outcome, Ok(()));
-        harness.reject(1, Observed::Activated(&active(0)));
+        harness.reject(1, Observed::Activated(&activation(0)));
     }
 
     #[test]
-    fn not_checked_before_its_first_write_is_committed() {
+    fn an_activation_is_checked_only_after_its_records_are_committed() {
         let mut harness = Harness::<MetadataVersionFirst>::default();
         let batch = data(0, 1, &[metadata_version(20)]);
         harness.append(1, &batch);
-        harness.accept(1, Observed::Activated(&active(1)));
+        harness.accept(1, Observed::Activated(&activation(1)));
         harness.accept(1, Observed::HighWatermark(0));
         harness.accept(1, Observed::HighWatermark(1));
     }
 
     #[test]
-    fn another_record_comes_first() {
-        assert!(committed(&[&[no_op()]]).1.is_err());
+    fn a_record_before_metadata_version_is_rejected() {
+        assert!(commit(&[&[no_op()]]).1.is_err());
         assert!(
-            committed(&[&[begin(), no_op(), metadata_version(20), end()]])
+            commit(&[&[begin(), no_op(), metadata_version(20), end()]])
                 .1
                 .is_err()
         );
-        let aborted = committed(&[
+        let aborted = commit(&[
             &[begin(), no_op(), abort()],
             &[metadata_version(20), no_op()],
         ]);
-        assert_eq!(
-            aborted.1,
-            Ok(()),
-            "what an aborted transaction held does not count"
-        );
+        assert_eq!(aborted.1, Ok(()), "aborted records are ignored");
     }
 
     /// Only the snapshot has the records before the start of such a log.
     #[test]
     fn a_log_whose_beginning_was_deleted() {
-        for (content, holds) in [
+        for (content, is_valid) in [
             (SnapshotContent::WithMetadataVersion, true),
             (SnapshotContent::WithoutMetadataVersion, false),
         ] {
@@ -261,18 +269,18 @@ mod tests {
             harness.append(1, &batch);
             harness.accept(1, Observed::HighWatermark(81));
             harness.accept(1, Observed::SnapshotLoaded(content));
-            let result = harness.observe(1, Observed::Activated(&active(81)));
-            assert_eq!(result.is_ok(), holds, "{result:?}");
+            let result = harness.observe(1, Observed::Activated(&activation(81)));
+            assert_eq!(result.is_ok(), is_valid, "{result:?}");
         }
     }
 
     #[test]
     fn an_aborted_transaction_sets_nothing() {
-        let (mut harness, outcome) = committed(&[&[begin(), metadata_version(20), abort()]]);
+        let (mut harness, outcome) = commit(&[&[begin(), metadata_version(20), abort()]]);
         assert_eq!(outcome, Ok(()));
         assert!(harness.observe(1, Observed::HighWatermark(3)).is_ok());
         assert!(
-            committed(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
+            commit(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
                 .1
                 .is_err()
         );
@@ -281,9 +289,9 @@ mod tests {
     #[test]
     fn a_snapshot_may_set_the_version() {
         let mut harness = Harness::<MetadataVersionFirst>::default();
-        let with = SnapshotContent::WithMetadataVersion;
-        harness.accept(1, Observed::SnapshotLoaded(with));
+        let content = SnapshotContent::WithMetadataVersion;
+        harness.accept(1, Observed::SnapshotLoaded(content));
         harness.accept(1, Observed::HighWatermark(0));
-        harness.accept(1, Observed::Activated(&active(0)));
+        harness.accept(1, Observed::Activated(&activation(0)));
     }
 }

@@ -1,4 +1,4 @@
-//! LDR-2.
+//! LDR-2: the epoch of a replica never decreases.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,7 @@ impl Checker for MonotonicEpoch {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         let node = cx.node;
-        let (place, epochs, epoch) = match *event {
+        let (location, epochs, epoch) = match *event {
             Observed::DiskReplaced => {
                 self.in_memory.remove(&node);
                 self.on_disk.remove(&node);
@@ -32,12 +32,12 @@ impl Checker for MonotonicEpoch {
             Observed::Election { epoch, .. } => ("quorum-state", &mut self.on_disk, epoch),
             _ => return Ok(()),
         };
-        let before = epochs.insert(node, epoch);
-        cx.coverage.mark_if(before.is_some());
-        match before {
-            Some(before) if before > epoch => Err(Breach::EpochDecreased {
-                place,
-                from: before,
+        let previous = epochs.insert(node, epoch);
+        cx.coverage.mark_if(previous.is_some());
+        match previous {
+            Some(previous) if previous > epoch => Err(Breach::EpochDecreased {
+                place: location,
+                from: previous,
                 to: epoch,
             }),
             _ => Ok(()),
@@ -51,7 +51,7 @@ mod tests {
     use crate::testing::Harness;
 
     #[test]
-    fn an_epoch_that_goes_down_anywhere() {
+    fn the_epoch_must_not_decrease_in_memory_or_on_disk() {
         let mut harness = Harness::<MonotonicEpoch>::default();
         let on_disk = |epoch| Observed::Election { epoch, voted: None };
         harness.accept(1, Observed::Epoch(3));
@@ -61,7 +61,7 @@ mod tests {
         harness.accept(1, Observed::Started);
         assert!(
             harness.observe(1, Observed::Epoch(2)).is_err(),
-            "not even across processes"
+            "a restart must not lower the epoch"
         );
         harness.accept(1, Observed::DiskReplaced);
         harness.accept(1, Observed::Epoch(0));

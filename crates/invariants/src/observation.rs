@@ -23,6 +23,7 @@ use crate::config_value::redact_if_secret;
 #[derive(Clone, Copy, Debug)]
 pub struct Observation<'a> {
     pub node: NodeId,
+    /// The event that occurred.
     pub what: Observed<'a>,
 }
 
@@ -87,6 +88,7 @@ pub enum Observed<'a> {
     Asked {
         /// Pairs the request with its response.
         number: u32,
+        /// The requested change.
         wish: &'a AdminChange,
     },
     /// An administrator received the response to this request.
@@ -102,7 +104,7 @@ pub enum Observed<'a> {
         /// The process that will receive it.
         server: &'a Server,
     },
-    /// In a strict run, the response to that request arrived.
+    /// In a strict run, the response to a [`Self::Requested`] request arrived.
     Responded { number: u32, response: &'a Response },
     /// A client received the finalized features from a node.
     ToldFeatures {
@@ -170,7 +172,7 @@ pub struct Leadership {
     pub is_voter: bool,
 }
 
-/// The options of the storage tool, and what it wrote.
+/// The options of the storage tool, and the content that it wrote.
 #[derive(Clone, Copy, Debug)]
 pub struct FormattedDisk<'a> {
     /// The voters of the new quorum.
@@ -214,19 +216,21 @@ impl fmt::Display for AdminChange {
     }
 }
 
-/// What a response implies about the requested change.
+/// The outcome of an admin request, according to its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME AdminOutcome"]
 pub enum Answer {
     /// The change was made.
     Confirmed,
     /// The change will not be made.
     Refused,
-    /// The change may or may not be made.
+    /// The response is inconclusive, as after a timeout: the change may or may not be made.
     SaysNothing,
 }
 
 impl Answer {
     /// The meaning of the error code of a whole response.
+    #[deprecated = "RENAME from_code"]
     pub fn of(code: Errors) -> Self {
         match code {
             Errors::NONE => Answer::Confirmed,
@@ -258,14 +262,16 @@ pub struct Voters<'a> {
 
 /// The start of a log, and its latest snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME LogStartState"]
 pub struct LogBegin {
     pub start: i64,
     /// The durable snapshot with the highest id.
     pub latest: Option<OffsetAndEpoch>,
 }
 
-/// The metadata that a node knows, and the offset up to which it knows them.
+/// A node's metadata image, with the offset of its last record.
 #[derive(Clone, Copy, Debug)]
+#[deprecated = "RENAME ObservedImage"]
 pub struct KnownUpTo<'a> {
     /// Offset of the last included record; −1 if there is none.
     pub offset: i64,

@@ -1,3 +1,5 @@
+//! Formats records and lists on a single line.
+
 use std::fmt::Write as _;
 
 use records::Uuid;
@@ -5,6 +7,7 @@ use records::visit::{Secrecy, Visitor};
 
 /// A visitor that writes the fields of a record as `{name: value, …}`.
 #[derive(Debug, Default)]
+#[deprecated = "RENAME OneLineFormatter"]
 pub struct OneLine {
     text: String,
     /// Where the next value goes, which decides whether a comma precedes it.
@@ -16,7 +19,7 @@ pub struct OneLine {
 enum Position {
     #[default]
     First,
-    Later,
+    AfterValue,
     AfterName,
 }
 
@@ -26,31 +29,31 @@ impl OneLine {
         self.text
     }
 
-    fn separate(&mut self) {
-        if self.position == Position::Later {
+    fn write_separator(&mut self) {
+        if self.position == Position::AfterValue {
             self.text.push_str(", ");
         }
-        self.position = Position::Later;
+        self.position = Position::AfterValue;
     }
 
     fn value(&mut self, value: &dyn std::fmt::Display) {
-        self.separate();
-        let written = match self.secrecy {
+        self.write_separator();
+        let result = match self.secrecy {
             Secrecy::Public => write!(self.text, "{value}"),
             Secrecy::Secret => write!(self.text, "(redacted)"),
         };
-        written.expect("writing to a string cannot fail");
+        result.expect("writing to a string cannot fail");
     }
 
     fn open(&mut self, bracket: char) {
-        self.separate();
+        self.write_separator();
         self.text.push(bracket);
         self.position = Position::First;
     }
 
     fn close(&mut self, bracket: char) {
         self.text.push(bracket);
-        self.position = Position::Later;
+        self.position = Position::AfterValue;
     }
 }
 
@@ -64,7 +67,7 @@ impl Visitor for OneLine {
     }
 
     fn field(&mut self, name: &'static str, secrecy: Secrecy) {
-        self.separate();
+        self.write_separator();
         self.text.push_str(name);
         self.text.push_str(": ");
         self.position = Position::AfterName;
@@ -80,7 +83,7 @@ impl Visitor for OneLine {
     }
 
     fn null(&mut self) {
-        self.separate();
+        self.write_separator();
         self.text.push_str("null");
     }
 

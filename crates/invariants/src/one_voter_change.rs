@@ -1,4 +1,4 @@
-//!
+//! the voter set changes by one voter at a time.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ pub struct OneVoterChange {
     /// The epoch in which each node leads.
     leader_epochs: BTreeMap<NodeId, i32>,
     /// The voter sets in the logs of the nodes, in order: the last offset of the batch, and the members.
-    sets: BTreeMap<NodeId, Vec<(i64, Members)>>,
+    voter_history: BTreeMap<NodeId, Vec<(i64, Members)>>,
 }
 
 impl Checker for OneVoterChange {
@@ -26,30 +26,34 @@ impl Checker for OneVoterChange {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let sets = self.sets.entry(cx.node).or_default();
+        let voter_history = self.voter_history.entry(cx.node).or_default();
         match *event {
             Observed::Started | Observed::DiskReplaced => {
-                sets.clear();
+                voter_history.clear();
                 self.leader_epochs.remove(&cx.node);
             }
             Observed::Leads(epoch) => {
                 self.leader_epochs.insert(cx.node, epoch);
             }
             // The log begins again at a snapshot. The voter sets before it are in no batch of this log.
-            Observed::LogStart(_) => sets.clear(),
-            Observed::Truncated(end) => sets.retain(|(offset, _)| *offset < end),
+            Observed::LogStart(_) => voter_history.clear(),
+            Observed::Truncated(end) => voter_history.retain(|(offset, _)| *offset < end),
             Observed::Appended(batch) if batch.is_control() => {
                 if let Some((_, members)) = voter_sets(batch).into_iter().next() {
                     let is_leader_append =
                         self.leader_epochs.get(&cx.node) == Some(&batch.leader_epoch());
-                    let result = match sets.last().filter(|_| is_leader_append) {
-                        Some((at, before)) => {
+                    let result = match voter_history.last().filter(|_| is_leader_append) {
+                        Some((offset, before)) => {
                             cx.coverage.mark();
-                            check_change(cx.logs, (*at, before), (batch.last_offset(), &members))
+                            check_change(
+                                cx.logs,
+                                (*offset, before),
+                                (batch.last_offset(), &members),
+                            )
                         }
                         None => Ok(()),
                     };
-                    sets.push((batch.last_offset(), members));
+                    voter_history.push((batch.last_offset(), members));
                     return result;
                 }
             }
@@ -65,17 +69,17 @@ fn check_change(
     (previous_offset, before): (i64, &Members),
     (offset, after): (i64, &Members),
 ) -> Result<(), Breach> {
-    let gone = before.iter().filter(|voter| !after.contains(voter)).count();
-    let new = after.iter().filter(|voter| !before.contains(voter)).count();
-    if gone + new > 1 {
+    let removed_count = before.iter().filter(|voter| !after.contains(voter)).count();
+    let added_count = after.iter().filter(|voter| !before.contains(voter)).count();
+    if removed_count + added_count > 1 {
         return Err(Breach::SeveralVoterChanges {
             offset,
             before: previous_offset,
-            new,
-            gone,
+            new: added_count,
+            gone: removed_count,
         });
     }
-    if gone + new > 0 && previous_offset >= logs.committed_end() {
+    if removed_count + added_count > 0 && previous_offset >= logs.committed_end() {
         return Err(Breach::VoterChangeTooEarly {
             offset,
             before: previous_offset,
@@ -92,11 +96,11 @@ mod tests {
     /// Between the two sets, a snapshot replaced the log, with changes that no batch of this log shows.
     #[test]
     fn voter_sets_before_and_after_a_snapshot() {
-        let after = |what: Option<Observed<'_>>| {
+        let after = |event: Option<Observed<'_>>| {
             let mut harness = Harness::<OneVoterChange>::default();
             harness.append(1, &voters(0, 1, &[1, 2, 3]));
-            if let Some(what) = what {
-                harness.accept(1, what);
+            if let Some(event) = event {
+                harness.accept(1, event);
             }
             harness.accept(1, Observed::Leads(3));
             harness.observe(1, Observed::Appended(&voters(9, 3, &[1])))
@@ -114,7 +118,7 @@ mod tests {
         assert_eq!(
             harness.observe(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
             Ok(()),
-            "a follower copies"
+            "a follower only replicates"
         );
         let mut other = Harness::<OneVoterChange>::default();
         other.accept(1, Observed::Leads(3));

@@ -1,4 +1,4 @@
-//! BRK-3.
+//! BRK-3: the leader, the ISR and the epochs of every partition are consistent.
 
 use std::collections::BTreeSet;
 
@@ -16,15 +16,15 @@ const RECOVERING: i8 = 1;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Partitions {
     has_brokers: bool,
-    /// Whether a release has run that elects the last known leader while it registers, and is still fenced.
+    /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
     elects_fenced: bool,
     /// Whether a release has run that leaves the partitions unchanged if a new process replaces an unfenced one.
     keeps_leaders: bool,
-    /// The brokers that were replaced in this way, until they are unfenced.
-    replaced: BTreeSet<i32>,
-    /// The number of states that were accepted only because of these two behaviours.
-    pub(super) excused: usize,
-    last: Option<(i64, MetadataImage)>,
+    /// The unfenced brokers that a new process replaced under `keeps_leaders`, until they are unfenced again.
+    replaced_brokers: BTreeSet<i32>,
+    /// The number of states that were accepted only because of `elects_fenced` or `keeps_leaders`.
+    pub(super) tolerated_states: usize,
+    last_image: Option<(i64, MetadataImage)>,
 }
 
 impl Checker for Partitions {
@@ -37,23 +37,25 @@ impl Checker for Partitions {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        if let Observed::Image(known) = *event
+        if let Observed::Image(view) = *event
             && self.has_brokers
         {
-            let rules = &known.rules.replication;
+            let rules = &view.rules.replication;
             self.elects_fenced |= rules.last_known_leader == LastKnownLeader::EvenIfFenced;
             self.keeps_leaders |= rules.new_incarnation == NewIncarnation::UncleanWithElrRecords;
         }
         match *event {
             Observed::BrokerStarted { .. } => self.has_brokers = true,
-            Observed::Image(known)
+            Observed::Image(view)
                 if self.has_brokers
-                    && self.last.as_ref().is_none_or(|(at, _)| *at < known.offset) =>
+                    && self
+                        .last_image
+                        .as_ref()
+                        .is_none_or(|(at, _)| *at < view.offset) =>
             {
-                let before = self.last.replace((known.offset, known.image.clone()));
-                if let Some((_, before)) = before.filter(|(_, before)| before.hash() != known.hash)
-                {
-                    return self.compare(&before, known.image, known.offset, cx.coverage);
+                let before = self.last_image.replace((view.offset, view.image.clone()));
+                if let Some((_, before)) = before.filter(|(_, before)| before.hash() != view.hash) {
+                    return self.compare(&before, view.image, view.offset, cx.coverage);
                 }
             }
             _ => {}
@@ -87,15 +89,16 @@ impl Partitions {
         };
         let is_replaced =
             |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(after, **id);
-        self.replaced
+        self.replaced_brokers
             .extend(unfenced_before.iter().filter(is_replaced));
-        self.replaced.retain(|id| !unfenced_after.contains(id));
-        self.excused += self.replaced.len();
-        unfenced_after.extend(&self.replaced);
+        self.replaced_brokers
+            .retain(|id| !unfenced_after.contains(id));
+        self.tolerated_states += self.replaced_brokers.len();
+        unfenced_after.extend(&self.replaced_brokers);
         let fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
         for topic in after.topics().iter() {
             let old_topic = before.topics().with_id(topic.id());
-            // Images share what has not changed.
+            // An unchanged topic is the same allocation in both images.
             if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
                 continue;
             }
@@ -105,20 +108,20 @@ impl Partitions {
                     continue;
                 }
                 coverage.mark();
-                let is_excused = self.elects_fenced
+                let is_tolerated = self.elects_fenced
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];
                 let error = state_error(new, &unfenced_after);
-                self.excused += usize::from(is_excused && error.is_some());
-                if let Some(what) = error
-                    .filter(|_| !is_excused)
+                self.tolerated_states += usize::from(is_tolerated && error.is_some());
+                if let Some(reason) = error
+                    .filter(|_| !is_tolerated)
                     .or_else(|| change_error(old?, new))
                 {
                     let partition = format!("{}-{}", topic.name(), new.partition_id);
                     return Err(Breach::PartitionState {
                         partition,
                         offset,
-                        what,
+                        what: reason,
                     });
                 }
             }
@@ -203,14 +206,17 @@ mod tests {
         let error =
             |leader, isr: &[i32]| state_error(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
         assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
-        for (leader, isr, words) in [
+        for (leader, isr, expected_text) in [
             (1, &[1, 4][..], "no replica"),
             (1, &[1, 1], "twice"),
             (2, &[1], "not in its ISR"),
             (3, &[3], "leader is fenced"),
             (1, &[1, 3], "a fenced broker"),
         ] {
-            assert!(error(leader, isr).unwrap().contains(words), "{words}");
+            assert!(
+                error(leader, isr).unwrap().contains(expected_text),
+                "{expected_text}"
+            );
         }
         let both = PartitionRecord {
             eligible_leader_replicas: Some(vec![1]),
@@ -228,15 +234,15 @@ mod tests {
             )
         };
         assert_eq!(error(2, &[2], (6, 8)), None);
-        for (leader, isr, epochs, words) in [
+        for (leader, isr, epochs, expected_text) in [
             (1, &[1][..], (4, 8), "decreased"),
             (1, &[1], (5, 7), "partition epoch"),
             (2, &[2], (5, 8), "leader epoch"),
             (3, &[3], (6, 8), "unclean"),
         ] {
             assert!(
-                error(leader, isr, epochs).unwrap().contains(words),
-                "{words}"
+                error(leader, isr, epochs).unwrap().contains(expected_text),
+                "{expected_text}"
             );
         }
     }

@@ -18,7 +18,7 @@ use crate::{Breach, StrictProperty};
 const MAX_SPIN: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Pedantic(BTreeMap<NodeId, Process>);
+pub(crate) struct PedanticChecks(BTreeMap<NodeId, Process>);
 
 #[derive(Clone, Debug, Default)]
 struct Process {
@@ -31,8 +31,8 @@ struct Process {
     image: MetadataImage,
 }
 
-impl Pedantic {
-    pub(crate) fn process_starts(&mut self, id: NodeId) {
+impl PedanticChecks {
+    pub(crate) fn on_process_start(&mut self, id: NodeId) {
         self.0.remove(&id);
     }
 
@@ -74,9 +74,9 @@ impl Pedantic {
 
 impl Process {
     fn check_spin(&mut self, now: Time, node: NodeView<'_>) -> Result<(), Breach> {
-        let (then, was_spinning) =
+        let (previous_time, was_spinning) =
             std::mem::replace(&mut self.last_event, (now, node.is_spinning()));
-        let elapsed = now.since(then);
+        let elapsed = now.since(previous_time);
         self.excess_spin = if was_spinning {
             self.excess_spin + elapsed
         } else {
@@ -91,7 +91,7 @@ impl Process {
         }
     }
 
-    /// `None` unless the request is a pre-vote that a follower of a resigned leader has no reason to refuse.
+    /// Checks that a follower of a resigned leader grants a pre-vote to an up-to-date candidate. Returns `None` for any other request.
     fn check_handover(&mut self, node: NodeView<'_>) -> Option<Result<(), Breach>> {
         let (request, epoch) = (node.handled_request()?, node.epoch());
         if (request.error, request.epoch, node.role())

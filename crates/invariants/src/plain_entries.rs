@@ -1,4 +1,5 @@
-//! The entries of a plain state, in records and in images. An entry is a key, and a hash of the key and the value.
+//! Converts records and images to the entries of a `PlainState`, a flat map of the metadata. An entry consists of a key, and a hash of
+//! the key and the value.
 
 use std::fmt;
 use std::hash::Hash;
@@ -12,7 +13,7 @@ use records::metadata::{
     MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, UserScramCredentialRecord,
 };
 
-/// What an entry describes.
+/// The metadata entity that an entry describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Key<Text = Arc<str>> {
     Feature(Text),
@@ -30,15 +31,15 @@ pub(crate) enum Key<Text = Arc<str>> {
 }
 
 impl Key<&str> {
-    pub(crate) fn owned(self) -> Key {
+    pub(crate) fn into_owned(self) -> Key {
         match self {
             Key::Feature(name) => Key::Feature(name.into()),
             Key::Controller(id) => Key::Controller(id),
             Key::Broker(id) => Key::Broker(id),
             Key::Fencing(id) => Key::Fencing(id),
             Key::Topic(id) => Key::Topic(id),
-            Key::Partition(topic, number) => Key::Partition(topic, number),
-            Key::Config(kind, owner, name) => Key::Config(kind, owner.into(), name.into()),
+            Key::Partition(topic, index) => Key::Partition(topic, index),
+            Key::Config(kind, resource, name) => Key::Config(kind, resource.into(), name.into()),
             Key::Credential(mechanism, user) => Key::Credential(mechanism, user.into()),
             Key::NextProducerId => Key::NextProducerId,
         }
@@ -53,8 +54,8 @@ impl fmt::Display for Key {
             Key::Broker(id) => write!(f, "the registration of broker {id}"),
             Key::Fencing(id) => write!(f, "the fencing of broker {id}"),
             Key::Topic(id) => write!(f, "topic {id}"),
-            Key::Partition(topic, number) => write!(f, "a partition of topic {topic}: {number}"),
-            Key::Config(kind, owner, name) => write!(f, "config of {kind} `{owner}`: {name}"),
+            Key::Partition(topic, index) => write!(f, "a partition of topic {topic}: {index}"),
+            Key::Config(kind, resource, name) => write!(f, "config of {kind} `{resource}`: {name}"),
             Key::Credential(mechanism, user) => write!(f, "credential {mechanism} of user {user}"),
             Key::NextProducerId => f.write_str("the next producer id"),
         }
@@ -146,8 +147,8 @@ pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
             emit(Key::Partition(topic.id(), record.partition_id), (), visit);
         }
     }
-    for (kind, owner, name, value) in image.configs().iter() {
-        emit(Key::Config(kind, owner, name), value, visit);
+    for (kind, resource, name, value) in image.configs().iter() {
+        emit(Key::Config(kind, resource, name), value, visit);
     }
     for record in image.scram().iter() {
         visit_credential(record, visit);

@@ -1,6 +1,6 @@
 //! [`PlainState`]: the metadata as a plain map.
 //!
-//! Nodes keep their metadata in a `MetadataImage`. A mistake in it would also be in a replay that uses the same type.
+//! Nodes keep their metadata in a `MetadataImage`. A bug in that type would also be in a replay that uses the same type.
 //! This second replay shares no code with it.
 
 use std::sync::Arc;
@@ -35,7 +35,7 @@ struct Entry {
 
 impl PlainState {
     /// The state after these records of a snapshot.
-    pub(crate) fn of_records(records: &[VersionedRecord]) -> Self {
+    pub(crate) fn from_records(records: &[VersionedRecord]) -> Self {
         let mut state = PlainState::default();
         for record in records {
             state.apply(&record.record);
@@ -68,14 +68,14 @@ impl PlainState {
         if sum == self.sum {
             return None;
         }
-        let mut found = PlainState::default();
-        entries_of_image(image, &mut |key, hash| found.set(key, hash, None));
-        self.difference(&found)
+        let mut actual = PlainState::default();
+        entries_of_image(image, &mut |key, hash| actual.set(key, hash, None));
+        self.difference(&actual)
     }
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
         let topic = topic.map(Arc::from);
-        let before = self.entries.insert(key.owned(), Entry { hash, topic });
+        let before = self.entries.insert(key.into_owned(), Entry { hash, topic });
         self.sum = self
             .sum
             .wrapping_add(hash)
@@ -92,7 +92,7 @@ impl PlainState {
         let Some(topic) = self.remove(&Key::Topic(id)).and_then(|entry| entry.topic) else {
             return;
         };
-        let belongs = |key: &Key| match key {
+        let belongs_to_topic = |key: &Key| match key {
             Key::Partition(topic_id, _) => *topic_id == id,
             Key::Config(TOPIC, owner, _) => *owner == topic,
             _ => false,
@@ -105,7 +105,7 @@ impl PlainState {
             self.entries
                 .range(first..)
                 .map(|(key, _)| key.clone())
-                .take_while(belongs)
+                .take_while(belongs_to_topic)
         };
         let removed: Vec<Key> = range_starts.into_iter().flat_map(keys_from).collect();
         for key in removed {
@@ -139,23 +139,23 @@ impl PlainState {
             }
             _ => return,
         };
-        self.remove(&removed.owned());
+        self.remove(&removed.into_owned());
     }
 
-    /// The first entry in which `found` differs from this state.
-    pub(crate) fn difference(&self, found: &PlainState) -> Option<String> {
-        if self.sum == found.sum {
+    /// The first entry in which `actual` differs from this state.
+    pub(crate) fn difference(&self, actual: &PlainState) -> Option<String> {
+        if self.sum == actual.sum {
             return None;
         }
         if let Some(key) = self
             .entries
             .keys()
-            .find(|key| !found.entries.contains_key(*key))
+            .find(|key| !actual.entries.contains_key(*key))
         {
             return Some(format!("{key} is missing"));
         }
         let expected = |key| self.entries.get(key).map(|entry| entry.hash);
-        let (key, _) = found
+        let (key, _) = actual
             .entries
             .iter()
             .find(|(key, entry)| expected(*key) != Some(entry.hash))?;
@@ -166,7 +166,7 @@ impl PlainState {
     }
 }
 
-/// In a long imported log, only one state in this many is kept, because nodes stop at few of these offsets.
+/// In a long imported log, only one state in this many is kept. The others are recomputed on demand.
 const STATE_INTERVAL: usize = 4096;
 
 /// The state at every offset of the committed log.
@@ -182,13 +182,13 @@ pub(super) struct PlainHistory {
 }
 
 impl PlainHistory {
-    /// Replays the new committed batches. Few states before `shared_end` are kept.
-    pub(super) fn catch_up(&mut self, committed: &[CommittedBatch], shared_end: i64) {
+    /// Replays the new committed batches. Before `imported_end`, only one state in [`STATE_INTERVAL`] is kept.
+    pub(super) fn catch_up(&mut self, committed: &[CommittedBatch], imported_end: i64) {
         for batch in from_offset(committed, self.next_offset) {
             for (offset, record) in batch.with_offsets() {
                 if self.replay(&record.record) {
                     let is_kept =
-                        offset >= shared_end || self.states.len().is_multiple_of(STATE_INTERVAL);
+                        offset >= imported_end || self.states.len().is_multiple_of(STATE_INTERVAL);
                     self.states
                         .push((offset, is_kept.then(|| self.current.clone())));
                 }
@@ -213,28 +213,30 @@ impl PlainHistory {
 
     /// The index of the state after the record at `offset`. Records of an open transaction have no effect.
     pub(super) fn index_at(&self, offset: i64) -> usize {
-        self.states.partition_point(|(at, _)| *at <= offset)
+        self.states
+            .partition_point(|(state_offset, _)| *state_offset <= offset)
     }
 
     /// The state with this index; index 0 is the state before all records.
     pub(super) fn state(&self, committed: &[CommittedBatch], index: usize) -> PlainState {
         let states = &self.states[..index];
-        let kept = states
+        let checkpoint = states
             .iter()
             .rev()
             .find_map(|(offset, state)| Some((*offset, state.clone()?)));
-        let (Some((kept_at, current)), Some((last, _))) = (kept, states.last()) else {
+        let (Some((checkpoint_offset, current)), Some((last, _))) = (checkpoint, states.last())
+        else {
             return PlainState::default();
         };
         let mut history = PlainHistory {
             current,
             ..PlainHistory::default()
         };
-        let records = from_offset(committed, kept_at)
+        let records = from_offset(committed, checkpoint_offset)
             .iter()
             .flat_map(CommittedBatch::with_offsets);
         for (offset, record) in records.take_while(|(offset, _)| offset <= last) {
-            if offset > kept_at {
+            if offset > checkpoint_offset {
                 history.replay(&record.record);
             }
         }
@@ -262,9 +264,9 @@ mod tests {
         let committed = [super::CommittedBatch::new(data(0, 1, &log), None)];
         history.catch_up(&committed, 0);
         for (offset, level) in [(0, 20), (2, 20), (3, 20), (5, 20), (6, 22), (9, 22)] {
-            let expected = PlainState::of_records(&[metadata_version(level)]);
-            let found = history.state(&committed, history.index_at(offset));
-            assert_eq!(found, expected, "at {offset}");
+            let expected = PlainState::from_records(&[metadata_version(level)]);
+            let actual = history.state(&committed, history.index_at(offset));
+            assert_eq!(actual, expected, "at {offset}");
         }
         assert_eq!(history.index_at(-1), 0);
         assert_eq!(history.state(&committed, 0), PlainState::default());
@@ -272,12 +274,12 @@ mod tests {
 
     #[test]
     fn differences_are_named() {
-        let first = PlainState::of_records(&[metadata_version(20)]);
-        let other = PlainState::of_records(&[metadata_version(21)]);
-        let none = PlainState::default();
+        let first = PlainState::from_records(&[metadata_version(20)]);
+        let other = PlainState::from_records(&[metadata_version(21)]);
+        let empty = PlainState::default();
         assert_eq!(first.difference(&first), None);
         assert!(first.difference(&other).unwrap().contains("another value"));
-        assert!(first.difference(&none).unwrap().contains("missing"));
-        assert!(none.difference(&first).unwrap().contains("should not"));
+        assert!(first.difference(&empty).unwrap().contains("missing"));
+        assert!(empty.difference(&first).unwrap().contains("should not"));
     }
 }

@@ -9,10 +9,11 @@ use crate::violation::Violation;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProcessExit {
-    /// The exit as a violation of EXIT-1. It is reported only in a strict run, and only without an excuse.
+    /// The exit as a violation of EXIT-1. It is reported only in a strict run, and only without a justification.
     pub violation: Violation,
     pub is_refused_start: bool,
-    /// `None` if nothing that happened to this process justifies its exit.
+    /// The fault that justifies the exit; `None` if the exit is unexpected.
+    #[deprecated = "RENAME justification"]
     pub excuse: Option<ExitExcuse>,
     /// The preconditions of known failures that held for this process when it exited.
     pub circumstances: BTreeSet<Circumstance>,
@@ -21,8 +22,9 @@ pub struct ProcessExit {
 /// Why an exit does not violate EXIT-1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
+#[deprecated = "RENAME ExitJustification"]
 pub enum ExitExcuse {
-    /// A disk error or a change of its files from outside, of a kind that can cause this exit.
+    /// A disk error or an external change of the node's files, of a kind that can cause this exit.
     DiskFault,
     /// A broker could not register, because it was formatted for another cluster.
     OtherCluster,

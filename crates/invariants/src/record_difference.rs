@@ -1,4 +1,4 @@
-//! Names a record in which two images differ.
+//! Finds and describes a record in which two metadata images differ.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::one_line::OneLine;
 /// The first record that only one of the images has in its snapshot. The text begins with the type of the record.
 pub(super) fn record_difference(
     expected: &MetadataImage,
-    found: &MetadataImage,
+    actual: &MetadataImage,
     dialect: &Dialect,
 ) -> Option<String> {
     let dialect = Dialect {
@@ -22,9 +22,9 @@ pub(super) fn record_difference(
         let version = image.features().metadata_version()?;
         image.snapshot_records(version, &dialect).ok()
     };
-    let [expected, found] = [expected, found].map(|image| records(image).unwrap_or_default());
-    let missing = first_absent(&expected, &found);
-    Some(match (missing, first_absent(&found, &expected)) {
+    let [expected, actual] = [expected, actual].map(|image| records(image).unwrap_or_default());
+    let missing = first_absent(&expected, &actual);
+    Some(match (missing, first_absent(&actual, &expected)) {
         (Some(missing), Some(extra)) => format!("{missing} is missing, and the node has {extra}"),
         (Some(missing), None) => format!("{missing} is missing"),
         (None, extra) => format!("{} should not exist", extra?),
@@ -62,13 +62,9 @@ mod tests {
             });
             let config = config.map(|record| VersionedRecord::new(0, record));
             let records: Vec<_> = [metadata_version(20)].into_iter().chain(config).collect();
-replay(&records, &dialect)
-                    .apply(&record, &dialect, &mut Delta::default())
-                    .unwrap();
-            }
-            image
+            replay(&records, &dialect)
         };
-        let text = |expected, found| record_difference(&image(expected), &image(found), &dialect);
+        let text = |expected, actual| record_difference(&image(expected), &image(actual), &dialect);
         let record = "ConfigRecord {resourceType: 4, resourceName: , name: ssl.key.password, value: (redacted)}";
         assert_eq!(text(Some("a"), Some("a")), None);
         assert_eq!(text(Some("a"), None), Some(format!("{record} is missing")));

@@ -27,7 +27,7 @@ pub struct Remarks {
     pub is_strict: bool,
     /// Every spontaneous exit and every refused start, in order, even if the run is not strict.
     pub process_exits: Vec<ProcessExit>,
-    /// Why the jars of a real node could not be driven. Nothing else about the run means anything then.
+    /// The error of the JVM driver of a real Kafka node, if it failed. All other results of the run are then invalid.
     pub driver_failure: Option<String>,
     /// The first and the last moment of each circumstance of the whole cluster.
     periods: BTreeMap<Circumstance, (Time, Time)>,
@@ -37,22 +37,24 @@ impl Remarks {
     /// The circumstances at time `at`, of the cluster and of the process that last exited for the reason `exit`. If
     /// several processes exited at that moment, only their common circumstances count.
     pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
-        let exits =
-            self.process_exits.iter().rev().filter(|past| {
-                past.violation.at <= at && past.violation.breach.exit_reason() == exit
-            });
-        let last = exits.clone().next().map(|past| past.violation.at);
-        let mut held = exits
-            .take_while(|past| Some(past.violation.at) == last)
-            .map(|past| past.circumstances.clone())
-            .reduce(|common, more| &common & &more)
+        let exits = self.process_exits.iter().rev().filter(|earlier_exit| {
+            earlier_exit.violation.at <= at && earlier_exit.violation.breach.exit_reason() == exit
+        });
+        let last = exits
+            .clone()
+            .next()
+            .map(|earlier_exit| earlier_exit.violation.at);
+        let mut circumstances = exits
+            .take_while(|earlier_exit| Some(earlier_exit.violation.at) == last)
+            .map(|earlier_exit| earlier_exit.circumstances.clone())
+            .reduce(|common, next| &common & &next)
             .unwrap_or_default();
         let current = self
             .periods
             .iter()
             .filter(|(_, (from, to))| (*from..=*to).contains(&at));
-        held.extend(current.map(|(circumstance, _)| *circumstance));
-        held
+        circumstances.extend(current.map(|(circumstance, _)| *circumstance));
+        circumstances
     }
 
     pub(crate) fn begin(&mut self, now: Time, circumstance: Circumstance) {

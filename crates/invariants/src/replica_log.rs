@@ -10,6 +10,7 @@ use super::shared_batches::{CHUNK_BATCHES, SharedBatches};
 
 /// A batch in the log of a replica.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME StoredBatch"]
 pub struct Held {
     /// The batch. It shares its bytes with the disk.
     pub batch: Batch,
@@ -17,49 +18,51 @@ pub struct Held {
     pub prefix: u64,
 }
 
-/// Shared batches in the log of a replica.
+/// A range of imported batches in the log of a replica.
 #[derive(Clone)]
-pub(super) struct HeldRange {
+pub(super) struct StoredRange {
     pub(super) batches: SharedBatches,
     /// The difference between the prefix digest of a batch in this log and in its file.
-    shift: u64,
+    digest_shift: u64,
     /// The batches of the file that have been accessed, by chunk.
     chunks: Arc<Vec<OnceLock<Vec<Held>>>>,
 }
 
-impl HeldRange {
+impl StoredRange {
     fn new(batches: SharedBatches, prefix_before: u64) -> Self {
-        let shift = prefix_before.wrapping_sub(batches.sum_in_file(batches.in_file().start));
+        let digest_shift = prefix_before.wrapping_sub(batches.sum_in_file(batches.in_file().start));
         let count = batches.whole_file().count().div_ceil(CHUNK_BATCHES);
         let chunks = batches
             .memo()
-            .get_or_compute(shift, || vec![OnceLock::new(); count]);
-        HeldRange {
+            .get_or_compute(digest_shift, || vec![OnceLock::new(); count]);
+        StoredRange {
             batches,
-            shift,
+            digest_shift,
             chunks,
         }
     }
 
-    fn held(&self, index: usize) -> &Held {
+    fn entry(&self, index: usize) -> &Held {
         let index = self.batches.in_file().start + index;
         let chunk = self.chunks[index / CHUNK_BATCHES].get_or_init(|| {
             let (file, first) = (self.batches.whole_file(), index - index % CHUNK_BATCHES);
-            let mut prefix = self.shift.wrapping_add(self.batches.sum_in_file(first));
-            let held = |index| {
+            let mut prefix = self
+                .digest_shift
+                .wrapping_add(self.batches.sum_in_file(first));
+            let entry = |index| {
                 let batch = file.batch(index).clone();
                 prefix = prefix.wrapping_add(identity(&batch));
                 Held { batch, prefix }
             };
             (first..file.count().min(first + CHUNK_BATCHES))
-                .map(held)
+                .map(entry)
                 .collect()
         });
         &chunk[index % CHUNK_BATCHES]
     }
 
     pub(super) fn batch_at(&self, offset: i64) -> Option<&Held> {
-        Some(self.held(self.batches.find(offset)?))
+        Some(self.entry(self.batches.find(offset)?))
     }
 
     /// Whether both are the same batches of the same file, after the same prefix.
@@ -69,7 +72,7 @@ impl HeldRange {
     }
 }
 
-impl fmt::Debug for HeldRange {
+impl fmt::Debug for StoredRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.batches.fmt(f)
     }
@@ -80,9 +83,9 @@ impl fmt::Debug for HeldRange {
 pub struct ReplicaLog {
     start: i64,
     /// The batches that were observed one by one.
-    pub(super) held: Vec<Held>,
-    /// The batches that were observed as shared ranges. Their offsets can interleave with `held`.
-    pub(super) ranges: Vec<HeldRange>,
+    pub(super) entries: Vec<Held>,
+    /// The batches that were observed as shared ranges. Their offsets can interleave with `entries`.
+    pub(super) ranges: Vec<StoredRange>,
     pub(super) high_watermark: Option<i64>,
     /// The end of the latest durable snapshot, or 0; `None` if no process has opened the log.
     pub(super) snapshot_end: Option<i64>,
@@ -93,7 +96,7 @@ impl ReplicaLog {
     /// The offset after the last batch.
     pub fn end_offset(&self) -> i64 {
         self.last()
-            .map_or(self.start, |held| held.batch.next_offset())
+            .map_or(self.start, |entry| entry.batch.next_offset())
     }
 
     /// The start offset. A snapshot covers the earlier records.
@@ -103,15 +106,16 @@ impl ReplicaLog {
 
     /// The batch that contains `offset`. See also [`super::logs::Logs::forgotten_before`].
     pub fn batch_at(&self, offset: i64) -> Option<&Held> {
-        let at = partition_point_near_end(&self.held, |held| held.batch.last_offset() < offset);
+        let at =
+            partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset);
         let single = self
-            .held
+            .entries
             .get(at)
-            .filter(|held| held.batch.base_offset() <= offset);
+            .filter(|entry| entry.batch.base_offset() <= offset);
         single.or_else(|| self.range_at(offset)?.batch_at(offset))
     }
 
-    fn range_at(&self, offset: i64) -> Option<&HeldRange> {
+    fn range_at(&self, offset: i64) -> Option<&StoredRange> {
         self.ranges.get(
             self.ranges
                 .partition_point(|range| range.batches.last().last_offset() < offset),
@@ -125,8 +129,12 @@ impl ReplicaLog {
 
     /// The offset after the last batch for which `is_ignored` returns false.
     pub fn end_before(&self, is_ignored: impl Fn(&Batch) -> bool) -> i64 {
-        let last = self.held.iter().rev().find(|held| !is_ignored(&held.batch));
-        let end = last.map_or(self.start, |held| held.batch.next_offset());
+        let last = self
+            .entries
+            .iter()
+            .rev()
+            .find(|entry| !is_ignored(&entry.batch));
+        let end = last.map_or(self.start, |entry| entry.batch.next_offset());
         let shared = self.ranges.iter().flat_map(|range| range.batches.batches());
         let mut later = shared.rev().take_while(|batch| batch.next_offset() > end);
         later
@@ -135,7 +143,7 @@ impl ReplicaLog {
     }
 
     pub(super) fn starts_at_zero(&self) -> bool {
-        self.held
+        self.entries
             .first()
             .is_some_and(|first| first.batch.base_offset() == 0)
             || self
@@ -146,13 +154,13 @@ impl ReplicaLog {
 
     pub fn last(&self) -> Option<&Held> {
         let Some(range) = self.ranges.last() else {
-            return self.held.last();
+            return self.entries.last();
         };
-        let shared = range.held(range.batches.count() - 1);
+        let shared = range.entry(range.batches.count() - 1);
         let single = self
-            .held
+            .entries
             .last()
-            .filter(|held| held.batch.base_offset() > shared.batch.base_offset());
+            .filter(|entry| entry.batch.base_offset() > shared.batch.base_offset());
         single.or(Some(shared))
     }
 
@@ -160,7 +168,8 @@ impl ReplicaLog {
         self.high_watermark
     }
 
-    /// The prefix digest before a new batch. It is a sum of identities, so a whole range can be added in one step. Identities contain
+    /// Returns the prefix digest before `batch`, and sets the start offset if the log is empty.
+    /// The digest is a sum of batch hashes, so a whole range can be added in one step. The hashes cover
     /// offsets, so the order still counts.
     fn begin_append(&mut self, batch: &Batch) -> u64 {
         if let Some(last) = self.last() {
@@ -172,7 +181,7 @@ impl ReplicaLog {
 
     pub(super) fn append(&mut self, batch: &Batch) {
         let prefix = self.begin_append(batch).wrapping_add(identity(batch));
-        self.held.push(Held {
+        self.entries.push(Held {
             batch: batch.clone(),
             prefix,
         });
@@ -180,33 +189,33 @@ impl ReplicaLog {
 
     pub(super) fn append_shared(&mut self, batches: &SharedBatches) {
         let prefix = self.begin_append(batches.first());
-        self.ranges.push(HeldRange::new(batches.clone(), prefix));
+        self.ranges.push(StoredRange::new(batches.clone(), prefix));
     }
 
     pub(super) fn truncate(&mut self, end: i64) {
-        let keep = self
-            .held
-            .partition_point(|held| held.batch.last_offset() < end);
-        self.held.truncate(keep);
+        let kept_count = self
+            .entries
+            .partition_point(|entry| entry.batch.last_offset() < end);
+        self.entries.truncate(kept_count);
         self.narrow_ranges(|batches| batches.prefix(end));
     }
 
     pub(super) fn advance_start(&mut self, start: i64) {
-        let gone = self
-            .held
-            .partition_point(|held| held.batch.last_offset() < start);
-        self.held.drain(..gone);
+        let deleted_count = self
+            .entries
+            .partition_point(|entry| entry.batch.last_offset() < start);
+        self.entries.drain(..deleted_count);
         self.narrow_ranges(|batches| batches.suffix(start));
         self.start = start;
     }
 
     fn narrow_ranges(&mut self, part: impl Fn(&SharedBatches) -> Option<SharedBatches>) {
-        let narrowed = |range: HeldRange| {
-            Some(HeldRange {
+        let narrow = |range: StoredRange| {
+            Some(StoredRange {
                 batches: part(&range.batches)?,
                 ..range
             })
         };
-        self.ranges = self.ranges.drain(..).filter_map(narrowed).collect();
+        self.ranges = self.ranges.drain(..).filter_map(narrow).collect();
     }
 }

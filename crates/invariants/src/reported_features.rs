@@ -1,4 +1,4 @@
-//! FEAT-1.
+//! FEAT-1: the finalized features that a node reports match the committed log.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use super::{Breach, Checker, Context, Observed};
 type Levels = BTreeMap<String, i16>;
 
 /// The finalized features in a response must be those of the committed log up to some offset. A node that does not know them yet must
-/// report that.
+/// report no levels.
 ///
 /// kraft.version is not checked, because Kafka reports it before it is committed (`kraftVersion` in
 /// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
@@ -22,7 +22,7 @@ pub struct ReportedFeatures {
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,
     /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records from elsewhere.
-    incomplete: bool,
+    is_incomplete: bool,
 }
 
 impl Checker for ReportedFeatures {
@@ -35,14 +35,14 @@ impl Checker for ReportedFeatures {
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
         match *event {
-            Observed::RecordsFromZeroCheckpoint => self.incomplete = true,
+            Observed::RecordsFromZeroCheckpoint => self.is_incomplete = true,
             Observed::Committed(batch) => {
-                self.incomplete |= !cx.logs.begins_at_zero();
+                self.is_incomplete |= !cx.logs.begins_at_zero();
                 for (offset, record) in batch.with_offsets() {
                     self.replay(offset, &record.record);
                 }
             }
-            Observed::ToldFeatures { epoch, levels } if !self.incomplete => {
+            Observed::ToldFeatures { epoch, levels } if !self.is_incomplete => {
                 cx.coverage.mark();
                 return self.check_levels(epoch, levels);
             }
@@ -89,8 +89,10 @@ impl ReportedFeatures {
                 }),
             };
         };
-        let known = self.history.partition_point(|(at, _)| *at <= offset);
-        let expected = known.checked_sub(1).map(|last| &self.history[last].1);
+        let count = self
+            .history
+            .partition_point(|(change_offset, _)| *change_offset <= offset);
+        let expected = count.checked_sub(1).map(|last| &self.history[last].1);
         if expected.is_some_and(|expected| expected == levels) {
             return Ok(());
         }
@@ -105,7 +107,7 @@ mod tests {
     use super::{Observed, ReportedFeatures};
     use crate::testing::{Harness, begin, data, end, metadata_version};
 
-    fn reported(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
+    fn check_report(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
         let mut harness = Harness::<ReportedFeatures>::default();
         let log = [metadata_version(20), begin(), metadata_version(21), end()];
         harness.observe(1, Observed::Appended(&data(0, 1, &log)))?;
@@ -117,17 +119,17 @@ mod tests {
 
     #[test]
     fn features_of_a_committed_prefix_or_none() {
-        assert_eq!(reported(None, None), Ok(()));
-        assert_eq!(reported(Some(0), Some(20)), Ok(()));
-        assert_eq!(reported(Some(2), Some(20)), Ok(()));
-        assert_eq!(reported(Some(3), Some(21)), Ok(()));
+        assert_eq!(check_report(None, None), Ok(()));
+        assert_eq!(check_report(Some(0), Some(20)), Ok(()));
+        assert_eq!(check_report(Some(2), Some(20)), Ok(()));
+        assert_eq!(check_report(Some(3), Some(21)), Ok(()));
         for (epoch, level) in [
             (None, Some(7)),
             (Some(0), Some(21)),
             (Some(2), Some(21)),
             (Some(3), None),
         ] {
-            assert!(reported(epoch, level).is_err(), "{epoch:?} {level:?}");
+            assert!(check_report(epoch, level).is_err(), "{epoch:?} {level:?}");
         }
     }
 }

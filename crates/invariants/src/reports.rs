@@ -1,4 +1,5 @@
-//! [`Reports`]: the violations of a run.
+//! [`Reports`] collects and deduplicates the violations of a run. A violation is unhashed if run hashes omit it, which keeps the hashes
+//! of stored runs valid.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -12,7 +13,7 @@ use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Circumstance, is_unhashed_exit};
 use crate::remarks::{Remarks, Skip};
 use crate::signature::signature;
-use crate::strict::exits::excuse;
+use crate::strict::exits::justification;
 use crate::violation::{Definition, Violation};
 use crate::{ExitExcuse, ProcessExit, StrictProperty};
 
@@ -38,7 +39,7 @@ impl fmt::Debug for Reports {
 }
 
 impl Reports {
-    /// Returns whether [`Self::violations`] has grown.
+    /// Records a violation. Returns whether it was added to [`Self::violations`].
     pub(crate) fn add(
         &mut self,
         at: Time,
@@ -54,14 +55,16 @@ impl Reports {
         {
             self.remarks.last_symptom.insert(id, at);
         }
-        let has_id = |list: &[Violation]| list.iter().any(|known| known.id == id);
+        let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {
             // A failure that a baseline shares, or that the user accepts, must not hide a different failure of the same invariant.
             if self.remarks.skipped.contains(&Skip::RealNode) {
-                let later = Violation::new(at, node, definition, breach);
-                let mut known = self.violations.iter().chain(&self.remarks.exits);
-                if known.all(|known| known.id != id || signature(known) != signature(&later)) {
-                    self.remarks.exits.push(later);
+                let new_violation = Violation::new(at, node, definition, breach);
+                let mut other = self.violations.iter().chain(&self.remarks.exits);
+                if other
+                    .all(|other| other.id != id || signature(other) != signature(&new_violation))
+                {
+                    self.remarks.exits.push(new_violation);
                 }
             }
             return false;
@@ -89,7 +92,7 @@ impl Reports {
         self.remarks.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
-            excuse: excuse(exit),
+            excuse: justification(exit),
             circumstances: exit.circumstances.clone(),
         });
     }
@@ -107,16 +110,16 @@ impl Reports {
             return None;
         }
         let new = &last.violation;
-        let has_reason = |known: &Violation| known.breach.exit_reason() == Some(exit.reason);
-        let is_repeated = earlier.iter().any(|known| {
-            known.excuse.is_none()
-                && known.violation.node == new.node
-                && has_reason(&known.violation)
-                && without_restart(&known.circumstances).eq(without_restart(&last.circumstances))
+        let has_reason = |other: &Violation| other.breach.exit_reason() == Some(exit.reason);
+        let is_repeated = earlier.iter().any(|other| {
+            other.excuse.is_none()
+                && other.violation.node == new.node
+                && has_reason(&other.violation)
+                && without_restart(&other.circumstances).eq(without_restart(&last.circumstances))
         });
         let can_be_hashed = !self.unhashed_nodes.contains(&node) && !is_unhashed(exit);
         let is_journaled =
-            if can_be_hashed && self.violations.iter().all(|known| known.id != new.id) {
+            if can_be_hashed && self.violations.iter().all(|other| other.id != new.id) {
                 self.violations.push(new.clone());
                 true
             } else if is_repeated {
@@ -141,8 +144,10 @@ fn is_unhashed(exit: &Exit) -> bool {
 }
 
 /// Drops the restart from the circumstances, so that all exits of a crash loop count as one failure.
-fn without_restart(held: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
-    held.iter().filter(|held| **held != Circumstance::Restart)
+fn without_restart(circumstances: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
+    circumstances
+        .iter()
+        .filter(|item| **item != Circumstance::Restart)
 }
 
 #[cfg(test)]
@@ -150,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn with_real_nodes_an_invariant_reports_each_way_to_fail_once() {
+    fn with_real_nodes_each_signature_is_reported_once() {
         let mut reports = Reports::default();
         reports.remarks.skipped.insert(Skip::RealNode);
         for request in [

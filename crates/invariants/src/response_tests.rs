@@ -1,4 +1,4 @@
-//! Tests of LIN-2, which needs all checkers of a strict run.
+//! Tests of LIN-2, which compares admin responses with the reference model.
 
 use image::parts::configs::BROKER;
 use raft::message::Errors;
@@ -18,40 +18,40 @@ struct Harness(Invariants);
 impl Harness {
     fn send(&mut self, number: u32, request: &Request) -> Result<(), Symptom> {
         let server = &Server::new(NodeId(1), Release::V4_4_0);
-        let requested = Observed::Requested {
+        let event = Observed::Requested {
             number,
             request,
             server,
         };
-        self.observe(1, requested)
+        self.observe(1, event)
     }
 
     fn observe(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
         let node = NodeId(node);
         self.0
             .observe(determinism::Time::ZERO, &Observation { node, what });
-        let found = self
+        let violation = self
             .0
             .violations()
             .iter()
             .find(|violation| violation.id == "LIN-2");
-        found.map_or(Ok(()), |violation| Err(violation.breach.symptom()))
+        violation.map_or(Ok(()), |violation| Err(violation.breach.symptom()))
     }
 }
 
 #[test]
 fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
-    let min_isr = |owner: &str, value: Option<&str>| {
+    let min_isr = |broker: &str, value: Option<&str>| {
         let record = ConfigRecord {
             resource_type: BROKER,
-            resource_name: owner.to_owned(),
+            resource_name: broker.to_owned(),
             name: "min.insync.replicas".to_owned(),
             value: value.map(str::to_owned),
             ..ConfigRecord::default()
         };
         VersionedRecord::new(0, record)
     };
-    let upgraded = |before: VersionedRecord, written: &[VersionedRecord]| {
+    let check_upgrade = |before: VersionedRecord, written: &[VersionedRecord]| {
         let mut harness = Harness(Invariants::strict());
         let request = &Request::UpdateFeatures {
             levels: [("eligible.leader.replicas.version".to_owned(), 1)].into(),
@@ -72,24 +72,27 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         harness.observe(1, Observed::Appended(&data(2, 1, &written)))?;
         harness.observe(1, Observed::HighWatermark(2 + written.len() as i64))
     };
-    let (of_broker, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
+    let (broker_override, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
     let cluster = |value| min_isr("", Some(value));
-    assert_eq!(upgraded(of_broker(), &[cluster("1"), removal()]), Ok(()));
-    assert_eq!(upgraded(cluster("2"), &[]), Ok(()));
+    assert_eq!(
+        check_upgrade(broker_override(), &[cluster("1"), removal()]),
+        Ok(())
+    );
+    assert_eq!(check_upgrade(cluster("2"), &[]), Ok(()));
     for (before, written) in [
-        (of_broker(), vec![cluster("1")]),
-        (of_broker(), vec![removal()]),
-        (of_broker(), vec![cluster("2"), removal()]),
+        (broker_override(), vec![cluster("1")]),
+        (broker_override(), vec![removal()]),
+        (broker_override(), vec![cluster("2"), removal()]),
         (cluster("2"), vec![cluster("1")]),
     ] {
-        assert_eq!(upgraded(before, &written), Err(Symptom::ElrConfig));
+        assert_eq!(check_upgrade(before, &written), Err(Symptom::ElrConfig));
     }
 }
 
-/// A quorum of two at level 30 gets the request. The batch is committed before the response.
+/// Sends `request` to a quorum of two voters at metadata.version 30, commits `concurrent_batch`, and checks `response`.
 fn check_response(
     request: &Request,
-    meanwhile: Option<Batch>,
+    concurrent_batch: Option<Batch>,
     response: &Response,
 ) -> Result<(), Symptom> {
     let mut harness = Harness(Invariants::strict());
@@ -98,7 +101,7 @@ fn check_response(
     harness.observe(1, Observed::HighWatermark(2))?;
     let number = 1;
     harness.send(number, request)?;
-    if let Some(batch) = meanwhile {
+    if let Some(batch) = concurrent_batch {
         harness.observe(1, Observed::Appended(&batch))?;
         harness.observe(1, Observed::HighWatermark(3))?;
     }
@@ -116,22 +119,22 @@ fn the_code_and_the_result_must_both_be_right() {
     let [granted, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
     assert_eq!(check_response(&upgrade(31), written(31), &granted), Ok(()));
     assert_eq!(check_response(&upgrade(29), None, &refused), Ok(()));
-    for (level, meanwhile, response, expected) in [
+    for (level, concurrent_batch, response, expected) in [
         (31, None, &refused, Symptom::WrongResponse),
         (99, written(99), &granted, Symptom::WrongResponse),
         (31, None, &granted, Symptom::WrongResult),
         (31, written(32), &granted, Symptom::UnrequestedChange),
     ] {
         assert_eq!(
-            check_response(&upgrade(level), meanwhile, response),
+            check_response(&upgrade(level), concurrent_batch, response),
             Err(expected)
         );
     }
 }
 
 #[test]
-fn a_description_has_the_leader_the_high_watermark_and_the_voters() {
-    let holds = |leader, high_watermark, voters: &[i32]| {
+fn describe_quorum_must_report_the_leader_the_high_watermark_and_the_voters() {
+    let is_accepted = |leader, high_watermark, voters: &[i32]| {
         let voters = voters.iter().copied().map(NodeId).collect();
         check_response(
             &Request::DescribeQuorum,
@@ -144,11 +147,11 @@ fn a_description_has_the_leader_the_high_watermark_and_the_voters() {
         )
         .is_ok()
     };
-    assert!(holds(1, 2, &[1, 2]));
+    assert!(is_accepted(1, 2, &[1, 2]));
     assert!(
-        !holds(2, 2, &[1, 2])
-            && !holds(1, 1, &[1, 2])
-            && !holds(1, 3, &[1, 2])
-            && !holds(1, 2, &[1])
+        !is_accepted(2, 2, &[1, 2])
+            && !is_accepted(1, 1, &[1, 2])
+            && !is_accepted(1, 3, &[1, 2])
+            && !is_accepted(1, 2, &[1])
     );
 }

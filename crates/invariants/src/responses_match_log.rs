@@ -1,4 +1,4 @@
-//! LIN-1.
+//! LIN-1: the responses to admin requests agree with the committed log.
 
 use super::history::History;
 use super::inspection::Inspection;
@@ -43,12 +43,18 @@ mod tests {
     }
 
     /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
-    fn adds(answer: Answer, committed_before: bool) -> Result<(), String> {
+    fn add_voter(answer: Answer, committed_before: bool) -> Result<(), String> {
         let mut harness = Harness::<ResponsesMatchLog>::default();
         harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         harness.observe(1, Observed::HighWatermark(1))?;
-        let wish = &AdminChange::AddVoter(key(3));
-        harness.observe(1, Observed::Asked { number: 7, wish })?;
+        let change = &AdminChange::AddVoter(key(3));
+        harness.observe(
+            1,
+            Observed::Asked {
+                number: 7,
+                wish: change,
+            },
+        )?;
         harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
         if committed_before {
             harness.observe(1, Observed::HighWatermark(2))?;
@@ -59,12 +65,12 @@ mod tests {
     }
 
     #[test]
-    fn confirmed_after_the_commit_and_refused_without_one() {
-        assert_eq!(adds(Answer::Confirmed, true), Ok(()));
-        assert!(adds(Answer::Confirmed, false).is_err());
+    fn a_confirmation_requires_a_commit_and_a_refusal_forbids_it() {
+        assert_eq!(add_voter(Answer::Confirmed, true), Ok(()));
+        assert!(add_voter(Answer::Confirmed, false).is_err());
         for before in [false, true] {
-            assert!(adds(Answer::Refused, before).is_err());
-            assert_eq!(adds(Answer::SaysNothing, before), Ok(()));
+            assert!(add_voter(Answer::Refused, before).is_err());
+            assert_eq!(add_voter(Answer::SaysNothing, before), Ok(()));
         }
     }
 
@@ -75,9 +81,15 @@ mod tests {
             harness.append(1, &batch);
         }
         harness.accept(1, Observed::HighWatermark(2));
-        let wish = &AdminChange::RemoveVoter(key(2));
+        let change = &AdminChange::RemoveVoter(key(2));
         let number = 1;
-        harness.accept(1, Observed::Asked { number, wish });
+        harness.accept(
+            1,
+            Observed::Asked {
+                number,
+                wish: change,
+            },
+        );
         let answer = Answer::Refused;
         harness.accept(1, Observed::Answered { number, answer });
     }

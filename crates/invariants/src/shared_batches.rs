@@ -23,10 +23,11 @@ pub struct SharedBatches {
 /// The result of decoding a segment once. The lists hold indexes of batches in ascending order.
 #[derive(Default)]
 struct Summary {
-    /// The sum of the identities of all batches before each chunk.
+    /// The sum of the hashes of all batches before each chunk.
     sums: Vec<u64>,
     without_no_ops: Vec<usize>,
     quorum_changes: Vec<usize>,
+    /// The batches that checkers must see individually; see [`SharedBatches::significant`].
     significant: Vec<usize>,
     /// The records of the `significant` batches.
     decoded: Vec<OnceLock<CommittedBatch>>,
@@ -40,7 +41,7 @@ impl Summary {
         };
         let mut sum = 0_u64;
         // The epochs, kinds and versions of the records since the last record that affects how they are checked.
-        let mut forms = Vec::new();
+        let mut record_shapes = Vec::new();
         for (index, batch) in file.scan().enumerate() {
             sum = sum.wrapping_add(identity(&batch));
             if (index + 1) % CHUNK_BATCHES == 0 {
@@ -51,44 +52,44 @@ impl Summary {
             } else {
                 records(&batch)
             };
-            let only = |is_kind: fn(&MetadataRecord) -> bool| {
+            let has_only = |is_kind: fn(&MetadataRecord) -> bool| {
                 !records.is_empty()
                     && records
                         .iter()
                         .all(|record| is_kind(&record.record) && record.carried().is_none())
             };
-            if !only(|record| matches!(record, MetadataRecord::NoOp(_))) {
+            if !has_only(|record| matches!(record, MetadataRecord::NoOp(_))) {
                 summary.without_no_ops.push(index);
             }
             if batch.is_control() || records.iter().any(sets_metadata_version) {
                 summary.quorum_changes.push(index);
             }
-            let is_routine = only(|record| {
+            let is_routine = has_only(|record| {
                 matches!(
                     record,
                     MetadataRecord::NoOp(_) | MetadataRecord::PartitionChange(_)
                 )
             });
-            let known = forms.len();
+            let shape_count = record_shapes.len();
             for VersionedRecord { record, version } in &records {
-                let form = (batch.leader_epoch(), record.kind(), *version);
-                if !forms.iter().rev().any(|known| *known == form) {
-                    forms.push(form);
+                let shape = (batch.leader_epoch(), record.kind(), *version);
+                if !record_shapes.iter().rev().any(|known| *known == shape) {
+                    record_shapes.push(shape);
                 }
             }
-            if !is_routine || forms.len() > known {
+            if !is_routine || record_shapes.len() > shape_count {
                 summary.significant.push(index);
                 summary.decoded.push(OnceLock::new());
             }
             if records.iter().any(changes_context) {
-                forms.clear();
+                record_shapes.clear();
             }
         }
         summary
     }
 }
 
-/// Whether the checks of a routine record may have a different result after this record.
+/// Whether the checks of a no-op record or a partition change may have a different result after this record.
 fn changes_context(record: &VersionedRecord) -> bool {
     matches!(
         record.record,
@@ -136,14 +137,14 @@ impl SharedBatches {
         (index < self.count() && self.batch(index).base_offset() <= offset).then_some(index)
     }
 
-    /// The sum of the identities of the first `count` batches.
+    /// The sum of the hashes of the first `count` batches.
     pub fn sum(&self, count: usize) -> u64 {
         let start = self.in_file().start;
         self.sum_in_file(start + count)
             .wrapping_sub(self.sum_in_file(start))
     }
 
-    /// The sum of the identities of the first `count` batches of the file.
+    /// The sum of the hashes of the first `count` batches of the file.
     pub(super) fn sum_in_file(&self, count: usize) -> u64 {
         let chunk = count / CHUNK_BATCHES;
         let rest = (chunk * CHUNK_BATCHES..count).map(|index| identity(self.file.batch(index)));
@@ -153,20 +154,20 @@ impl SharedBatches {
     /// The end offset of the run of equal batches that starts at `offset` in both ranges; `None` if they differ or have
     /// no batch there.
     pub fn common_end(&self, other: &Self, offset: i64) -> Option<i64> {
-        let own = self.slice(self.find(offset)?..self.count())?;
+        let ours = self.slice(self.find(offset)?..self.count())?;
         let other = other.slice(other.find(offset)?..other.count())?;
-        let (mut equal, mut max) = (0, own.count().min(other.count()));
+        let (mut equal_count, mut max) = (0, ours.count().min(other.count()));
         // Logs usually agree, so all batches are tried first.
         let mut count = max;
-        while equal < max {
-            if own.sum(count) == other.sum(count) {
-                equal = count;
+        while equal_count < max {
+            if ours.sum(count) == other.sum(count) {
+                equal_count = count;
             } else {
                 max = count - 1;
             }
-            count = (equal + max).div_ceil(2);
+            count = (equal_count + max).div_ceil(2);
         }
-        Some(own.batch(equal.checked_sub(1)?).next_offset())
+        Some(ours.batch(equal_count.checked_sub(1)?).next_offset())
     }
 
     /// The batches that have something other than no-op records.

@@ -10,8 +10,8 @@ use crate::violation::Violation;
 const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
                            missing another not exist";
 
-/// The invariant, the symptom, and what else stays the same in all runs that fail in this way, such as
-/// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. It needs no quoting in a shell.
+/// Returns a key that is equal for all runs with the same failure: the invariant, the symptom and stable details, such as
+/// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. The key needs no quoting in a shell.
 pub fn signature(violation: &Violation) -> String {
     let mut parts = vec![
         violation.id.to_owned(),
@@ -20,7 +20,7 @@ pub fn signature(violation: &Violation) -> String {
     parts.extend(
         details(&violation.breach)
             .iter()
-            .map(|detail| hyphenated(detail)),
+            .map(|detail| hyphenate(detail)),
     );
     parts.retain(|part| !part.is_empty());
     parts.join("/")
@@ -64,11 +64,11 @@ fn details(breach: &Breach) -> Vec<String> {
         Breach::OtherEffect {
             request,
             difference,
-        } => vec![operation(request), kind_of(difference)],
+        } => vec![operation(request), difference_kind(difference)],
         Breach::RecordDiffers { difference, .. }
         | Breach::ReplayDiffers { difference, .. }
         | Breach::SnapshotDiffers { difference, .. } => {
-            vec![kind_of(difference)]
+            vec![difference_kind(difference)]
         }
         Breach::RequestNotRefused { api, found, .. } | Breach::RequestRefused { api, found } => {
             vec![api.to_string(), found.to_string()]
@@ -79,7 +79,7 @@ fn details(breach: &Breach) -> Vec<String> {
         | Breach::PartitionState { what: detail, .. }
         | Breach::FormatAccepted { reason: detail } => vec![(*detail).to_owned()],
         Breach::FeatureChangePending { unmet } => {
-            // The text ends with what was found, and only kraft.version has the same levels in every run.
+            // The text ends with a feature name and its level, and only kraft.version has the same levels in every run.
             let (name, level) = unmet
                 .rsplit(": ")
                 .next()
@@ -109,7 +109,7 @@ fn operation(request: &str) -> String {
     }
 }
 
-/// Any response other than an error code is a success.
+/// The error code in the text of a response; `NONE` if the text describes a successful result.
 fn error_code(response: &str) -> String {
     if response.chars().all(|c| c.is_ascii_uppercase() || c == '_') {
         response.to_owned()
@@ -118,7 +118,7 @@ fn error_code(response: &str) -> String {
     }
 }
 
-fn kind_of(difference: &str) -> String {
+fn difference_kind(difference: &str) -> String {
     // The fields of a record are in braces, and only the owner of a config is in backquotes.
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {
@@ -138,7 +138,7 @@ fn kind_of(difference: &str) -> String {
     words.collect::<Vec<_>>().join("-")
 }
 
-fn hyphenated(text: &str) -> String {
+fn hyphenate(text: &str) -> String {
     let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"._".contains(c));
     words
         .filter(|word| !word.is_empty())

@@ -1,4 +1,4 @@
-//! LDR-1.
+//! LDR-1: Raft's election safety property.
 
 use std::collections::BTreeMap;
 
@@ -129,7 +129,7 @@ mod tests {
         );
         assert_eq!(check(Some(second), false), Ok(()));
         assert_eq!(check(Some(first), true), Ok(()));
-        assert_eq!(check(None, true), Ok(()), "a pre-vote binds nobody");
+        assert_eq!(check(None, true), Ok(()), "a pre-vote is not binding");
     }
 
     #[test]

@@ -1,4 +1,4 @@
-/// An invariant that holds only if the faults stay within the fault model. Scenarios break these on purpose, so only runs that
+/// An invariant that holds only if the faults stay within the fault model. Scenarios may exceed that model on purpose, so only runs that
 /// declare `strict` check them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -34,7 +34,7 @@ impl StrictProperty {
         Self::ALL.into_iter().chain([Self::RequestsAreValidated])
     }
 
-    /// What a strict run must have for this check to compare anything.
+    /// The input that this check needs from a strict run.
     pub(crate) const fn input(self) -> &'static str {
         match self {
             Self::MemoryMatchesLog => "a running process without a disk fault",

@@ -10,9 +10,9 @@ use crate::image_replays::{ImageReplays, ReplayResult};
 use crate::observation::{Observation, Observed};
 use crate::remarks::Skip;
 
-/// What cannot be checked about the records of an observation.
-pub(crate) fn skips(what: Observed<'_>) -> impl Iterator<Item = Skip> {
-    let records = match what {
+/// The checks that must be skipped because an event has records of an unknown type or version.
+pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
+    let records = match event {
         Observed::Committed(batch) => batch.metadata(),
         Observed::CheckpointContent { records, .. } => records,
         _ => &[],
@@ -25,21 +25,21 @@ pub(crate) fn skips(what: Observed<'_>) -> impl Iterator<Item = Skip> {
     })
 }
 
-/// The replays assume that such a record leaves the known metadata unchanged. The next image of a controller shows whether that is
-/// true. If it differs, the record may be the reason, so no later image can be judged.
+/// Tracks committed records of unknown types. The replays assume that these records leave the known metadata unchanged. If the next
+/// image differs from the replay, that assumption may be wrong, so image comparisons are disabled.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnknownRecords {
     /// The offsets of the records that no controller's image has covered yet, ascending.
-    unconfirmed: Vec<i64>,
+    unconfirmed_offsets: Vec<i64>,
     /// The nodes that have been active. The image of a modelled broker is no evidence, because it makes the same assumption.
     controllers: BTreeSet<NodeId>,
 }
 
 impl UnknownRecords {
-    pub(crate) fn committed(&mut self, batches: &[CommittedBatch]) {
+    pub(crate) fn on_commit(&mut self, batches: &[CommittedBatch]) {
         if Schemas::Declared.has_new_records() {
             let records = batches.iter().flat_map(CommittedBatch::with_offsets);
-            self.unconfirmed
+            self.unconfirmed_offsets
                 .extend(records.filter_map(|(offset, record)| record.carried().and(Some(offset))));
         }
     }
@@ -48,16 +48,17 @@ impl UnknownRecords {
     pub(crate) fn observe(&mut self, observation: &Observation<'_>, replays: &mut ImageReplays) {
         match observation.what {
             Observed::Activated(_) => _ = self.controllers.insert(observation.node),
-            Observed::Image(known) | Observed::Stable(known)
+            Observed::Image(view) | Observed::Stable(view)
                 if self
-                    .unconfirmed
+                    .unconfirmed_offsets
                     .first()
-                    .is_some_and(|first| *first <= known.offset) =>
+                    .is_some_and(|first| *first <= view.offset) =>
             {
-                match replays.result_at(&known) {
-                    Some(ReplayResult::Hash(hash)) if hash != known.hash => replays.disable(),
+                match replays.result_at(&view) {
+                    Some(ReplayResult::Hash(hash)) if hash != view.hash => replays.disable(),
                     Some(ReplayResult::Hash(_)) if self.controllers.contains(&observation.node) => {
-                        self.unconfirmed.retain(|offset| *offset > known.offset);
+                        self.unconfirmed_offsets
+                            .retain(|offset| *offset > view.offset);
                     }
                     _ => {}
                 }

@@ -1,4 +1,4 @@
-//! FEAT-2.
+//! FEAT-2: records and raft requests use only the versions that are allowed.
 
 use std::collections::BTreeMap;
 
@@ -101,14 +101,14 @@ impl VersionsAllowed {
             let since = build
                 .record(record.record.api_key(), record.version)
                 .and_then(|new| new.since);
-            let published = FeatureTable::of(build.features.line);
+            let base_features = FeatureTable::of(build.features.line);
             let has_new_feature = self.levels.iter().any(|(name, level)| {
                 *level
-                    > published
+                    > base_features
                         .feature(name)
                         .map_or(0, |feature| feature.latest_production)
             });
-            (has_new_feature || !published.is_production(version))
+            (has_new_feature || !base_features.is_production(version))
                 && since.is_none_or(|since| since <= version)
         })
     }
@@ -175,15 +175,15 @@ mod tests {
     use crate::testing::{Harness, begin, data, metadata_version, no_op, voters};
 
     #[test]
-    fn a_version_that_is_not_known_yet() {
-        for (level, holds) in [(13, true), (12, false)] {
+    fn a_record_that_needs_a_newer_metadata_version_is_rejected() {
+        for (level, is_valid) in [(13, true), (12, false)] {
             let mut harness = Harness::<VersionsAllowed>::default();
             let batch = data(0, 1, &[metadata_version(level), no_op(), begin()]);
             harness.append(1, &batch);
             let result = harness.observe(1, Observed::HighWatermark(3));
             assert_eq!(
                 result.is_ok(),
-                holds,
+                is_valid,
                 "transactions came with level 13: {result:?}"
             );
         }
@@ -197,9 +197,9 @@ mod tests {
     }
 
     #[test]
-    fn a_pre_vote_for_a_release_without_it() {
+    fn a_pre_vote_needs_a_receiver_that_supports_it() {
         use releases::Release;
-        for (release, holds) in [(Release::V4_0_2, true), (Release::V3_9_2, false)] {
+        for (release, is_valid) in [(Release::V4_0_2, true), (Release::V3_9_2, false)] {
             let request = Observed::Request {
                 api: super::ApiKey::Vote,
                 version: 2,
@@ -209,7 +209,7 @@ mod tests {
                 Harness::<VersionsAllowed>::default()
                     .observe(1, request)
                     .is_ok(),
-                holds
+                is_valid
             );
         }
     }

@@ -15,9 +15,9 @@ pub struct Violation {
     pub at: Time,
     /// The node on which the violation was observed, if there is a single one.
     pub node: Option<NodeId>,
-    /// What was observed.
+    /// The kind of violation, with the observed values.
     pub breach: Breach,
-    /// The text of `breach`. Run hashes cover it, so it is frozen; see [`Self::message`].
+    /// The description that run hashes and transcripts contain. Its wording never changes; [`Self::message`] has the text for users.
     pub what: String,
     /// The rule in one sentence.
     pub sentence: &'static str,
@@ -43,7 +43,7 @@ impl Violation {
         }
     }
 
-    /// What was observed, in standard terms.
+    /// The description of the violation for users.
     pub fn message(&self) -> String {
         format!("{:#}", self.breach)
     }

@@ -6,7 +6,7 @@ fn observe(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize 
     invariants.observe(Time::ZERO, &Observation { node, what })
 }
 
-fn leader_of_a_committed_log(invariants: &mut Invariants) {
+fn commit_one_batch(invariants: &mut Invariants) {
     let batch = data(0, 1, &[no_op()]);
     for node in [1, 2] {
         observe(invariants, node, Observed::Started);
@@ -27,7 +27,7 @@ fn a_violation_is_reported_once() {
 #[test]
 fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
     let mut invariants = Invariants::new();
-    leader_of_a_committed_log(&mut invariants);
+    commit_one_batch(&mut invariants);
     let before = invariants.violations().len();
     observe(&mut invariants, 2, Observed::DiskReplaced);
     observe(&mut invariants, 2, Observed::Started);
@@ -35,11 +35,11 @@ fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
     assert_eq!(
         invariants.violations().len(),
         before + 1,
-        "a leader without what is committed"
+        "the leader lacks committed records"
     );
 
     let mut invariants = Invariants::new();
-    leader_of_a_committed_log(&mut invariants);
+    commit_one_batch(&mut invariants);
     let before = invariants.violations().len();
     observe(&mut invariants, 1, Observed::DiskReplaced);
     observe(&mut invariants, 2, Observed::DiskReplaced);
@@ -49,7 +49,7 @@ fn the_invariants_are_reset_only_when_all_disks_are_replaced() {
 }
 
 #[test]
-fn every_invariant_explains_itself() {
+fn every_invariant_has_a_unique_id_a_description_and_a_source() {
     let catalogue = Invariants::catalogue();
     assert!(catalogue.iter().all(|(id, sentence, source)| {
         id.contains('-') && sentence.ends_with('.') && !source.is_empty()
@@ -62,20 +62,20 @@ fn every_invariant_explains_itself() {
 fn a_check_counts_only_after_it_has_compared_something() {
     let mut invariants = Invariants::strict();
     assert_eq!(invariants.remarks().checked, [].into());
-    let begins = |start| {
+    let log_start = |start| {
         Observed::LogBegins(crate::observation::LogBegin {
             start,
             latest: Some(records::OffsetAndEpoch::new(5, 1)),
         })
     };
-    observe(&mut invariants, 1, begins(0));
+    observe(&mut invariants, 1, log_start(0));
     assert_eq!(invariants.remarks().checked, [].into());
     let fingerprint = format!("{invariants:?}");
-    observe(&mut invariants, 1, begins(5));
+    observe(&mut invariants, 1, log_start(5));
     invariants.awaited("LIVE-1");
     assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
     assert_eq!(format!("{invariants:?}"), fingerprint);
-    // A new cluster resets the checkers, but not what they have checked.
+    // A new cluster resets the checkers, but keeps the set of checked ids.
     observe(&mut invariants, 1, Observed::Started);
     observe(&mut invariants, 1, Observed::DiskReplaced);
     assert_eq!(
@@ -85,7 +85,7 @@ fn a_check_counts_only_after_it_has_compared_something() {
 }
 
 #[test]
-fn every_check_names_its_input_and_every_skip_its_checks() {
+fn every_check_has_an_input_and_every_skip_lists_known_checks() {
     for (id, ..) in Invariants::catalogue() {
         assert!(Invariants::input_of(id).is_some(), "{id}");
     }

@@ -16,9 +16,9 @@ use releases::Release;
 use releases::controller::FeatureUpdates;
 use releases::topic_configs::TopicConfig;
 
-use super::metadata::{Broker, Metadata, collide};
-use super::response::{Outcome, Stop, only, require};
-use super::state::{State, Supported};
+use super::metadata::{Broker, Metadata, names_collide};
+use super::response::{ModelError, Outcome, require, single_item};
+use super::state::{State, SupportedFeatures};
 use crate::admin_model::{Request, Server};
 
 type Codes = &'static [Errors];
@@ -28,7 +28,7 @@ const SUCCESS: Codes = &[Errors::NONE];
 const MAX_TOPIC_NAME: usize = 249;
 pub(super) const MAX_NEW_PARTITIONS: i32 = 10_000;
 
-fn supports(supported: &Supported, feature: &str, level: i16) -> bool {
+fn supports(supported: &SupportedFeatures, feature: &str, level: i16) -> bool {
     supported
         .get(feature)
         .map_or(level == 0, |range| (range.min..=range.max).contains(&level))
@@ -97,20 +97,20 @@ fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
         .map(|(key, value)| is_valid_topic_config(release, key, value))
         .collect();
     require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
-    require(!verdicts.contains(&None), Stop::NotModelled)
+    require(!verdicts.contains(&None), ModelError::NotModelled)
 }
 
 /// The topic, the key and the value, if the request sets exactly one topic config.
-fn only_setting(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
-    let (resource, changes) = only(&request.resources).ok()?;
-    let change = only(changes).ok()?;
+fn single_setting(request: &AlterConfigs) -> Option<(&String, &String, &String)> {
+    let (resource, changes) = single_item(&request.resources).ok()?;
+    let change = single_item(changes).ok()?;
     let is_set = (resource.kind, change.operation) == (ResourceKind::Topic, ConfigOperation::Set);
     is_set.then_some((&resource.name, &change.name, change.value.as_ref()?))
 }
 
-/// The validation that depends only on the records. LIN-2 and LIN-3 share it.
+/// Validation that depends only on the metadata records.
 impl Metadata {
-    /// Returns the configs of the new topic.
+    /// Validates the name and the configs of a new topic, and returns the configs.
     pub(super) fn check_new_topic(
         &self,
         request: &ConfiguredTopic,
@@ -118,13 +118,13 @@ impl Metadata {
     ) -> Outcome<Configs> {
         let name = &request.topic.name;
         // Only the request handler of a real node refuses this name.
-        require(name != "__cluster_metadata", Stop::NotModelled)?;
+        require(name != "__cluster_metadata", ModelError::NotModelled)?;
         require(
             !self.topics.contains_key(name),
             ErrorCode::TopicAlreadyExists,
         )?;
         let collides =
-            name.contains(['.', '_']) && self.topics.keys().any(|other| collide(name, other));
+            name.contains(['.', '_']) && self.topics.keys().any(|other| names_collide(name, other));
         require(
             is_valid_topic_name(name) && !collides,
             ErrorCode::InvalidTopic,
@@ -154,14 +154,15 @@ impl Metadata {
 }
 
 impl State {
-    /// The allowed error codes for a request in its general form; `None` if the model does not cover the request.
-    pub(crate) fn allowed(&self, request: &Request, server: &Server) -> Option<Vec<Errors>> {
+    /// The allowed error codes for a request; `None` if the model does not cover it. Topic creations and config changes must be passed
+    /// as [`Request::Controller`].
+    pub(crate) fn allowed_codes(&self, request: &Request, server: &Server) -> Option<Vec<Errors>> {
         match request {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request)) => {
-                self.new_topic_codes(only(&request.topics).ok()?, server)
+                self.new_topic_codes(single_item(&request.topics).ok()?, server)
             }
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
-                let (topic, key, value) = only_setting(request)?;
+                let (topic, key, value) = single_setting(request)?;
                 let configs = [(key.clone(), value.clone())].into();
                 Some(
                     match self
@@ -169,10 +170,10 @@ impl State {
                         .check_configs_of(topic, &configs, server.release)
                     {
                         Ok(()) => SUCCESS.to_vec(),
-                        Err(Stop::Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
+                        Err(ModelError::Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
                             vec![Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
                         }
-                        Err(Stop::Refused(code)) => vec![code],
+                        Err(ModelError::Refused(code)) => vec![code],
                         Err(_) if self.metadata.topics.contains_key(topic) => {
                             vec![Errors::NONE, Errors::INVALID_CONFIG]
                         }
@@ -186,7 +187,7 @@ impl State {
     }
 
     /// Whether this state can be the result of the request's success.
-    pub(crate) fn fulfils(&self, request: &Request) -> bool {
+    pub(crate) fn reflects(&self, request: &Request) -> bool {
         let metadata = &self.metadata;
         let is_voter = |key| self.voters.iter().any(|voters| voters.contains(key));
         match request {
@@ -215,7 +216,7 @@ impl State {
             Request::Controller(ControllerRequest::AlterConfigs(request))
                 if request.execution == Execution::Apply =>
             {
-                only_setting(request)
+                single_setting(request)
                     .is_none_or(|(topic, key, value)| self.config(TOPIC, topic, key) == Some(value))
             }
             Request::DeleteTopic(name) => !metadata.topics.contains_key(name),
@@ -325,7 +326,7 @@ impl State {
             .supports(version, Capability::InControlledShutdown);
         let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
             // Releases differ in whether they check the size before the configs.
-            Err(Stop::Refused(Errors::INVALID_CONFIG))
+            Err(ModelError::Refused(Errors::INVALID_CONFIG))
                 if topic.partitions >= MAX_NEW_PARTITIONS =>
             {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
@@ -337,7 +338,7 @@ impl State {
                 Errors::TOPIC_ALREADY_EXISTS,
                 Errors::INVALID_TOPIC_EXCEPTION,
             ],
-            Err(Stop::Refused(code)) => return Some(vec![code]),
+            Err(ModelError::Refused(code)) => return Some(vec![code]),
             Err(_) => return None,
             _ if !request.assignments.is_empty() => &[
                 Errors::NONE,
@@ -360,7 +361,7 @@ impl State {
         Some(codes.to_vec())
     }
 
-    fn supported_by_brokers(&self) -> Vec<Supported> {
+    fn supported_by_brokers(&self) -> Vec<SupportedFeatures> {
         let brokers = self.metadata.brokers.values().map(|broker| {
             let features = broker.features.iter();
             features
@@ -380,21 +381,22 @@ impl State {
         let table = rules.features;
         let version = MetadataVersion(self.level(METADATA_VERSION));
         let local = table.supported_features(server.unstable_feature_versions);
-        let local: Supported = local
+        let local: SupportedFeatures = local
             .into_iter()
             .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))
             .collect();
         let has_registrations = table.supports(version, Capability::ControllerRegistration);
-        let others = self
+        let other_controllers = self
             .controllers
             .iter()
             .filter(|(id, _)| has_registrations && **id != server.id)
             .map(|(_, supported)| supported);
         let brokers = self.supported_by_brokers();
-        let nodes: Vec<&Supported> = others.chain(&brokers).chain([&local]).collect();
+        let nodes: Vec<&SupportedFeatures> =
+            other_controllers.chain(&brokers).chain([&local]).collect();
         let is_unregistered =
             |id| has_registrations && id != &server.id && !self.controllers.contains_key(id);
-        let proposed = |name: &str| levels.get(name).copied().unwrap_or(self.level(name));
+        let proposed_level = |name: &str| levels.get(name).copied().unwrap_or(self.level(name));
         let is_allowed = |(name, &level): (&String, &i16)| {
             let current = if name == KRAFT_VERSION {
                 self.kraft_version
@@ -419,7 +421,7 @@ impl State {
                         level
                             .dependencies
                             .iter()
-                            .all(|(other, min)| proposed(other) >= *min)
+                            .all(|(other, min)| proposed_level(other) >= *min)
                     }),
             };
             is_consistent

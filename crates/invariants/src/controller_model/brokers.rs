@@ -1,4 +1,4 @@
-//! Registrations, heartbeats and controlled shutdowns (KIP-631, KIP-841).
+//! Models broker registrations, heartbeats and controlled shutdowns (KIP-631, KIP-841).
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -12,7 +12,7 @@ use records::feature::Capability;
 
 use super::metadata::{Broker, Metadata, Partition};
 use super::partition::{Change, NO_LEADER};
-use super::response::{Outcome, Response, Stop, require};
+use super::response::{ModelError, Outcome, Response, require};
 use super::step::{Session, Step};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
@@ -52,7 +52,7 @@ impl<'a> Step<'a> {
         change: Change,
         is_affected: impl Fn(&Partition) -> bool,
     ) -> Outcome<()> {
-        for (at, old) in self
+        for (key, old) in self
             .before
             .partitions
             .iter()
@@ -61,11 +61,11 @@ impl<'a> Step<'a> {
             let mut new = old.clone();
             new.isr.retain(|id| Some(*id) != change.leaving);
             let change = Change {
-                may_be_unclean: self.default_change(&at.0).may_be_unclean,
+                may_be_unclean: self.default_change(&key.0).may_be_unclean,
                 ..change
             };
-            let new = self.resolve_change(&at.0, old, new, change)?;
-            self.after.partitions.insert(at.clone(), new);
+            let new = self.resolve_change(&key.0, old, new, change)?;
+            self.after.partitions.insert(key.clone(), new);
         }
         Ok(())
     }
@@ -79,7 +79,8 @@ impl<'a> Step<'a> {
         let session = self.sessions.get(&id);
         let last_contact = session.and_then(|session| session.last_contact.clone());
         last_contact.is_some_and(|last_contact| {
-            let is_refused = *self.found == Err(ErrorCode::DuplicateBrokerRegistration.into());
+            let is_refused =
+                *self.actual_response == Err(ErrorCode::DuplicateBrokerRegistration.into());
             now.end <= last_contact.start + timeout
                 || (now.start <= last_contact.end + timeout && is_refused)
         })
@@ -87,24 +88,25 @@ impl<'a> Step<'a> {
 
     pub(super) fn register(&mut self, request: &BrokerRegistration) -> Outcome {
         let id = request.broker_id.0;
-        let known = self.before.brokers.get(&id);
-        let same_incarnation = known.filter(|broker| broker.incarnation == request.incarnation_id);
+        let registration = self.before.brokers.get(&id);
+        let same_incarnation =
+            registration.filter(|broker| broker.incarnation == request.incarnation_id);
         require(
-            same_incarnation.is_some() || known.is_none() || !self.has_session(id),
+            same_incarnation.is_some() || registration.is_none() || !self.has_session(id),
             ErrorCode::DuplicateBrokerRegistration,
         )?;
         let has_directories = self.supports(Capability::DirectoryAssignment);
-        let invalid = node::error_code(&RequestError::InvalidRegistration {
+        let invalid_registration = node::error_code(&RequestError::InvalidRegistration {
             reason: String::new(),
         });
         require(
             !has_directories || !request.log_dirs.is_empty(),
-            Stop::Refused(invalid),
+            ModelError::Refused(invalid_registration),
         )?;
         // LIN-2 checks the supported features.
         require(
-            *self.found != Err(ErrorCode::UnsupportedVersion.into()),
-            Stop::NotModelled,
+            *self.actual_response != Err(ErrorCode::UnsupportedVersion.into()),
+            ModelError::NotModelled,
         )?;
         let epoch = if let Some(same_incarnation) = same_incarnation {
             let session = self.sessions.entry(id).or_default();
@@ -113,7 +115,8 @@ impl<'a> Step<'a> {
             same_incarnation.epoch
         } else {
             let may_have_lost_data = self.has_elr()
-                && (known.is_none() || known.map(|broker| broker.epoch) != request.previous_epoch);
+                && (registration.is_none()
+                    || registration.map(|broker| broker.epoch) != request.previous_epoch);
             let change = Change {
                 leaving: Some(id),
                 may_have_lost_data,
@@ -123,8 +126,8 @@ impl<'a> Step<'a> {
                 partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
             })?;
             self.sessions.insert(id, Session::default());
-            let chosen = self.actual.brokers.get(&id).map(|broker| broker.epoch);
-            chosen
+            let actual_epoch = self.actual.brokers.get(&id).map(|broker| broker.epoch);
+            actual_epoch
                 .filter(|epoch| self.exchange.offsets().contains(epoch))
                 .unwrap_or(self.exchange.offsets().start)
         };
@@ -178,22 +181,22 @@ impl<'a> Step<'a> {
                     .get(id)
                     .is_some_and(|broker| !broker.is_fenced)
         };
-        let lowest = self
+        let min_offset = self
             .sessions
             .iter()
             .filter(is_active)
             .map(|(_, session)| session.offset.unwrap_or(-1))
             .min()
             .unwrap_or(i64::MAX);
-        let is_granted =
-            matches!(self.found, Ok(Response::Heartbeat(reply)) if reply.should_shut_down);
-        lowest >= shutdown_offsets.end - 1 || (lowest >= shutdown_offsets.start && is_granted)
+        let is_granted = matches!(self.actual_response, Ok(Response::Heartbeat(reply)) if reply.should_shut_down);
+        min_offset >= shutdown_offsets.end - 1
+            || (min_offset >= shutdown_offsets.start && is_granted)
     }
 
     /// The states before and after a heartbeat.
     fn transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
         let id = request.broker_id.0;
-        let leads = self
+        let is_leader = self
             .before
             .partitions
             .values()
@@ -203,12 +206,13 @@ impl<'a> Step<'a> {
             .get(&id)
             .and_then(|session| session.shutdown.as_ref())
         {
-            let stops = !leads && self.may_stop(shutdown_offsets);
+            let can_stop = !is_leader && self.may_stop(shutdown_offsets);
             let current = State::ControlledShutdown;
-            return (current, if stops { State::Stopped } else { current });
+            return (current, if can_stop { State::Stopped } else { current });
         }
-        let next = match request.wish {
-            RequestedBrokerState::ShutDown if leads && !broker.is_fenced => {
+        let requested_state = request.wish;
+        let next = match requested_state {
+            RequestedBrokerState::ShutDown if is_leader && !broker.is_fenced => {
                 State::ControlledShutdown
             }
             RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown => {
@@ -230,8 +234,8 @@ impl<'a> Step<'a> {
 
     pub(super) fn heartbeat(&mut self, request: &BrokerHeartbeat) -> Outcome {
         let id = request.broker_id.0;
-        let known = self.registration(id, request.broker_epoch)?;
-        let mut broker = known.clone();
+        let registration = self.registration(id, request.broker_epoch)?;
+        let mut broker = registration.clone();
         let (current, next) = self.transition(request, &broker);
         let leaving = Change::without(id);
         match next {
@@ -248,19 +252,19 @@ impl<'a> Step<'a> {
         broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
         broker.in_controlled_shutdown |=
             next == State::ControlledShutdown && self.supports(Capability::InControlledShutdown);
-        for lost in &request.offline_log_dirs {
-            if broker.directories.contains(lost) {
+        for offline_dir in &request.offline_log_dirs {
+            if broker.directories.contains(offline_dir) {
                 // Two records for one partition would both be computed from its old state.
                 require(
                     next == current && request.offline_log_dirs.len() == 1,
-                    Stop::NotModelled,
+                    ModelError::NotModelled,
                 )?;
                 self.update_partitions(leaving, |partition| {
-                    partition.directories.get(&id) == Some(lost)
+                    partition.directories.get(&id) == Some(offline_dir)
                 })?;
                 // In a record, an empty list means no change.
                 if broker.directories.len() > 1 {
-                    broker.directories.remove(lost);
+                    broker.directories.remove(offline_dir);
                 }
             }
         }
@@ -274,11 +278,11 @@ impl<'a> Step<'a> {
         let session = self.sessions.entry(id).or_default();
         session.last_contact = Some(self.exchange.times());
         // Kafka forgets the offset when it replays a change of the registration.
-        let is_unchanged = *known == broker
+        let is_unchanged = *registration == broker
             && !request
                 .offline_log_dirs
                 .iter()
-                .any(|lost| known.directories.contains(lost));
+                .any(|offline_dir| registration.directories.contains(offline_dir));
         session.offset = is_unchanged.then_some(request.metadata_offset);
         session.shutdown = (next == State::ControlledShutdown)
             .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
@@ -292,12 +296,12 @@ impl<'a> Step<'a> {
         Ok(Response::Heartbeat(reply))
     }
 
-    pub(super) fn producer_ids(&mut self, id: i32, epoch: i64) -> Outcome {
+    pub(super) fn allocate_producer_ids(&mut self, id: i32, epoch: i64) -> Outcome {
         self.registration(id, epoch)?;
         let first = self.before.next_producer_id;
         self.after.next_producer_id = first
             .checked_add(PRODUCER_IDS_PER_BLOCK.into())
-            .ok_or(Stop::NotModelled)?;
+            .ok_or(ModelError::NotModelled)?;
         Ok(Response::ProducerIds {
             first,
             count: PRODUCER_IDS_PER_BLOCK,

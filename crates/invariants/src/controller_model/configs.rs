@@ -11,7 +11,7 @@ use records::NodeId;
 use releases::SupportedConfigs;
 use releases::replication::ConfigurableNodes;
 
-use super::response::{Outcome, Response, Stop, only, require};
+use super::response::{ModelError, Outcome, Response, require, single_item};
 use super::step::Step;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -28,17 +28,22 @@ fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<Str
         (_, MIN_ISR | "retention.ms" | "compression.type" | "unclean.leader.election.enable") => {
             return Err(ErrorCode::InvalidConfig.into());
         }
-        _ => return Err(Stop::NotModelled),
+        _ => return Err(ModelError::NotModelled),
     };
     let mut items: Vec<&str> = current
         .unwrap_or(default)
         .split(',')
         .filter(|item| !item.is_empty())
         .collect();
-    for item in change.value.as_deref().ok_or(Stop::NotModelled)?.split(',') {
+    for item in change
+        .value
+        .as_deref()
+        .ok_or(ModelError::NotModelled)?
+        .split(',')
+    {
         require(
             !item.is_empty() && items.iter().filter(|other| **other == item).count() < 2,
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
         if change.operation == ConfigOperation::Subtract {
             items.retain(|other| *other != item);
@@ -53,12 +58,12 @@ impl Step<'_> {
     /// The value of `key` from the topic, the node, the cluster or the static config, in that order of precedence.
     pub(super) fn effective_config(&self, topic: &str, key: &str) -> Option<&str> {
         let config = self.exchange.config;
-        let owners = [
+        let resources = [
             (TOPIC, topic.to_owned()),
             (BROKER, config.node_id.to_string()),
             (BROKER, String::new()),
         ];
-        let dynamic = owners
+        let dynamic = resources
             .into_iter()
             .find_map(|(kind, name)| self.before.configs.get(&(kind, name, key.to_owned())));
         dynamic
@@ -74,13 +79,13 @@ impl Step<'_> {
             );
             require(
                 SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
-                Stop::NotModelled,
+                ModelError::NotModelled,
             )?;
-            // Kafka stores an invalid value, and EXIT-2 reports what follows from that (KAFKA-13503).
+            // Kafka stores an invalid value, and EXIT-2 reports the resulting controller error (KAFKA-13503).
             let is_count = |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
             require(
                 change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
-                Stop::NotModelled,
+                ModelError::NotModelled,
             )?;
             // All brokers must agree on `min.insync.replicas`, so that a replica in the ELR has every committed
             // record.
@@ -90,7 +95,7 @@ impl Step<'_> {
         if name.is_empty() {
             return Ok(());
         }
-        let id = NodeId(name.parse().map_err(|_| Stop::NotModelled)?);
+        let id = NodeId(name.parse().map_err(|_| ModelError::NotModelled)?);
         let is_registered = self.rules().replication.configurable_nodes
             == ConfigurableNodes::RegisteredControllersToo
             && self.image().cluster().controller(id).is_some();
@@ -107,7 +112,7 @@ impl Step<'_> {
     }
 
     pub(super) fn alter_config(&mut self, request: &AlterConfigs) -> Outcome {
-        let (ConfigResource { kind, name }, changes) = only(&request.resources)?;
+        let (ConfigResource { kind, name }, changes) = single_item(&request.resources)?;
         let by_key: BTreeMap<&str, &ConfigChange> = changes
             .iter()
             .map(|change| (change.name.as_str(), change))
@@ -116,20 +121,20 @@ impl Step<'_> {
         require(
             by_key.len() == changes.len()
                 && (*kind == ResourceKind::Broker || (is_topic && !name.is_empty())),
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
         if !is_topic {
             self.check_broker_resource(name, changes)?;
         }
-        let is_of_resource = |(resource_type, owner, _): &(i8, String, String)| {
-            *resource_type == *kind as i8 && owner == name
+        let belongs_to_resource = |(resource_type, resource_name, _): &(i8, String, String)| {
+            *resource_type == *kind as i8 && resource_name == name
         };
         let old: Configs = self
             .before
             .configs
             .iter()
-            .filter(|(at, _)| is_of_resource(at))
-            .map(|(at, value)| (at.2.clone(), value.clone()))
+            .filter(|(config_key, _)| belongs_to_resource(config_key))
+            .map(|(config_key, value)| (config_key.2.clone(), value.clone()))
             .collect();
         let mut new = old.clone();
         for change in changes {
@@ -140,7 +145,7 @@ impl Step<'_> {
         }
         require(
             new.values().all(|value| i16::try_from(value.len()).is_ok()),
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
         if is_topic {
             self.before
@@ -154,7 +159,9 @@ impl Step<'_> {
         if writes_min_isr && self.has_elr() {
             self.after.clear_elr(is_topic.then_some(name));
         }
-        self.after.configs.retain(|at, _| !is_of_resource(at));
+        self.after
+            .configs
+            .retain(|config_key, _| !belongs_to_resource(config_key));
         self.after.configs.extend(
             new.into_iter()
                 .map(|(key, value)| ((*kind as i8, name.clone(), key), value)),

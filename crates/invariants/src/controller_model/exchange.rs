@@ -1,3 +1,5 @@
+//! One request to the controller with its response, and the controller's state before and after it.
+
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -7,21 +9,21 @@ use image::parts::configs::TOPIC;
 use image::parts::topics::TopicImage;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError, ResourceKind};
 
-use super::metadata::{Metadata, collide};
+use super::metadata::{Metadata, names_collide};
 
 /// An active controller at one moment.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct ControllerState {
     pub at: Time,
-    /// Its metadata, including uncommitted records.
+    /// The controller's metadata, including uncommitted records.
     pub image: MetadataImage,
-    /// The offset of its next record.
+    /// The offset of the controller's next record.
     pub next_offset: i64,
 }
 
 impl ControllerState {
-    /// The state at this time.
+    /// Creates the state of a controller at time `at`.
     pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
         ControllerState {
             at,
@@ -43,7 +45,7 @@ pub struct Exchange<'a> {
 }
 
 impl<'a> Exchange<'a> {
-    /// The exchange with a controller that has this configuration.
+    /// Creates an exchange with a controller that runs with `config`.
     pub fn new(
         config: &'a config::ServerConfig,
         request: &'a ControllerRequest,
@@ -62,29 +64,29 @@ impl<'a> Exchange<'a> {
     /// cheap in a large cluster.
     pub(super) fn metadata(&self) -> [Metadata; 2] {
         let images = self.states.map(|state| &state.image);
-        let Some(requested) = self.only_topic() else {
+        let Some(requested_topic) = self.single_topic() else {
             return images.map(|image| Metadata::from_image(image, None));
         };
         let [before, after] = images;
         let mut topics: BTreeSet<&str> = before
             .topics()
             .changed(after.topics())
-            .chain([requested])
+            .chain([requested_topic])
             .collect();
-        let configured = before.configs().changed(after.configs());
+        let changed_configs = before.configs().changed(after.configs());
         topics.extend(
-            configured
+            changed_configs
                 .filter(|(kind, _)| *kind == TOPIC)
                 .map(|(_, name)| &**name),
         );
-        if requested.contains(['.', '_']) {
+        if requested_topic.contains(['.', '_']) {
             let all = before.topics().iter().map(TopicImage::name);
-            topics.extend(all.filter(|topic| collide(topic, requested)));
+            topics.extend(all.filter(|topic| names_collide(topic, requested_topic)));
         }
         images.map(|image| Metadata::from_image(image, Some(&topics)))
     }
 
-    fn only_topic(&self) -> Option<&str> {
+    fn single_topic(&self) -> Option<&str> {
         match self.request {
             ControllerRequest::CreateConfiguredTopics(request) => {
                 Some(&request.topics.first()?.topic.name)

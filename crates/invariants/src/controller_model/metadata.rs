@@ -1,3 +1,5 @@
+//! The reference model's representation of the cluster metadata.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::MetadataImage;
@@ -105,7 +107,7 @@ impl Broker {
 }
 
 impl Partition {
-    /// Run hashes cover this text, so it must not change when a field is renamed.
+    /// Formats the partition for a violation. Run hashes cover the text, so it must not change when a field is renamed.
     pub(super) fn describe(&self) -> String {
         format!(
             "Partition {{ leader: {}, replicas: [{}], isr: [{}], elr: {{{}}}, last_known_leader: [{}], adding: {{{}}}, \
@@ -142,7 +144,7 @@ impl Partition {
             last_known_leader: record.last_known_elr.clone().unwrap_or_default(),
             adding: record.adding_replicas.iter().copied().collect(),
             removing: record.removing_replicas.iter().copied().collect(),
-            directories: by_replica(&record.replicas, &record.directories),
+            directories: directories_by_replica(&record.replicas, &record.directories),
             is_recovering: record.leader_recovery_state != 0,
             leader_epoch: record.leader_epoch,
             epoch: record.partition_epoch,
@@ -174,16 +176,19 @@ pub(super) fn acl(record: &AccessControlEntryRecord) -> Acl {
 }
 
 /// Maps each replica to its directory. Old record versions have no directories, which are then unknown.
-pub(super) fn by_replica(replicas: &[i32], directories: &[Uuid]) -> BTreeMap<i32, Uuid> {
-    let known = directories
+pub(super) fn directories_by_replica(
+    replicas: &[i32],
+    directories: &[Uuid],
+) -> BTreeMap<i32, Uuid> {
+    let padded_directories = directories
         .iter()
         .copied()
         .chain(std::iter::repeat(Uuid::ZERO));
-    replicas.iter().copied().zip(known).collect()
+    replicas.iter().copied().zip(padded_directories).collect()
 }
 
 /// Whether two topics would have the same name in metrics.
-pub(super) fn collide(first: &str, other: &str) -> bool {
+pub(super) fn names_collide(first: &str, other: &str) -> bool {
     let normalize = |byte| if byte == b'.' { b'_' } else { byte };
     first.len() == other.len()
         && first
@@ -193,7 +198,7 @@ pub(super) fn collide(first: &str, other: &str) -> bool {
 }
 
 /// The first key whose values differ.
-fn differing<'a, K: Ord, V: PartialEq>(
+fn first_differing_key<'a, K: Ord, V: PartialEq>(
     first: &'a BTreeMap<K, V>,
     other: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {
@@ -275,47 +280,48 @@ impl Metadata {
         metadata
     }
 
-    /// Describes the first difference from `found`. Values of configs and credentials are left out, because they may be secrets.
-    pub(super) fn difference(&self, found: &Metadata) -> Option<String> {
-        if let Some(id) = differing(&self.brokers, &found.brokers) {
+    /// Describes the first difference from `actual`. Values of configs and credentials are left out, because they may be secrets.
+    pub(super) fn difference(&self, actual: &Metadata) -> Option<String> {
+        if let Some(id) = first_differing_key(&self.brokers, &actual.brokers) {
             return Some(format!(
                 "the registration of broker {id} differs from the model's"
             ));
         }
-        if let Some(at) = differing(&self.partitions, &found.partitions) {
-            let [found, expected] = [found, self].map(|metadata| {
+        if let Some(key) = first_differing_key(&self.partitions, &actual.partitions) {
+            let [actual, expected] = [actual, self].map(|metadata| {
                 metadata
                     .partitions
-                    .get(at)
+                    .get(key)
                     .map_or("missing".to_owned(), Partition::describe)
             });
             return Some(format!(
-                "{}-{} is {found}, and in the model {expected}",
-                at.0, at.1
+                "{}-{} is {actual}, and in the model {expected}",
+                key.0, key.1
             ));
         }
-        let what = differing(&self.topics, &found.topics)
+        let entity = first_differing_key(&self.topics, &actual.topics)
             .map(|name| format!("topic {name}"))
             .or_else(|| {
-                differing(&self.configs, &found.configs)
+                first_differing_key(&self.configs, &actual.configs)
                     .map(|(_, name, key)| format!("{key} of `{name}`"))
             })
             .or_else(|| {
-                differing(&self.acls, &found.acls)
+                first_differing_key(&self.acls, &actual.acls)
                     .map(|(_, [name, principal, _])| format!("an ACL of {principal} for {name}"))
             })
             .or_else(|| {
-                differing(&self.quotas, &found.quotas).map(|(_, key)| format!("a quota {key}"))
+                first_differing_key(&self.quotas, &actual.quotas)
+                    .map(|(_, key)| format!("a quota {key}"))
             })
             .or_else(|| {
-                differing(&self.credentials, &found.credentials)
+                first_differing_key(&self.credentials, &actual.credentials)
                     .map(|(user, _)| format!("a credential of {user}"))
             })
             .or_else(|| {
-                (self.next_producer_id != found.next_producer_id)
+                (self.next_producer_id != actual.next_producer_id)
                     .then(|| "the next producer id".to_owned())
             })?;
-        Some(format!("{what} differs from the model's"))
+        Some(format!("{entity} differs from the model's"))
     }
 
     pub(super) fn partitions_of<'a>(

@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 pub use exchange::{ControllerState, Exchange};
 use protocol::controller::ControllerRequest;
 use releases::Release;
-use response::{Response, Stop};
+use response::{ModelError, Response};
 pub(crate) use state::{Replay, State};
 use step::Step;
 
@@ -43,14 +43,17 @@ pub struct Sessions(Option<BTreeMap<i32, step::Session>>);
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Verdict {
+    /// The response and the effect match the model.
     Right,
+    /// The response or the effect differs from the model.
     Wrong(Breach),
     /// The model does not cover this request in this state.
     NotModelled,
 }
 
 impl Sessions {
-    /// Whether the sessions are unknown after this request, unless its verdict is [`Verdict::Right`].
+    /// Whether `request` can change the sessions. They are then unknown, unless its verdict is [`Verdict::Right`].
+    #[deprecated = "RENAME are_affected_by"]
     pub fn depend_on(request: &ControllerRequest) -> bool {
         matches!(
             request,
@@ -61,13 +64,14 @@ impl Sessions {
     }
 
     /// Compares an exchange with the model. `command` names the request in a breach.
+    #[deprecated = "RENAME check"]
     pub fn judge(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
         if exchange.config.release < OLDEST_RELEASE {
             return Verdict::NotModelled;
         }
-        let general = exchange.request.general_form();
+        let normalized_request = exchange.request.general_form();
         let exchange = Exchange {
-            request: general.as_ref().unwrap_or(exchange.request),
+            request: normalized_request.as_ref().unwrap_or(exchange.request),
             ..exchange
         };
         let [before, actual] = exchange.metadata();
@@ -89,7 +93,7 @@ impl Sessions {
             exchange,
             before: &before,
             actual: &actual,
-            found: &found,
+            actual_response: &found,
             after: before.clone(),
             sessions,
         };
@@ -98,12 +102,12 @@ impl Sessions {
             (&mut expected, &found)
             && exchange.config.release.is_jars()
         {
-            // A real heartbeat response has no such field, so a controlled shutdown shows only in the metadata.
+            // A real heartbeat response has no `in_controlled_shutdown` field, so a controlled shutdown shows only in the metadata.
             reply.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {
-            Err(Stop::NotModelled) => return Verdict::NotModelled,
-            Err(Stop::Forbidden(what)) => Some(what.to_owned()),
+            Err(ModelError::NotModelled) => return Verdict::NotModelled,
+            Err(ModelError::Forbidden(reason)) => Some(reason.to_owned()),
             _ if expected != found => {
                 let [found, expected] = [&found, &expected].map(response::describe);
                 return Verdict::Wrong(Breach::OtherResponse {

@@ -5,21 +5,21 @@ use records::feature::Capability;
 use releases::replication::ReassignmentEnd;
 
 use super::metadata::Partition;
-use super::response::{Outcome, Stop};
+use super::response::{ModelError, Outcome};
 use super::step::Step;
 
 pub(super) const NO_LEADER: i32 = -1;
-/// The reserved ids of directories, in their last byte.
+/// The last bytes of the reserved directory ids.
 const UNASSIGNED: u8 = 1;
 const LOST: u8 = 2;
 
-fn reserved(id: u8) -> Uuid {
+fn reserved_directory(id: u8) -> Uuid {
     Uuid::from_bytes(u128::from(id).to_be_bytes())
 }
 
-/// The circumstances of a change.
+/// The options for a partition change.
 #[derive(Clone, Copy, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(super) struct Change {
     pub(super) is_preferred_election: bool,
     pub(super) may_be_unclean: bool,
@@ -49,7 +49,7 @@ impl Step<'_> {
             .get(&broker)
             .map(|broker| &broker.directories);
         match directories.filter(|_| self.supports(Capability::DirectoryAssignment)) {
-            Some(ids) if ids.len() > 1 => reserved(UNASSIGNED),
+            Some(ids) if ids.len() > 1 => reserved_directory(UNASSIGNED),
             ids => ids
                 .and_then(|ids| ids.first().copied())
                 .unwrap_or(Uuid::ZERO),
@@ -58,7 +58,7 @@ impl Step<'_> {
 
     pub(super) fn is_online(&self, broker: i32, directory: Uuid) -> bool {
         self.before.brokers.get(&broker).is_some_and(|broker| {
-            directory != reserved(LOST)
+            directory != reserved_directory(LOST)
                 && (directory.is_reserved()
                     || broker.directories.is_empty()
                     || broker.directories.contains(&directory))
@@ -86,10 +86,10 @@ impl Step<'_> {
         self.maybe_complete_reassignment(&mut new);
         if has_elr {
             let has_min_isr = new.isr.len() >= self.min_isr(topic)?;
-            let lost = change.leaving.filter(|_| change.may_have_lost_data);
+            let unclean_broker = change.leaving.filter(|_| change.may_have_lost_data);
             new.elr.extend(&old.isr);
             new.elr
-                .retain(|id| !has_min_isr && !new.isr.contains(id) && Some(*id) != lost);
+                .retain(|id| !has_min_isr && !new.isr.contains(id) && Some(*id) != unclean_broker);
         }
         let is_unclean;
         (new.leader, is_unclean) = self.choose_leader(old, &new, change, has_elr);
@@ -106,10 +106,11 @@ impl Step<'_> {
                 new.isr.clone_from(&old.isr);
             }
         }
-        let lacks = |now: &[i32], before: &[i32]| before.iter().any(|id| !now.contains(id));
+        let has_shrunk =
+            |after: &[i32], before: &[i32]| before.iter().any(|id| !after.contains(id));
         let is_new_epoch = new.leader != old.leader
-            || lacks(&new.replicas, &old.replicas)
-            || (lacks(&new.isr, &old.isr)
+            || has_shrunk(&new.replicas, &old.replicas)
+            || (has_shrunk(&new.isr, &old.isr)
                 && !self.supports(Capability::LeaderEpochKeptOnIsrShrink));
         if is_new_epoch && has_elr && new.leader != NO_LEADER {
             new.last_known_leader.clear();
@@ -136,26 +137,29 @@ impl Step<'_> {
             .partitions_of(topic)
             .next()
             .map_or(0, |first| first.replicas.len());
-        Ok(replicas.min(configured.map_err(|_| Stop::NotModelled)?))
+        Ok(replicas.min(configured.map_err(|_| ModelError::NotModelled)?))
     }
 
     fn maybe_complete_reassignment(&self, new: &mut Partition) {
         if new.adding.is_empty() && new.removing.is_empty() {
             return;
         }
-        let staying = |ids: &[i32]| -> Vec<i32> {
+        let remaining_replicas = |ids: &[i32]| -> Vec<i32> {
             ids.iter()
                 .copied()
                 .filter(|id| !new.removing.contains(id))
                 .collect()
         };
-        let (replicas, isr) = (staying(&new.replicas), staying(&new.isr));
-        let has_all = replicas.iter().all(|id| isr.contains(id));
+        let (replicas, isr) = (
+            remaining_replicas(&new.replicas),
+            remaining_replicas(&new.isr),
+        );
+        let all_in_sync = replicas.iter().all(|id| isr.contains(id));
         let is_complete = match self.rules().replication.reassignment_end {
-            ReassignmentEnd::AllInSync => has_all,
+            ReassignmentEnd::AllInSync => all_in_sync,
             _ => {
                 new.adding.iter().all(|id| isr.contains(id))
-                    && (has_all || new.adding.len() >= new.removing.len())
+                    && (all_in_sync || new.adding.len() >= new.removing.len())
             }
         };
         if is_complete && !isr.is_empty() {
@@ -192,22 +196,22 @@ impl Step<'_> {
             .replicas
             .first()
             .filter(|_| change.is_preferred_election);
-        let mut clean = preferred
+        let mut clean_candidates = preferred
             .into_iter()
             .chain([&old.leader])
             .chain(&new.replicas)
             .copied();
-        if let Some(leader) = clean.find(|id| is_in_sync(id) && is_alive(id)) {
+        if let Some(leader) = clean_candidates.find(|id| is_in_sync(id) && is_alive(id)) {
             return (leader, false);
         }
         let last_known = old
             .last_known_leader
             .iter()
             .filter(|_| has_elr && new.isr.is_empty() && new.elr.is_empty());
-        let mut unclean = last_known
+        let mut unclean_candidates = last_known
             .chain(new.replicas.iter().filter(|_| change.may_be_unclean))
             .copied();
-        unclean
+        unclean_candidates
             .find(is_alive)
             .map_or((NO_LEADER, false), |leader| (leader, true))
     }

@@ -1,4 +1,4 @@
-//! Requests about one existing partition.
+//! Models the requests about one existing partition: elections, reassignments, ISR changes and directory assignments.
 
 use std::collections::BTreeSet;
 
@@ -7,13 +7,13 @@ use protocol::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, ElectLeaders, ElectionKind, FactorChange,
     IsrChange, PartitionState, Reassign,
 };
-use records::Uuid;
-use records::feature::Capability;
+use record_count::Uuid;
+use record_count::feature::Capability;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::metadata::Partition;
 use super::partition::{Change, NO_LEADER};
-use super::response::{Outcome, Response, Stop, only, require};
+use super::response::{ModelError, Outcome, Response, require, single_item};
 use super::step::Step;
 
 impl<'a> Step<'a> {
@@ -24,9 +24,13 @@ impl<'a> Step<'a> {
             .ok_or(ErrorCode::UnknownTopicOrPartition.into())
     }
 
-    fn name_of(&self, id: Uuid) -> Outcome<&'a str> {
-        let found = self.before.topics.iter().find(|(_, known)| **known == id);
-        found
+    fn topic_name(&self, id: Uuid) -> Outcome<&'a str> {
+        let entry = self
+            .before
+            .topics
+            .iter()
+            .find(|(_, topic_id)| **topic_id == id);
+        entry
             .map(|(name, _)| name.as_str())
             .ok_or(ErrorCode::UnknownTopicId.into())
     }
@@ -38,7 +42,7 @@ impl<'a> Step<'a> {
         Response::Done
     }
 
-    /// Whether an administrator may choose these replicas.
+    /// Validates a manual replica assignment.
     pub(super) fn check_replicas(&self, replicas: &[i32]) -> Outcome<()> {
         let respects_cordons =
             self.rules().replication.cordoned_assignment == CordonedAssignment::Refused;
@@ -56,8 +60,8 @@ impl<'a> Step<'a> {
     }
 
     pub(super) fn elect_leader(&mut self, request: &ElectLeaders) -> Outcome {
-        let (topic, indexes) = only(&request.partitions)?;
-        let old = self.partition(topic, *only(indexes)?)?;
+        let (topic, indexes) = single_item(&request.partitions)?;
+        let old = self.partition(topic, *single_item(indexes)?)?;
         let is_preferred = request.kind == ElectionKind::Preferred;
         let (is_needed, unavailable) = if is_preferred {
             (
@@ -82,8 +86,8 @@ impl<'a> Step<'a> {
     }
 
     pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
-        let (topic, targets) = only(&request.topics)?;
-        let (index, target) = only(targets)?;
+        let (topic, targets) = single_item(&request.topics)?;
+        let (index, target) = single_item(targets)?;
         let old = self.partition(topic, *index)?;
         let (mut new, mut change) = (old.clone(), Change::default());
         if let Some(target) = target {
@@ -109,9 +113,9 @@ impl<'a> Step<'a> {
             let removing = difference(&old.replicas, target);
             new.replicas = target.iter().chain(&removing).copied().collect();
             // Kafka keeps the adding and removing lists of an earlier reassignment where the new list is empty.
-            for (list, wanted) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
-                if !wanted.is_empty() {
-                    *list = wanted;
+            for (list, proposal) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
+                if !proposal.is_empty() {
+                    *list = proposal;
                 }
             }
         } else {
@@ -136,48 +140,51 @@ impl<'a> Step<'a> {
         Ok(self.store(topic, *index, new))
     }
 
-    fn check_isr(&self, sender: i32, old: &Partition, wanted: &IsrChange) -> Outcome<()> {
-        let members: BTreeSet<i32> = wanted.isr.iter().map(|(id, _)| *id).collect();
+    fn check_isr(&self, sender: i32, old: &Partition, proposal: &IsrChange) -> Outcome<()> {
+        let members: BTreeSet<i32> = proposal.isr.iter().map(|(id, _)| *id).collect();
         require(
-            wanted.leader_epoch <= old.leader_epoch && wanted.partition_epoch <= old.epoch,
+            proposal.leader_epoch <= old.leader_epoch && proposal.partition_epoch <= old.epoch,
             ErrorCode::NotController,
         )?;
         require(
-            wanted.leader_epoch == old.leader_epoch,
+            proposal.leader_epoch == old.leader_epoch,
             ErrorCode::FencedLeaderEpoch,
         )?;
         require(sender == old.leader, ErrorCode::InvalidRequest)?;
         require(
-            wanted.partition_epoch == old.epoch,
+            proposal.partition_epoch == old.epoch,
             ErrorCode::InvalidUpdateVersion,
         )?;
-        let is_valid = members.len() == wanted.isr.len()
+        let is_valid = members.len() == proposal.isr.len()
             && members.contains(&sender)
             && members.iter().all(|id| old.replicas.contains(id));
         require(
-            is_valid && (wanted.recovery_state == 0 || (members.len() == 1 && old.is_recovering)),
+            is_valid && (proposal.recovery_state == 0 || (members.len() == 1 && old.is_recovering)),
             ErrorCode::InvalidRequest,
         )?;
         let is_eligible = |&(id, epoch): &(i32, i64)| {
             self.before.is_in_service(id) && (epoch == -1 || self.registration(id, epoch).is_ok())
         };
         require(
-            wanted.isr.iter().all(is_eligible),
+            proposal.isr.iter().all(is_eligible),
             ErrorCode::IneligibleReplica,
         )
     }
 
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
-        require(request.form == AlterPartitionForm::ById, Stop::NotModelled)?;
+        require(
+            request.form == AlterPartitionForm::ById,
+            ModelError::NotModelled,
+        )?;
         self.registration(request.broker, request.broker_epoch)?;
-        let topic = only(&request.topics)?;
-        let (name, wanted) = (self.name_of(topic.id)?, only(&topic.partitions)?);
-        let old = self.partition(name, wanted.partition)?;
-        self.check_isr(request.broker, old, wanted)?;
-        let isr = wanted.isr.iter().map(|(id, _)| *id).collect();
+        let topic = single_item(&request.topics)?;
+        let (name, proposal) = (self.topic_name(topic.id)?, single_item(&topic.partitions)?);
+        let old = self.partition(name, proposal.partition)?;
+        self.check_isr(request.broker, old, proposal)?;
+        let isr = proposal.isr.iter().map(|(id, _)| *id).collect();
         let new = Partition {
             isr,
-            is_recovering: wanted.recovery_state != 0,
+            is_recovering: proposal.recovery_state != 0,
             ..old.clone()
         };
         let new = self.resolve_change(name, old, new, self.default_change(name))?;
@@ -188,7 +195,7 @@ impl<'a> Step<'a> {
             recovery_state: new.is_recovering.into(),
             partition_epoch: new.epoch,
         };
-        self.store(name, wanted.partition, new);
+        self.store(name, proposal.partition, new);
         require(state.leader == old.leader, ErrorCode::NewLeaderElected)?;
         Ok(Response::Partition(state))
     }
@@ -200,34 +207,35 @@ impl<'a> Step<'a> {
         )?;
         let id = request.broker;
         self.registration(id, request.broker_epoch)?;
-        let (directory, topics) = only(&request.directories)?;
-        let (topic, indexes) = only(topics)?;
-        let (name, index) = (self.name_of(*topic)?, *only(indexes)?);
+        let (directory, topics) = single_item(&request.directories)?;
+        let (topic, indexes) = single_item(topics)?;
+        let (name, index) = (self.topic_name(*topic)?, *single_item(indexes)?);
         let old = self.partition(name, index)?;
         require(old.replicas.contains(&id), ErrorCode::NotLeaderOrFollower)?;
-        let mut wanted = old.clone();
-        wanted.directories.insert(id, *directory);
+        let mut proposal = old.clone();
+        proposal.directories.insert(id, *directory);
         let ignores_elr = self.rules().replication.eligible_leaders_at_assignment
             == EligibleLeadersAtAssignment::Cleared;
         let change = Change {
             ignores_elr,
             ..Change::default()
         };
-        let mut new = self.resolve_change(name, old, wanted.clone(), change)?;
+        let mut new = self.resolve_change(name, old, proposal.clone(), change)?;
         if !self.is_online(id, *directory) {
             // A second record removes the replica from the ISR. It is also computed from the old state.
-            let records = new.epoch.wrapping_sub(old.epoch);
+            let record_count = new.epoch.wrapping_sub(old.epoch);
             new.epoch = old.epoch;
-            require(new == wanted, Stop::NotModelled)?;
-            let mut shrunk = old.clone();
-            shrunk.isr.retain(|other| *other != id);
+            require(new == proposal, ModelError::NotModelled)?;
+            let mut shrunk_partition = old.clone();
+            shrunk_partition.isr.retain(|other| *other != id);
             let change = Change {
                 leaving: Some(id),
                 ..self.default_change(name)
             };
-            new = self.resolve_change(name, old, shrunk, change)?;
-            require(new.replicas == old.replicas, Stop::NotModelled)?;
-            (new.directories, new.epoch) = (wanted.directories, new.epoch.wrapping_add(records));
+            new = self.resolve_change(name, old, shrunk_partition, change)?;
+            require(new.replicas == old.replicas, ModelError::NotModelled)?;
+            (new.directories, new.epoch) =
+                (proposal.directories, new.epoch.wrapping_add(record_count));
         }
         Ok(self.store(name, index, new))
     }

@@ -1,3 +1,5 @@
+//! The responses that the model predicts, and their conversion from the controller's responses.
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::api_error::ErrorCode;
@@ -7,6 +9,7 @@ use protocol::controller::{
 };
 use raft::message::Errors;
 use records::Uuid;
+use records::digest_text::Text as _;
 
 use super::metadata::Acl;
 use crate::one_line::joined;
@@ -27,7 +30,7 @@ pub(super) enum Response {
         id: Uuid,
         partitions: usize,
         replication_factor: usize,
-        own_configs: BTreeMap<String, String>,
+        config_overrides: BTreeMap<String, String>,
     },
     Partition(PartitionState),
     DeletedAcls(BTreeSet<Acl>),
@@ -35,35 +38,31 @@ pub(super) enum Response {
 
 /// Why a request has no successful [`Response`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stop {
+pub(super) enum ModelError {
     Refused(Errors),
-    /// The controller has made a choice that it must not make.
+    /// The controller made an invalid nondeterministic choice, such as an impossible replica placement.
     Forbidden(&'static str),
     NotModelled,
 }
 
-impl From<ErrorCode> for Stop {
+impl From<ErrorCode> for ModelError {
     fn from(code: ErrorCode) -> Self {
-        Stop::Refused(code.into())
+        ModelError::Refused(code.into())
     }
 }
 
-pub(super) type Outcome<T = Response> = Result<T, Stop>;
+pub(super) type Outcome<T = Response> = Result<T, ModelError>;
 
-/// Returns the error `otherwise` unless the condition holds.
-pub(super) fn require(condition: bool, otherwise: impl Into<Stop>) -> Outcome<()> {
-    if condition {
-        Ok(())
-    } else {
-        Err(otherwise.into())
-    }
+/// Returns the error `error` unless the condition holds.
+pub(super) fn require(condition: bool, error: impl Into<ModelError>) -> Outcome<()> {
+    if condition { Ok(()) } else { Err(error.into()) }
 }
 
 /// Returns the single item. The model does not cover requests with any other number of items.
-pub(super) fn only<T>(items: &[T]) -> Outcome<&T> {
+pub(super) fn single_item<T>(items: &[T]) -> Outcome<&T> {
     match items {
         [item] => Ok(item),
-        _ => Err(Stop::NotModelled),
+        _ => Err(ModelError::NotModelled),
     }
 }
 
@@ -80,19 +79,19 @@ pub(super) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text;
     )
 }
 
-/// Run hashes cover these texts, so they must not change when a type or a field is renamed.
+/// Formats an outcome for a violation. Run hashes cover the text, so it must not change when a type or a field is renamed.
 pub(super) fn describe(outcome: &Outcome) -> String {
     match outcome {
         Ok(Response::Done) => Errors::NONE.to_string(),
         Ok(Response::Topic {
             partitions,
             replication_factor,
-            own_configs,
+            config_overrides,
             ..
         }) => {
             format!(
                 "{partitions} partitions with {replication_factor} replicas and {} configs",
-                own_configs.len()
+                config_overrides.len()
             )
         }
         Ok(Response::Registered { epoch }) => format!("Registered {{ epoch: {epoch} }}"),
@@ -116,30 +115,21 @@ pub(super) fn describe(outcome: &Outcome) -> String {
         ),
         Ok(Response::DeletedAcls(acls)) => {
             let acls = acls.iter().map(|(codes, names)| {
-                let names = names.iter().map(|name| quote(name));
+                let names = names.iter().map(|name| name.as_str().to_text());
                 format!("([{}], [{}])", joined(codes), joined(names))
             });
             format!("DeletedAcls({{{}}})", joined(acls))
         }
-        Err(Stop::Refused(code)) => code.to_string(),
+        Err(ModelError::Refused(code)) => code.to_string(),
         Err(_) => "without a result".to_owned(),
     }
-}
-
-/// Puts `text` in double quotes, and escapes it like a Rust string literal.
-fn quote(text: &str) -> String {
-    let escape = |c: char| match c {
-        '\'' => c.to_string(),
-        _ => c.escape_debug().to_string(),
-    };
-    format!("\"{}\"", text.chars().map(escape).collect::<String>())
 }
 
 impl Response {
     pub(super) fn from_result(outcome: &Result<ControllerResponse, RequestError>) -> Outcome {
         let response = outcome
             .as_ref()
-            .map_err(|error| Stop::Refused(node::error_code(error)))?;
+            .map_err(|error| ModelError::Refused(node::error_code(error)))?;
         if let Some(error) = response.first_error() {
             return Err(error.error.into());
         }
@@ -153,11 +143,11 @@ impl Response {
                 count: *count,
             },
             ControllerResponse::TopicsCreated(topics) => {
-                let topic = only(topics)?
+                let topic = single_item(topics)?
                     .outcome
                     .as_ref()
                     .map_err(|error| error.error)?;
-                let own = topic
+                let overrides = topic
                     .configs
                     .iter()
                     .filter(|config| config.source == ConfigSource::Topic);
@@ -165,28 +155,32 @@ impl Response {
                     id: topic.id,
                     partitions: topic.partitions,
                     replication_factor: topic.replication_factor,
-                    own_configs: own
+                    config_overrides: overrides
                         .filter_map(|config| Some((config.name.to_owned(), config.value.clone()?)))
                         .collect(),
                 }
             }
             ControllerResponse::PartitionsAltered(topics) => Response::Partition(
-                only(&only(topics)?.1)?
+                single_item(&single_item(topics)?.1)?
                     .outcome
                     .clone()
                     .map_err(|error| error.error)?,
             ),
-            ControllerResponse::AclsDeleted(filters) => {
-                Response::DeletedAcls(only(filters)?.iter().flatten().map(acl_fields).collect())
-            }
+            ControllerResponse::AclsDeleted(filters) => Response::DeletedAcls(
+                single_item(filters)?
+                    .iter()
+                    .flatten()
+                    .map(acl_fields)
+                    .collect(),
+            ),
             ControllerResponse::TopicsDeleted(results)
             | ControllerResponse::PartitionsCreated(results)
             | ControllerResponse::ScramCredentialsAltered(results) => {
-                only(results).map(|_| Response::Done)?
+                single_item(results).map(|_| Response::Done)?
             }
             ControllerResponse::LeadersElected(topics)
             | ControllerResponse::Reassigned { topics, .. } => {
-                only(&only(topics)?.1).map(|_| Response::Done)?
+                single_item(&single_item(topics)?.1).map(|_| Response::Done)?
             }
             _ => Response::Done,
         })

@@ -11,7 +11,7 @@ use records::feature::Capability;
 use releases::admin::AdminRules;
 
 use super::metadata::{Acl, Credential};
-use super::response::{Outcome, Response, Stop, acl_fields, only, require};
+use super::response::{ModelError, Outcome, Response, acl_fields, require, single_item};
 use super::step::Step;
 
 const ANY: i8 = 1;
@@ -22,37 +22,37 @@ const PREFIXED: i8 = 4;
 const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
 const MAX_RECORDS: usize = 10_000;
 
-fn selects(filter: &AclFilter, (codes, texts): &Acl) -> bool {
-    let (mut wanted_codes, mut wanted_texts) = acl_fields(filter);
+fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
+    let (mut filter_codes, mut filter_names) = acl_fields(filter);
     if filter.pattern_type == MATCH {
-        let applies = |name: String| {
+        let matches_name = |name: String| {
             if codes[1] == PREFIXED {
-                name.starts_with(&texts[0])
+                name.starts_with(&names[0])
             } else {
-                name == texts[0] || texts[0] == "*"
+                name == names[0] || names[0] == "*"
             }
         };
-        if !wanted_texts[0].take().is_none_or(applies) {
+        if !filter_names[0].take().is_none_or(matches_name) {
             return false;
         }
-        wanted_codes[1] = ANY;
+        filter_codes[1] = ANY;
     }
-    wanted_codes
+    filter_codes
         .iter()
         .zip(codes)
-        .all(|(wanted, code)| *wanted == ANY || wanted == code)
-        && wanted_texts
+        .all(|(pattern, code)| *pattern == ANY || pattern == code)
+        && filter_names
             .iter()
-            .zip(texts)
-            .all(|(wanted, text)| wanted.as_ref().is_none_or(|wanted| wanted == text))
+            .zip(names)
+            .all(|(pattern, name)| pattern.as_ref().is_none_or(|pattern| pattern == name))
 }
 
 impl Step<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
-        // Only the request handler of a real node refuses another name.
+        // Only the request handler of a real node refuses a cluster resource that is not named `kafka-cluster`.
         require(
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
         require(
             !acl.resource_name.is_empty() && acl.principal.contains(':'),
@@ -66,11 +66,11 @@ impl Step<'_> {
                     ErrorCode::UnsupportedVersion,
                 )?;
                 // Java and Rust differ on leading zeros, signs and mapped addresses.
-                let is_plain = |number: &str| number == "0" || !number.starts_with(['0', '+']);
+                let is_canonical = |number: &str| number == "0" || !number.starts_with(['0', '+']);
                 require(
-                    acl.host.split(['.', '/']).all(is_plain)
+                    acl.host.split(['.', '/']).all(is_canonical)
                         && !address.to_lowercase().contains("ffff"),
-                    Stop::NotModelled,
+                    ModelError::NotModelled,
                 )?;
                 let max = address
                     .parse()
@@ -90,10 +90,10 @@ impl Step<'_> {
             .before
             .acls
             .keys()
-            .filter(|acl| selects(filter, acl))
+            .filter(|acl| matches_filter(filter, acl))
             .cloned()
             .collect();
-        require(deleted.len() < MAX_RECORDS, Stop::NotModelled)?;
+        require(deleted.len() < MAX_RECORDS, ModelError::NotModelled)?;
         self.after.acls.retain(|acl, _| !deleted.contains(acl));
         Ok(Response::DeletedAcls(deleted))
     }
@@ -104,16 +104,16 @@ impl Step<'_> {
             ErrorCode::UnsupportedVersion,
         )?;
         if request.upsertions.is_empty() {
-            let at = only(&request.deletions)?;
-            require(!at.0.is_empty(), ErrorCode::UnacceptableCredential)?;
+            let entry_key = single_item(&request.deletions)?;
+            require(!entry_key.0.is_empty(), ErrorCode::UnacceptableCredential)?;
             return require(
-                self.after.credentials.remove(at).is_some(),
+                self.after.credentials.remove(entry_key).is_some(),
                 ErrorCode::ResourceNotFound,
             )
             .map(|()| Response::Done);
         }
-        require(request.deletions.is_empty(), Stop::NotModelled)?;
-        let new = only(&request.upsertions)?;
+        require(request.deletions.is_empty(), ModelError::NotModelled)?;
+        let new = single_item(&request.upsertions)?;
         require(
             !new.user.is_empty() && (4096..=16_384).contains(&new.iterations),
             ErrorCode::UnacceptableCredential,
@@ -134,27 +134,27 @@ impl Step<'_> {
         &mut self,
         (entity, changes): &(QuotaEntity, QuotaChanges),
     ) -> Outcome {
-        let (key, value) = only(changes)?;
+        let (key, value) = single_item(changes)?;
         let is_address = |name: &String| name == "localhost" || name.parse::<IpAddr>().is_ok();
         let is_valid = entity.values().flatten().all(|name| !name.is_empty())
             && entity
                 .get("ip")
                 .is_none_or(|name| entity.len() == 1 && name.as_ref().is_none_or(is_address));
         require(is_valid, ErrorCode::InvalidRequest)?;
-        let at = (entity.clone(), key.clone());
+        let entry_key = (entity.clone(), key.clone());
         let Some(value) = value else {
-            self.after.quotas.remove(&at);
+            self.after.quotas.remove(&entry_key);
             return Ok(Response::Done);
         };
-        let is_whole_up_to = |max: f64| value.get().fract() <= 1e-6 && value.get() <= max;
-        let fits = match (key.as_str(), entity.contains_key("ip")) {
-            ("connection_creation_rate", true) => is_whole_up_to(i32::MAX.into()),
-            ("producer_byte_rate" | "consumer_byte_rate", false) => is_whole_up_to(LONG_MAX),
+        let is_integer_up_to = |max: f64| value.get().fract() <= 1e-6 && value.get() <= max;
+        let is_in_range = match (key.as_str(), entity.contains_key("ip")) {
+            ("connection_creation_rate", true) => is_integer_up_to(i32::MAX.into()),
+            ("producer_byte_rate" | "consumer_byte_rate", false) => is_integer_up_to(LONG_MAX),
             ("request_percentage" | "controller_mutation_rate", false) => true,
             _ => false,
         };
-        require(fits && value.get() > 0.0, ErrorCode::InvalidRequest)?;
-        self.after.quotas.insert(at, *value);
+        require(is_in_range && value.get() > 0.0, ErrorCode::InvalidRequest)?;
+        self.after.quotas.insert(entry_key, *value);
         Ok(Response::Done)
     }
 }

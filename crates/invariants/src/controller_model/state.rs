@@ -17,7 +17,7 @@ use crate::observation::AdminChange;
 /// The value of `leader` in a change that keeps the leader.
 const SAME_LEADER: i32 = -2;
 
-pub(super) type Supported = BTreeMap<String, VersionRange>;
+pub(super) type SupportedFeatures = BTreeMap<String, VersionRange>;
 
 /// The reference model's state after some committed records.
 #[derive(Clone, Debug, Default)]
@@ -28,12 +28,12 @@ pub(crate) struct State {
     pub(super) kraft_version: i16,
     /// `None` until the log contains a voter set.
     pub(crate) voters: Option<BTreeSet<ReplicaKey>>,
-    pub(super) controllers: BTreeMap<NodeId, Supported>,
+    pub(super) controllers: BTreeMap<NodeId, SupportedFeatures>,
     topic_names: BTreeMap<Uuid, String>,
     acls: BTreeMap<Uuid, Acl>,
 }
 
-fn supported(record: &RegisterControllerRecord) -> Supported {
+fn supported_features(record: &RegisterControllerRecord) -> SupportedFeatures {
     let entries = record.features.iter().map(|feature| {
         let (min, max) = (feature.min_supported_version, feature.max_supported_version);
         (feature.name.clone(), VersionRange { min, max })
@@ -46,17 +46,17 @@ impl State {
         self.levels.get(feature).copied().unwrap_or(0)
     }
 
-    pub(crate) fn config(&self, kind: i8, owner: &str, key: &str) -> Option<&str> {
-        let at = (kind, owner.to_owned(), key.to_owned());
-        self.metadata.configs.get(&at).map(String::as_str)
+    pub(crate) fn config(&self, kind: i8, resource: &str, key: &str) -> Option<&str> {
+        let entry_key = (kind, resource.to_owned(), key.to_owned());
+        self.metadata.configs.get(&entry_key).map(String::as_str)
     }
 
-    /// The configs of one kind of resource, by their owner and key.
+    /// The configs of one kind of resource, by resource name and key.
     pub(crate) fn configs_of(&self, kind: i8) -> BTreeMap<(String, String), String> {
         let all = self.metadata.configs.iter();
-        let matching = all.filter(|((resource_type, ..), _)| *resource_type == kind);
-        matching
-            .map(|((_, owner, key), value)| ((owner.clone(), key.clone()), value.clone()))
+        let configs = all.filter(|((resource_type, ..), _)| *resource_type == kind);
+        configs
+            .map(|((_, resource, key), value)| ((resource.clone(), key.clone()), value.clone()))
             .collect()
     }
 
@@ -66,12 +66,15 @@ impl State {
             ControlRecord::KRaftVersion(record) => self.kraft_version = record.kraft_version,
             ControlRecord::KRaftVoters(record) => {
                 let voters = record.voters.iter();
-                let now: BTreeSet<ReplicaKey> = voters
+                let new_voters: BTreeSet<ReplicaKey> = voters
                     .map(|voter| ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id))
                     .collect();
-                if let Some(before) = self.voters.replace(now.clone()) {
-                    let added = now.difference(&before).copied().map(AdminChange::AddVoter);
-                    let removed = before.difference(&now).copied();
+                if let Some(before) = self.voters.replace(new_voters.clone()) {
+                    let added = new_voters
+                        .difference(&before)
+                        .copied()
+                        .map(AdminChange::AddVoter);
+                    let removed = before.difference(&new_voters).copied();
                     return added.chain(removed.map(AdminChange::RemoveVoter)).collect();
                 }
             }
@@ -80,7 +83,7 @@ impl State {
         Vec::new()
     }
 
-    /// Applies a record about features, topics or configs, and returns its change if only a request can cause that.
+    /// Applies a record about features, topics or configs, and returns the admin change that the record represents, if any.
     pub(crate) fn apply_change(&mut self, record: &MetadataRecord) -> Option<AdminChange> {
         match record {
             MetadataRecord::FeatureLevel(record) => {
@@ -100,15 +103,15 @@ impl State {
                 Some(AdminChange::DeleteTopic(name))
             }
             MetadataRecord::Config(record) => {
-                let (owner, key) = (record.resource_name.clone(), record.name.clone());
-                let at = (record.resource_type, owner.clone(), key.clone());
+                let (resource, key) = (record.resource_name.clone(), record.name.clone());
+                let entry_key = (record.resource_type, resource.clone(), key.clone());
                 let Some(value) = record.value.clone() else {
-                    self.metadata.configs.remove(&at);
+                    self.metadata.configs.remove(&entry_key);
                     return None;
                 };
-                self.metadata.configs.insert(at, value.clone());
+                self.metadata.configs.insert(entry_key, value.clone());
                 (record.resource_type == TOPIC)
-                    .then_some(AdminChange::SetTopicConfig(owner, key, value))
+                    .then_some(AdminChange::SetTopicConfig(resource, key, value))
             }
             _ => None,
         }
@@ -121,7 +124,7 @@ impl State {
         match record {
             MetadataRecord::RegisterController(record) => {
                 self.controllers
-                    .insert(NodeId(record.controller_id), supported(record));
+                    .insert(NodeId(record.controller_id), supported_features(record));
             }
             MetadataRecord::UnregisterController(record) => {
                 self.controllers.remove(&NodeId(record.controller_id));
@@ -163,11 +166,11 @@ impl State {
             MetadataRecord::ClientQuota(record) => {
                 let parts = record.entity.iter();
                 let entity = parts.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
-                let at = (entity.collect(), record.key.clone());
-                metadata.quotas.remove(&at);
+                let entry_key = (entity.collect(), record.key.clone());
+                metadata.quotas.remove(&entry_key);
                 metadata
                     .quotas
-                    .extend((!record.remove).then_some((at, record.value)));
+                    .extend((!record.remove).then_some((entry_key, record.value)));
             }
             MetadataRecord::UserScramCredential(record) => {
                 metadata.credentials.insert(
@@ -208,16 +211,16 @@ impl State {
         Some(())
     }
 
-    /// Fields that the record omits keep their values (KIP-631).
+    /// Applies a partition change; `None` if the partition is unknown. Omitted fields keep their values (KIP-631).
     fn change_partition(&mut self, change: &PartitionChangeRecord) -> Option<()> {
-        let at = (
+        let entry_key = (
             self.topic_names.get(&change.topic_id)?.clone(),
             change.partition_id,
         );
-        let partition = self.metadata.partitions.get_mut(&at)?;
-        let known = partition.replicas.iter();
+        let partition = self.metadata.partitions.get_mut(&entry_key)?;
+        let old_replicas = partition.replicas.iter();
         let directories: Vec<Uuid> = change.directories.clone().unwrap_or_else(|| {
-            known
+            old_replicas
                 .filter_map(|id| partition.directories.get(id).copied())
                 .collect()
         });
@@ -239,7 +242,7 @@ impl State {
                 *set = new.iter().copied().collect();
             }
         }
-        partition.directories = metadata::by_replica(&partition.replicas, &directories);
+        partition.directories = metadata::directories_by_replica(&partition.replicas, &directories);
         if change.leader != SAME_LEADER {
             partition.leader = change.leader;
             partition.leader_epoch = partition.leader_epoch.wrapping_add(1);
@@ -269,7 +272,12 @@ impl State {
         );
         let controllers = image.cluster().controllers();
         let controllers: BTreeMap<_, _> = controllers
-            .map(|controller| (NodeId(controller.controller_id), supported(controller)))
+            .map(|controller| {
+                (
+                    NodeId(controller.controller_id),
+                    supported_features(controller),
+                )
+            })
             .collect();
         if !self.finalized().eq(levels) {
             Some("the finalized features differ from the model's".to_owned())
@@ -286,6 +294,7 @@ impl State {
 pub(crate) struct Replay {
     /// The state including the records of the open transaction.
     pub(crate) state: State,
+    /// The state before the open transaction.
     before: Option<Box<State>>,
 }
 
@@ -299,8 +308,12 @@ impl Replay {
         self.before.as_deref().unwrap_or(&self.state)
     }
 
-    /// Calls [`State::apply_change`] and, if `is_full` is set, [`State::apply_other_record`].
-    pub(crate) fn apply(&mut self, record: &MetadataRecord, is_full: bool) -> Option<AdminChange> {
+    /// Calls [`State::apply_change`] and, if `tracks_all_records` is set, [`State::apply_other_record`].
+    pub(crate) fn apply(
+        &mut self,
+        record: &MetadataRecord,
+        tracks_all_records: bool,
+    ) -> Option<AdminChange> {
         match record {
             MetadataRecord::BeginTransaction(_) => self.before = Some(Box::new(self.state.clone())),
             MetadataRecord::EndTransaction(_) => self.before = None,
@@ -314,7 +327,7 @@ impl Replay {
                     };
                 }
             }
-            _ if is_full => self.state.apply_other_record(record),
+            _ if tracks_all_records => self.state.apply_other_record(record),
             _ => {}
         }
         self.state.apply_change(record)

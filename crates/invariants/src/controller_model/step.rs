@@ -1,3 +1,5 @@
+//! Dispatches one request to the part of the reference model that handles it.
+
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -8,7 +10,7 @@ use releases::Rules;
 
 use super::exchange::Exchange;
 use super::metadata::Metadata;
-use super::response::{Outcome, Stop, only};
+use super::response::{ModelError, Outcome, single_item};
 
 /// A broker's session. The model sees requests from outside, so it knows only ranges for times and offsets.
 #[derive(Clone, Debug, Default)]
@@ -29,7 +31,7 @@ pub(super) struct Step<'a> {
     pub(super) sessions: &'a mut BTreeMap<i32, Session>,
     /// The controller's actual metadata and response. They are read only to learn its nondeterministic choices.
     pub(super) actual: &'a Metadata,
-    pub(super) found: &'a Outcome,
+    pub(super) actual_response: &'a Outcome,
 }
 
 impl Step<'_> {
@@ -39,24 +41,28 @@ impl Step<'_> {
         let outcome = match self.exchange.request {
             Request::RegisterBroker(registration) => self.register(registration),
             Request::UnregisterBroker(id) => self.unregister(id.0),
-            Request::BrokerHeartbeat(beat) => self.heartbeat(beat),
+            Request::BrokerHeartbeat(heartbeat) => self.heartbeat(heartbeat),
             Request::AllocateProducerIds {
                 broker,
                 broker_epoch,
-            } => self.producer_ids(broker.0, *broker_epoch),
-            Request::CreateConfiguredTopics(request) => self.create_topic(only(&request.topics)?),
-            Request::CreatePartitions(request) => self.create_partitions(only(&request.topics)?),
-            Request::DeleteTopics(names) => self.delete_topic(only(names)?),
+            } => self.allocate_producer_ids(broker.0, *broker_epoch),
+            Request::CreateConfiguredTopics(request) => {
+                self.create_topic(single_item(&request.topics)?)
+            }
+            Request::CreatePartitions(request) => {
+                self.create_partitions(single_item(&request.topics)?)
+            }
+            Request::DeleteTopics(names) => self.delete_topic(single_item(names)?),
             Request::AlterConfigs(request) => self.alter_config(request),
             Request::ElectLeaders(request) => self.elect_leader(request),
             Request::Reassign(request) => self.reassign(request),
             Request::AlterPartition(request) => self.alter_partition(request),
             Request::AssignReplicas(request) => self.assign_directory(request),
-            Request::CreateAcls(acls) => self.create_acl(only(acls)?),
-            Request::DeleteAcls(filters) => self.delete_acls(only(filters)?),
+            Request::CreateAcls(acls) => self.create_acl(single_item(acls)?),
+            Request::DeleteAcls(filters) => self.delete_acls(single_item(filters)?),
             Request::AlterScramCredentials(request) => self.alter_credential(request),
-            Request::AlterClientQuotas(request) => self.alter_quota(only(&request.entries)?),
-            _ => Err(Stop::NotModelled),
+            Request::AlterClientQuotas(request) => self.alter_quota(single_item(&request.entries)?),
+            _ => Err(ModelError::NotModelled),
         };
         if self.is_dry_run() {
             self.after = self.before.clone();

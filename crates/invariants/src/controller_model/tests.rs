@@ -12,7 +12,7 @@ use super::*;
 use crate::Symptom;
 use crate::testing::{metadata_version, replay};
 
-const ID: Uuid = Uuid::from_bytes([7; 16]);
+const TEST_ID: Uuid = Uuid::from_bytes([7; 16]);
 
 /// Checks an exchange in which the controller writes `written`. Brokers 1 and 2 are unfenced, and 3 is fenced.
 fn find_breach(
@@ -65,7 +65,7 @@ fn the_response_and_the_effect_must_both_be_right() {
     let written = |operation| {
         let (resource_name, principal, host) = ("a".into(), "User:b".into(), "*".into());
         let record = AccessControlEntryRecord {
-            id: ID,
+            id: TEST_ID,
             resource_type: 2,
             resource_name,
             pattern_type: 3,
@@ -104,7 +104,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         partitions: 2,
         replication_factor: 2,
     }]);
-    let placed = |topic_id, assignments: &[[i32; 2]]| {
+    let check_placement = |topic_id, assignments: &[[i32; 2]]| {
         let properties = TopicProperties {
             id: topic_id,
             partitions: 2,
@@ -142,17 +142,17 @@ fn the_controller_may_choose_only_a_possible_placement() {
         )
         .map(|(_, text)| text)
     };
-    assert_eq!(placed(ID, &[[1, 2], [2, 1]]), None);
-    for (id, assignments, words) in [
-        (ID, &[[1, 2]][..], "missing"),
-        (ID, &[[1, 1], [2, 1]], "different usable"),
-        (ID, &[[1, 3], [2, 1]], "fenced"),
-        (ID, &[[1, 2], [1, 2]], "take turns"),
+    assert_eq!(check_placement(TEST_ID, &[[1, 2], [2, 1]]), None);
+    for (id, assignments, expected_text) in [
+        (TEST_ID, &[[1, 2]][..], "missing"),
+        (TEST_ID, &[[1, 1], [2, 1]], "different usable"),
+        (TEST_ID, &[[1, 3], [2, 1]], "fenced"),
+        (TEST_ID, &[[1, 2], [1, 2]], "take turns"),
         (Uuid::ZERO, &[[1, 2], [2, 1]], "reserved"),
     ] {
         assert!(
-            placed(id, assignments).is_some_and(|text| text.contains(words)),
-            "{words}"
+            check_placement(id, assignments).is_some_and(|text| text.contains(expected_text)),
+            "{expected_text}"
         );
     }
 }

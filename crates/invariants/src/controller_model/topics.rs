@@ -1,4 +1,4 @@
-//! New topics and partitions, and deletions.
+//! Models the creation of topics and partitions, and the deletion of topics.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use records::Uuid;
 
 use super::allowed::MAX_NEW_PARTITIONS;
 use super::metadata::Partition;
-use super::response::{Outcome, Response, Stop, require};
+use super::response::{ModelError, Outcome, Response, require};
 use super::step::Step;
 
 /// Close to the partition limit, the limit on the number of records applies first, and the model does not cover it.
@@ -18,16 +18,16 @@ const MAX_MODELLED_PARTITIONS: i32 = 9_000;
 type Assignments = Vec<Vec<i32>>;
 
 fn check_placement(
-    placed: &[Vec<i32>],
+    assignments: &[Vec<i32>],
     factor: usize,
     usable: &[i32],
     unfenced: &[i32],
 ) -> Outcome<()> {
-    for replicas in placed {
+    for replicas in assignments {
         let distinct: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
         require(
             replicas.len() == factor && distinct.len() == factor,
-            Stop::Forbidden("the replicas are not enough different usable brokers"),
+            ModelError::Forbidden("the replicas are not enough different usable brokers"),
         )?;
         let is_unfenced_first = replicas
             .iter()
@@ -35,7 +35,7 @@ fn check_placement(
             .all(|id| unfenced.contains(id));
         require(
             is_unfenced_first,
-            Stop::Forbidden("a fenced broker is placed before an unfenced one"),
+            ModelError::Forbidden("a fenced broker is placed before an unfenced one"),
         )?;
     }
     let is_striped = |round: &[Vec<i32>]| {
@@ -43,8 +43,8 @@ fn check_placement(
         leaders.len() == round.len()
     };
     require(
-        placed.chunks(unfenced.len()).all(is_striped),
-        Stop::Forbidden("the leaders do not take turns"),
+        assignments.chunks(unfenced.len()).all(is_striped),
+        ModelError::Forbidden("the leaders do not take turns"),
     )?;
     Ok(())
 }
@@ -52,11 +52,11 @@ fn check_placement(
 impl Step<'_> {
     fn configured_default(&self, key: &str) -> Outcome<i32> {
         self.exchange.config.lines.get(key).map_or(Ok(1), |value| {
-            value.trim().parse().map_err(|_| Stop::NotModelled)
+            value.trim().parse().map_err(|_| ModelError::NotModelled)
         })
     }
 
-    /// The controller's placement of these new partitions, if it is a possible one.
+    /// Validates and returns the controller's replica placement for the new partitions `indexes`.
     fn placement(
         &self,
         topic: &str,
@@ -68,7 +68,7 @@ impl Step<'_> {
             .cluster()
             .brokers()
             .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
-        let shuts_down = |id: &i32| {
+        let is_shutting_down = |id: &i32| {
             self.sessions
                 .get(id)
                 .is_some_and(|session| session.shutdown.is_some())
@@ -77,7 +77,7 @@ impl Step<'_> {
             .before
             .brokers
             .iter()
-            .filter(|(id, broker)| !shuts_down(id) && !broker.is_cordoned())
+            .filter(|(id, broker)| !is_shutting_down(id) && !broker.is_cordoned())
             .collect();
         let unfenced: Vec<i32> = usable
             .iter()
@@ -91,29 +91,29 @@ impl Step<'_> {
         // A new controller does not know which brokers are shutting down, so it may choose a broker that cannot lead.
         require(
             !has_racks && unfenced.iter().all(|id| self.before.is_in_service(*id)),
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
-        if self.is_dry_run() || self.found.is_err() {
+        if self.is_dry_run() || self.actual_response.is_err() {
             return Ok(indexes
                 .map(|_| unfenced.iter().cycle().take(factor).copied().collect())
                 .collect());
         }
-        let placed = indexes.map(|index| {
+        let assignments = indexes.map(|index| {
             self.actual
                 .partitions
                 .get(&(topic.to_owned(), index))
                 .map(|partition| partition.replicas.clone())
         });
-        let placed: Assignments = placed
+        let assignments: Assignments = assignments
             .collect::<Option<_>>()
-            .ok_or(Stop::Forbidden("a new partition is missing"))?;
+            .ok_or(ModelError::Forbidden("a new partition is missing"))?;
         check_placement(
-            &placed,
+            &assignments,
             factor,
             &usable.into_keys().copied().collect::<Vec<_>>(),
             &unfenced,
         )?;
-        Ok(placed)
+        Ok(assignments)
     }
 
     fn check_assignments(&self, assignments: &[Vec<i32>], factor: usize) -> Outcome<()> {
@@ -161,7 +161,7 @@ impl Step<'_> {
             } else {
                 factor
             };
-            require(factor > 0, Stop::NotModelled)?;
+            require(factor > 0, ModelError::NotModelled)?;
             self.placement(name, 0..count, factor.unsigned_abs() as usize)?
         } else {
             require(
@@ -170,7 +170,7 @@ impl Step<'_> {
             )?;
             let (indexes, assignments): (Vec<i32>, Assignments) =
                 request.assignments.iter().cloned().unzip();
-            require(indexes.into_iter().eq(0..count), Stop::NotModelled)?;
+            require(indexes.into_iter().eq(0..count), ModelError::NotModelled)?;
             self.check_assignments(&assignments, assignments[0].len())?;
             assignments
         })
@@ -186,25 +186,25 @@ impl Step<'_> {
             count => count,
         };
         require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
-        require(count <= MAX_MODELLED_PARTITIONS, Stop::NotModelled)?;
-        let own_configs = self
+        require(count <= MAX_MODELLED_PARTITIONS, ModelError::NotModelled)?;
+        let config_overrides = self
             .before
             .check_new_topic(request, self.exchange.config.release)?;
         let assignments = self.initial_assignments(request, count)?;
-        let id = if let Ok(Response::Topic { id, .. }) = self.found {
+        let id = if let Ok(Response::Topic { id, .. }) = self.actual_response {
             *id
         } else {
             Uuid::ZERO
         };
         let is_new = !id.is_reserved() && self.before.topics.values().all(|other| *other != id);
         require(
-            is_new || self.found.is_err(),
-            Stop::Forbidden("the id of the topic is reserved or taken"),
+            is_new || self.actual_response.is_err(),
+            ModelError::Forbidden("the id of the topic is reserved or taken"),
         )?;
         let (partitions, replication_factor) = (assignments.len(), assignments[0].len());
         self.after.topics.insert(name.clone(), id);
         self.after.configs.extend(
-            own_configs
+            config_overrides
                 .iter()
                 .map(|(key, value)| ((TOPIC, name.clone(), key.clone()), value.clone())),
         );
@@ -213,12 +213,15 @@ impl Step<'_> {
             id,
             partitions,
             replication_factor,
-            own_configs,
+            config_overrides,
         })
     }
 
     pub(super) fn create_partitions(&mut self, request: &NewPartitions) -> Outcome {
-        require(request.count <= MAX_MODELLED_PARTITIONS, Stop::NotModelled)?;
+        require(
+            request.count <= MAX_MODELLED_PARTITIONS,
+            ModelError::NotModelled,
+        )?;
         let factors: Vec<usize> = self
             .before
             .partitions_of(&request.topic)
@@ -237,7 +240,7 @@ impl Step<'_> {
         // Kafka takes the replication factor from an arbitrary partition.
         require(
             factors.iter().all(|other| *other == factor),
-            Stop::NotModelled,
+            ModelError::NotModelled,
         )?;
         let assignments = match &request.assignments {
             Some(requested) => self

@@ -1,4 +1,4 @@
-//! LIN-1.
+//! LIN-1: a confirmed admin change is committed, and a refused change is not.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,7 +17,7 @@ pub(super) struct Changes {
     /// Requests without a response.
     pending: BTreeMap<u32, PendingRequest>,
     /// Changes that were confirmed, or whose response was inconclusive.
-    possible: BTreeSet<AdminChange>,
+    permitted_changes: BTreeSet<AdminChange>,
     /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
     refused: Vec<(AdminChange, usize)>,
     /// The committed changes, in log order.
@@ -28,12 +28,12 @@ pub(super) struct Changes {
 struct PendingRequest {
     change: AdminChange,
     /// Number of committed changes at the time of the request.
-    since: usize,
+    commits_before: usize,
     was_in_effect: bool,
 }
 
-/// Whether the committed state is already as requested. Without committed voters, this is unknown and counts as true.
-fn is_in_effect(change: &AdminChange, (state, loaded): CommittedMetadata<'_>) -> bool {
+/// Whether the committed state is already as requested. A voter change counts as in effect if no voter set is committed.
+fn is_in_effect(change: &AdminChange, (state, image): CommittedMetadata<'_>) -> bool {
     let voters = state.voters.as_ref();
     match change {
         AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
@@ -44,7 +44,7 @@ fn is_in_effect(change: &AdminChange, (state, loaded): CommittedMetadata<'_>) ->
         | AdminChange::DeleteTopic(_)
         | AdminChange::EditTopicConfig(..) => false,
         AdminChange::SetTopicConfig(topic, key, value) => {
-            let in_image = || loaded?.configs().get(TOPIC, topic, key);
+            let in_image = || image?.configs().get(TOPIC, topic, key);
             state.config(TOPIC, topic, key).or_else(in_image) == Some(value)
         }
     }
@@ -59,7 +59,7 @@ impl Changes {
     ) {
         let pending = PendingRequest {
             change: change.clone(),
-            since: self.committed.len(),
+            commits_before: self.committed.len(),
             was_in_effect: is_in_effect(change, metadata),
         };
         self.pending.insert(number, pending);
@@ -68,29 +68,29 @@ impl Changes {
     pub(super) fn on_response(
         &mut self,
         number: u32,
-        answer: Answer,
+        outcome: Answer,
         metadata: CommittedMetadata<'_>,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        coverage.mark_if(answer != Answer::SaysNothing);
+        coverage.mark_if(outcome != Answer::SaysNothing);
         let change = pending.change;
-        let has_happened = self.committed[pending.since..].contains(&change);
-        if answer == Answer::Refused {
-            self.refused.push((change.clone(), pending.since));
-            return if has_happened {
+        let was_committed = self.committed[pending.commits_before..].contains(&change);
+        if outcome == Answer::Refused {
+            self.refused.push((change.clone(), pending.commits_before));
+            return if was_committed {
                 self.check_cause(&change)
             } else {
                 Ok(())
             };
         }
-        let is_valid = answer == Answer::SaysNothing
+        let is_valid = outcome == Answer::SaysNothing
             || pending.was_in_effect
-            || has_happened
+            || was_committed
             || is_in_effect(&change, metadata);
-        self.possible.insert(change.clone());
+        self.permitted_changes.insert(change.clone());
         if is_valid {
             Ok(())
         } else {
@@ -105,22 +105,24 @@ impl Changes {
 
     /// Checks that the last commit of this change can have a cause other than a refused request.
     fn check_cause(&self, change: &AdminChange) -> Result<(), Breach> {
-        let at = self
+        let last_index = self
             .committed
             .iter()
             .rposition(|committed| committed == change);
         let mut refused = self.refused.iter();
-        let was_refused = refused.any(|(refused, since)| refused == change && Some(*since) <= at);
+        let was_refused = refused.any(|(refused, commits_before)| {
+            refused == change && Some(*commits_before) <= last_index
+        });
         let mut pending = self.pending.values();
         if !was_refused
-            || self.possible.contains(change)
+            || self.permitted_changes.contains(change)
             || pending.any(|request| request.change == *change)
         {
             return Ok(());
         }
         if let AdminChange::SetTopicConfig(topic, key, _) = change
             && self
-                .possible
+                .permitted_changes
                 .contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone()))
         {
             return Ok(());

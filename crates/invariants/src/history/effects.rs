@@ -1,4 +1,4 @@
-//! LIN-3: finds the requests during which the active controller does nothing else, and has the model compute their effect.
+//! LIN-3: finds the requests during which the active controller does nothing else, and compares their effect with the model.
 
 use protocol::controller::{ControllerRequest, RequestError};
 
@@ -10,12 +10,12 @@ use crate::inspection::{ActiveController, Inspection, Reply};
 pub(super) struct Effects {
     pending: Option<PendingRequest>,
     sessions: Sessions,
-    /// The epoch of the controller that has these sessions.
+    /// The epoch of the controller that `sessions` belongs to.
     epoch: i32,
     /// Up to this epoch, an unchecked request may have changed the sessions, or may still arrive.
-    unknown_until: i32,
-    /// The numbers of such requests that have no response yet.
-    unchecked: Vec<u32>,
+    sessions_unknown_until: i32,
+    /// The numbers of the unchecked requests that can change the sessions and have no response yet.
+    unchecked_requests: Vec<u32>,
     pub(super) sent: u64,
     pub(super) checked: u64,
 }
@@ -57,7 +57,7 @@ impl Effects {
         idle: Option<&ActiveController<'_>>,
     ) {
         self.sent += u64::from(request.is_some());
-        let idle = idle.filter(|idle| idle.epoch > self.unknown_until);
+        let idle = idle.filter(|idle| idle.epoch > self.sessions_unknown_until);
         let pending = request.zip(idle).map(|(request, idle)| PendingRequest {
             number,
             epoch: idle.epoch,
@@ -65,12 +65,13 @@ impl Effects {
             before: idle.state.clone(),
         });
         if pending.is_none() && request.is_some_and(Sessions::depend_on) {
-            self.unchecked.push(number);
+            self.unchecked_requests.push(number);
         }
-        let overlapped = std::mem::replace(&mut self.pending, pending);
-        let overlapped = overlapped.filter(|request| Sessions::depend_on(&request.request));
-        self.unchecked
-            .extend(overlapped.map(|request| request.number));
+        let previous_request = std::mem::replace(&mut self.pending, pending);
+        let previous_request =
+            previous_request.filter(|request| Sessions::depend_on(&request.request));
+        self.unchecked_requests
+            .extend(previous_request.map(|request| request.number));
     }
 
     fn on_received(
@@ -82,7 +83,7 @@ impl Effects {
     ) -> Result<(), Breach> {
         let pending = self.pending.take_if(|pending| pending.number == number);
         let changes_sessions = self
-            .unchecked
+            .unchecked_requests
             .extract_if(.., |other| *other == number)
             .count()
             > 0
@@ -94,7 +95,7 @@ impl Effects {
             .map(|(pending, reply)| self.verdict(&pending, reply));
         let verdict = verdict.unwrap_or(Verdict::NotModelled);
         if is_lost || (changes_sessions && verdict != Verdict::Right) {
-            self.unknown_until = highest_epoch;
+            self.sessions_unknown_until = highest_epoch;
         }
         self.checked += u64::from(verdict != Verdict::NotModelled);
         match verdict {

@@ -29,7 +29,7 @@ use crate::{Breach, Context, Observed, StrictProperty};
 pub(crate) struct History {
     model: Replay,
     /// If the log does not begin at offset 0: the newest image and its offset, for the topics that only a snapshot has.
-    loaded: Option<(i64, MetadataImage)>,
+    latest_image: Option<(i64, MetadataImage)>,
     changes: Changes,
     strict: Option<Box<StrictChecks>>,
 }
@@ -83,7 +83,7 @@ impl History {
         }
     }
 
-    /// Returns the result of LIN-1.
+    /// Handles an event, and returns the result of LIN-1. A violation of LIN-2 is stored for [`Self::take_strict_violation`].
     #[inline]
     pub(crate) fn observe(
         &mut self,
@@ -94,11 +94,14 @@ impl History {
             let result = strict.responses.observe(cx, &self.model, event);
             strict.record_violation(cx.logs, result);
         }
-        let loaded = self.loaded.as_ref().map(|(_, image)| image);
-        let metadata = (&self.model.state, loaded);
+        let latest_image = self.latest_image.as_ref().map(|(_, image)| image);
+        let metadata = (&self.model.state, latest_image);
         match *event {
-            Observed::Asked { number, wish } => {
-                self.changes.on_request(number, wish, metadata);
+            Observed::Asked {
+                number,
+                wish: change,
+            } => {
+                self.changes.on_request(number, change, metadata);
             }
             Observed::Answered { number, answer } => {
                 return self
@@ -106,14 +109,14 @@ impl History {
                     .on_response(number, answer, metadata, cx.coverage);
             }
             Observed::Committed(batch) => return self.on_commit(cx.logs, batch),
-            Observed::Image(known)
+            Observed::Image(view)
                 if !cx.logs.begins_at_zero()
                     && self
-                        .loaded
+                        .latest_image
                         .as_ref()
-                        .is_none_or(|(at, _)| *at < known.offset) =>
+                        .is_none_or(|(offset, _)| *offset < view.offset) =>
             {
-                self.loaded = Some((known.offset, known.image.clone()));
+                self.latest_image = Some((view.offset, view.image.clone()));
             }
             _ => {}
         }
@@ -140,8 +143,8 @@ impl History {
             let change = change.or_else(|| self.snapshot_topic_deletion(record));
             if let Some(strict) = &mut self.strict {
                 let responses = &mut strict.responses;
-                let checked = responses.check_record(&self.model, record, change.as_ref());
-                strict.record_violation(logs, checked);
+                let strict_result = responses.check_record(&self.model, record, change.as_ref());
+                strict.record_violation(logs, strict_result);
             }
             // Features that an activation sets have no request, and a response is inconclusive for kraft.version and metadata.version.
             let is_exempt = |change: &AdminChange| {
@@ -153,14 +156,15 @@ impl History {
             }
         }
         if let Some(strict) = &mut self.strict {
-            let checked = strict.responses.end_batch(&self.model.state);
-            strict.record_violation(logs, checked);
+            let strict_result = strict.responses.end_batch(&self.model.state);
+            strict.record_violation(logs, strict_result);
         }
         result
     }
 
     fn snapshot_topic_deletion(&self, record: &MetadataRecord) -> Option<AdminChange> {
-        let (MetadataRecord::RemoveTopic(record), Some((_, image))) = (record, &self.loaded) else {
+        let (MetadataRecord::RemoveTopic(record), Some((_, image))) = (record, &self.latest_image)
+        else {
             return None;
         };
         let topic = image.topics().with_id(record.topic_id)?;

@@ -1,4 +1,4 @@
-//! LIN-2.
+//! LIN-2: the reference model allows every admin response, and every committed change was requested.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,13 +31,13 @@ pub(super) struct Responses {
     pub(super) coverage: Coverage,
     pending: BTreeMap<u32, PendingRequest>,
     /// All changes that were ever requested.
-    requested: BTreeSet<AdminChange>,
+    requested_changes: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
     registrations: BTreeMap<NodeId, u32>,
     /// The broker of each open request that ends a registration.
     replaced_brokers: BTreeMap<u32, NodeId>,
     /// The records that the scenario command `write` has injected, until they are committed.
-    injected: Vec<MetadataRecord>,
+    injected_records: Vec<MetadataRecord>,
     /// The first epoch with an observed leader. Earlier records were on the disks already, and their requests are unknown.
     first_epoch: Option<i32>,
     /// The static `min.insync.replicas` of the servers that were asked to update features.
@@ -47,17 +47,17 @@ pub(super) struct Responses {
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
     /// The last epoch that each node led.
-    last_led: BTreeMap<NodeId, i32>,
+    last_leader_epoch: BTreeMap<NodeId, i32>,
     /// The epoch of the last committed batch.
     epoch: i32,
-    /// The last committed state of each earlier epoch in `last_led`. A deposed controller still responds from that state.
+    /// The last committed state of each earlier epoch in `last_leader_epoch`. A deposed controller still responds from that state.
     final_states: BTreeMap<i32, State>,
     /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
     needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
     before_elr: Option<BrokerConfigs>,
     /// The owners and keys of the broker configs that each open request changes.
-    open_configs: BTreeMap<u32, Vec<(String, String)>>,
+    pending_configs: BTreeMap<u32, Vec<(String, String)>>,
     /// The broker configs that were changed during the last feature update. Raft can put both requests into one batch.
     concurrent_configs: BTreeSet<(String, String)>,
 }
@@ -66,25 +66,29 @@ pub(super) struct Responses {
 struct PendingRequest {
     request: Request,
     server: Server,
-    /// `None` if the model did not know the response at some moment.
-    allowed: Option<Vec<Errors>>,
+    /// The error codes that the model allows; `None` if the model did not cover the request in one of the states.
+    allowed_codes: Option<Vec<Errors>>,
     was_fulfilled: bool,
     /// The high watermark and [`Responses::voters_offset`] at the time of the request.
-    since: (i64, Option<i64>),
+    offsets_at_request: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
-    last_led: Option<i32>,
+    last_leader_epoch: Option<i32>,
 }
 
 impl PendingRequest {
     /// Adds the responses that `state` allows, and records whether it fulfils the request.
-    fn consider(&mut self, state: &State) {
-        let more = state.allowed(&self.request, &self.server);
-        self.allowed = self.allowed.take().zip(more).map(|(mut all, mut more)| {
-            more.retain(|code| !all.contains(code));
-            all.append(&mut more);
-            all
-        });
-        self.was_fulfilled |= state.fulfils(&self.request);
+    fn add_candidate_state(&mut self, state: &State) {
+        let new_codes = state.allowed_codes(&self.request, &self.server);
+        self.allowed_codes =
+            self.allowed_codes
+                .take()
+                .zip(new_codes)
+                .map(|(mut codes, mut new_codes)| {
+                    new_codes.retain(|code| !codes.contains(code));
+                    codes.append(&mut new_codes);
+                    codes
+                });
+        self.was_fulfilled |= state.reflects(&self.request);
     }
 }
 
@@ -111,8 +115,10 @@ impl Responses {
                 self.on_request(cx.logs, model, number, request, server);
             }
             // Only the request itself says whether an update of features is a dry run.
-            Observed::Asked { wish, .. } if !matches!(wish, AdminChange::SetFeature(..)) => {
-                self.requested.insert(wish.clone());
+            Observed::Asked { wish: change, .. }
+                if !matches!(change, AdminChange::SetFeature(..)) =>
+            {
+                self.requested_changes.insert(change.clone());
             }
             Observed::Responded { number, response } => {
                 return self.on_response(cx.logs, number, response);
@@ -123,7 +129,7 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.last_led.insert(cx.node, epoch);
+                self.last_leader_epoch.insert(cx.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
@@ -157,17 +163,17 @@ impl Responses {
                             .map(|change| (resource.name.clone(), change.name.clone()))
                     });
                     self.concurrent_configs.extend(keys.clone());
-                    self.open_configs.insert(number, keys.collect());
+                    self.pending_configs.insert(number, keys.collect());
                 }
                 ControllerRequest::WriteRecords(records) => {
-                    self.injected
-                        .extend(records.iter().map(|injected| injected.record.clone()));
+                    self.injected_records
+                        .extend(records.iter().map(|entry| entry.record.clone()));
                 }
                 _ => {}
             },
             Inspection::Received { number, .. } => {
                 self.replaced_brokers.remove(&number);
-                self.open_configs.remove(&number);
+                self.pending_configs.remove(&number);
             }
             _ => {}
         }
@@ -187,51 +193,59 @@ impl Responses {
                 is_dry_run: false,
                 ..
             } => {
-                self.concurrent_configs = self.open_configs.values().flatten().cloned().collect();
+                self.concurrent_configs =
+                    self.pending_configs.values().flatten().cloned().collect();
                 self.static_min_isr.insert(server.min_insync_replicas);
                 let entries = levels.into_iter();
-                self.requested
+                self.requested_changes
                     .extend(entries.map(|(name, level)| AdminChange::SetFeature(name, level)));
             }
             Request::UnregisterController(id) | Request::RegisterBroker { id, .. } => {
                 *self.registrations.entry(id).or_default() += 1;
             }
             Request::CreateTopic { name, .. } => {
-                self.requested.insert(AdminChange::CreateTopic(name));
+                self.requested_changes
+                    .insert(AdminChange::CreateTopic(name));
             }
-            Request::DeleteTopic(name) => _ = self.requested.insert(AdminChange::DeleteTopic(name)),
+            Request::DeleteTopic(name) => {
+                _ = self
+                    .requested_changes
+                    .insert(AdminChange::DeleteTopic(name))
+            }
             Request::SetTopicConfig { topic, key, value } => {
-                self.requested
+                self.requested_changes
                     .insert(AdminChange::SetTopicConfig(topic, key, value));
             }
             _ => {}
         }
-        let request = request.general_form().unwrap_or_else(|| request.clone());
+        let request = request
+            .to_controller_request()
+            .unwrap_or_else(|| request.clone());
         let server = server.clone();
-        let since = (logs.committed_end(), self.voters_offset);
+        let offsets_at_request = (logs.committed_end(), self.voters_offset);
         let mut pending = PendingRequest {
-            last_led: self.last_led.get(&server.id).copied(),
+            last_leader_epoch: self.last_leader_epoch.get(&server.id).copied(),
             request,
             server,
-            allowed: Some(Vec::new()),
+            allowed_codes: Some(Vec::new()),
             was_fulfilled: false,
-            since,
+            offsets_at_request,
         };
-        pending.consider(model.stable());
+        pending.add_candidate_state(model.stable());
         if let Some(stale) = pending
-            .last_led
+            .last_leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
         {
-            pending.consider(stale);
+            pending.add_candidate_state(stale);
         }
         self.pending.insert(number, pending);
     }
 
     /// Whether a request explains this change. An edit of a list explains any new value, which only the controller computes.
     fn was_requested(&self, change: &AdminChange) -> bool {
-        self.requested.contains(change)
+        self.requested_changes.contains(change)
             || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
-                if self.requested.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
+                if self.requested_changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
     }
 
     fn on_response(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
@@ -250,11 +264,16 @@ impl Responses {
             Response::Code(code) if *code != Errors::NONE && self.is_deposed(&pending) => {
                 return Ok(());
             }
-            Response::Code(code) if pending.allowed.iter().any(|all| !all.contains(code)) => {
+            Response::Code(code)
+                if pending
+                    .allowed_codes
+                    .iter()
+                    .any(|codes| !codes.contains(code)) =>
+            {
                 return Err(Breach::WrongResponse {
                     request: pending.request.to_string(),
                     found: *code,
-                    expected: pending.allowed.unwrap_or_default(),
+                    expected: pending.allowed_codes.unwrap_or_default(),
                 });
             }
             Response::Code(code) => *code != Errors::NONE || pending.was_fulfilled,
@@ -263,7 +282,7 @@ impl Responses {
                 high_watermark,
                 voters,
             } => {
-                let (committed, voters_offset) = pending.since;
+                let (committed, voters_offset) = pending.offsets_at_request;
                 let is_logged = |(offset, set): &(i64, BTreeSet<NodeId>)| {
                     Some(*offset) >= voters_offset && set == voters
                 };
@@ -277,7 +296,7 @@ impl Responses {
             }
         };
         self.coverage
-            .mark_if(logs.is_complete() && pending.allowed.is_some());
+            .mark_if(logs.is_complete() && pending.allowed_codes.is_some());
         if is_valid {
             Ok(())
         } else {
@@ -289,11 +308,11 @@ impl Responses {
 
     fn is_deposed(&self, pending: &PendingRequest) -> bool {
         pending
-            .last_led
-            .is_some_and(|epoch| self.last_led.values().any(|other| *other > epoch))
+            .last_leader_epoch
+            .is_some_and(|epoch| self.last_leader_epoch.values().any(|other| *other > epoch))
     }
 
-    /// Kafka returns these errors immediately, so they can be based on an uncommitted record of another request.
+    /// Whether `code` can be based on an uncommitted record of another request, because Kafka returns it without waiting.
     fn may_precede_a_commit(&self, request: &Request, code: Errors) -> bool {
         let is_repeated = |id| self.registrations.get(id).is_some_and(|count| *count > 1);
         match (request, code) {
@@ -314,8 +333,11 @@ impl Responses {
         let before = std::mem::replace(&mut self.epoch, batch.leader_epoch());
         if before != self.epoch {
             self.final_states.insert(before, model.state.clone());
-            self.final_states
-                .retain(|epoch, _| self.last_led.values().any(|last_led| last_led == epoch));
+            self.final_states.retain(|epoch, _| {
+                self.last_leader_epoch
+                    .values()
+                    .any(|last_leader_epoch| last_leader_epoch == epoch)
+            });
         }
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
@@ -333,7 +355,7 @@ impl Responses {
     pub(super) fn on_state(&mut self, state: &State) {
         self.pending
             .values_mut()
-            .for_each(|pending| pending.consider(state));
+            .for_each(|pending| pending.add_candidate_state(state));
     }
 
     /// Checks a committed record after the model has applied it.
@@ -344,8 +366,12 @@ impl Responses {
         change: Option<&AdminChange>,
     ) -> Result<(), Breach> {
         self.on_state(&model.state);
-        if let Some(at) = self.injected.iter().position(|injected| injected == record) {
-            self.injected.remove(at);
+        if let Some(position) = self
+            .injected_records
+            .iter()
+            .position(|entry| entry == record)
+        {
+            self.injected_records.remove(position);
             self.before_elr = None;
             return Ok(());
         }
@@ -375,15 +401,15 @@ impl Responses {
         Err(Breach::UnrequestedChange { change })
     }
 
-    /// With eligible leader replicas, all brokers need the same `min.insync.replicas`. An upgrade therefore gives the cluster the
-    /// controller's value unless it has one, removes those of single brokers, and changes nothing else (KIP-966).
+    /// Checks the broker configs after a batch that enables ELR. The upgrade must set a cluster-wide `min.insync.replicas` if none
+    /// exists, remove the per-broker values, and change nothing else (KIP-966).
     pub(super) fn end_batch(&mut self, state: &State) -> Result<(), Breach> {
         let Some(mut expected) = self.before_elr.take() else {
             return Ok(());
         };
-        let found = state.configs_of(BROKER);
+        let actual = state.configs_of(BROKER);
         let cluster_key = (String::new(), MIN_ISR.to_owned());
-        let written = found.get(&cluster_key).filter(|value| {
+        let written = actual.get(&cluster_key).filter(|value| {
             value
                 .parse()
                 .is_ok_and(|value| self.static_min_isr.contains(&value))
@@ -391,10 +417,11 @@ impl Responses {
         let written = written.cloned().unwrap_or_default();
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
         expected.entry(cluster_key).or_insert(written);
-        let mut places = expected.keys().chain(found.keys());
-        match places
-            .find(|at| {
-                expected.get(*at) != found.get(*at) && !self.concurrent_configs.contains(*at)
+        let mut keys = expected.keys().chain(actual.keys());
+        match keys
+            .find(|position| {
+                expected.get(*position) != actual.get(*position)
+                    && !self.concurrent_configs.contains(*position)
             })
             .cloned()
         {

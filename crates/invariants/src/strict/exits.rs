@@ -1,4 +1,4 @@
-//! EXIT-1 and EXIT-2.
+//! EXIT-1 and EXIT-2: no process exits, and no controller renounces, without an injected cause.
 
 use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};
@@ -6,7 +6,7 @@ use raft::{Assertion, Role};
 use crate::inspection::{Damage, Exit, Inspection};
 use crate::{Breach, Checker, Context, ExitExcuse, Observed};
 
-/// Every run records its exits with their [`excuse`]. In a strict run, those without one are violations.
+/// Tracks the coverage of EXIT-1. `Reports` records the exits, and reports those without a [`justification`] in a strict run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NoExit;
 
@@ -20,8 +20,8 @@ impl Checker for NoExit {
     }
 }
 
-/// What justifies an exit; `None` if nothing does.
-pub(crate) fn excuse(exit: &Exit) -> Option<ExitExcuse> {
+/// The fault that justifies an exit; `None` if the exit is unexpected.
+pub(crate) fn justification(exit: &Exit) -> Option<ExitExcuse> {
     match exit.reason {
         // A rolling restart can race with a feature upgrade.
         ExitReason::LevelTooNew | ExitReason::BrokerRegistration if exit.has_too_new_level => {
@@ -52,7 +52,7 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
         | ExitReason::Replay
         | ExitReason::Controller
         | ExitReason::EndlessLoop => &[Content],
-        // The node contradicts what it has told the others.
+        // The node contradicts its earlier messages.
         ExitReason::Raft | ExitReason::Assertion(Assertion::LeaderIsConsistent) => {
             &[Election, Content, Rewound]
         }
@@ -125,19 +125,19 @@ mod tests {
     }
 
     #[test]
-    fn damage_excuses_only_what_it_can_cause() {
-        let excused = |reason, damage| {
-            excuse(&Exit {
+    fn disk_damage_justifies_only_the_exits_that_it_can_cause() {
+        let justify = |reason, damage| {
+            justification(&Exit {
                 damage: [damage].into(),
                 ..exit(reason)
             })
         };
         assert_eq!(
-            excused(ExitReason::DiskError, Damage::IoError),
+            justify(ExitReason::DiskError, Damage::IoError),
             Some(ExitExcuse::DiskFault)
         );
         assert_eq!(
-            excused(ExitReason::Replay, Damage::Content),
+            justify(ExitReason::Replay, Damage::Content),
             Some(ExitExcuse::DiskFault)
         );
         for damage in [
@@ -147,10 +147,10 @@ mod tests {
             Damage::Imported,
             Damage::OtherCluster,
         ] {
-            assert_eq!(excused(ExitReason::Replay, damage), None, "{damage:?}");
+            assert_eq!(justify(ExitReason::Replay, damage), None, "{damage:?}");
         }
         assert_eq!(
-            excused(
+            justify(
                 ExitReason::Assertion(Assertion::ResponderIsVoter),
                 Damage::Content
             ),
@@ -160,36 +160,36 @@ mod tests {
 
     #[test]
     fn a_level_that_is_too_new_does_not_excuse_one_that_is_too_old() {
-        let excused = |reason| {
-            excuse(&Exit {
+        let justify = |reason| {
+            justification(&Exit {
                 has_too_new_level: true,
                 ..exit(reason)
             })
         };
         assert_eq!(
-            excused(ExitReason::LevelTooNew),
+            justify(ExitReason::LevelTooNew),
             Some(ExitExcuse::UnsupportedLevel)
         );
-        assert_eq!(excused(ExitReason::LevelTooOld), None);
+        assert_eq!(justify(ExitReason::LevelTooOld), None);
     }
 
     #[test]
-    fn an_exit_hides_only_its_own_repetitions_and_keeps_its_circumstances() {
-        let plain = exit(ExitReason::Raft);
+    fn exits_are_deduplicated_by_node_reason_and_circumstances() {
+        let raft_exit = exit(ExitReason::Raft);
         let reformatted = Exit {
             circumstances: [Circumstance::Reformat].into(),
-            ..plain.clone()
+            ..raft_exit.clone()
         };
-        let excused = Exit {
+        let justified_exit = Exit {
             damage: [Damage::Content].into(),
-            ..plain.clone()
+            ..raft_exit.clone()
         };
         let exits = [
-            (1, &excused),
+            (1, &justified_exit),
             (1, &reformatted),
             (1, &reformatted),
-            (1, &plain),
-            (2, &plain),
+            (1, &raft_exit),
+            (2, &raft_exit),
             (2, &exit(ExitReason::Replay)),
         ];
         let mut invariants = Invariants::strict();
@@ -208,11 +208,14 @@ mod tests {
             ),
             (1, 6)
         );
-        let held = |at| {
+        let circumstances_at = |at| {
             invariants
                 .remarks()
                 .circumstances_at(Time::from_millis(at), Some(ExitReason::Raft))
         };
-        assert_eq!([held(1), held(3)], [reformatted.circumstances, [].into()]);
+        assert_eq!(
+            [circumstances_at(1), circumstances_at(3)],
+            [reformatted.circumstances, [].into()]
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! DUR-3, LIVE-5 and TOOL-2, each of which needs only one inspection.
+//! Stateless strict checks: the voters and epochs in memory match the log (DUR-3), no thread busy-loops (LIVE-5), and the storage tool
+//! matches its model (TOOL-2).
 
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context};
@@ -33,12 +34,12 @@ impl Checker for MemoryMatchesLog {
                 cx.logs.of(cx.node)?.batch_at(offset)?.batch.leader_epoch(),
             ))
         };
-        let wrong = [start, end - 1]
+        let mismatch = [start, end - 1]
             .into_iter()
             .filter(|offset| (start..end).contains(offset))
             .filter_map(epoch_of)
             .find(|(offset, epoch)| node.cached_epoch_at(*offset) != Some(*epoch));
-        wrong.map_or(Ok(()), |(offset, epoch)| {
+        mismatch.map_or(Ok(()), |(offset, epoch)| {
             Err(Breach::EpochsIncomplete { offset, epoch })
         })
     }

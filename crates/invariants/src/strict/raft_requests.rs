@@ -1,4 +1,5 @@
-//! RPC-1. The rules are those of the KIPs, and share no code with raft.
+//! RPC-1: raft validates the cluster id, the epoch and the receiver of each request. The rules follow the KIPs, and share no code with
+//! raft.
 
 use std::cmp::Ordering;
 
@@ -29,7 +30,7 @@ struct Receiver {
     key: ReplicaKey,
     epoch: i32,
     is_leader: bool,
-    /// The end of the log on its disk; `None` if that has no batch, or if no new vote depends on it.
+    /// The end of the replica's log; `None` if the log is empty, or if the request was not granted a new vote.
     log_end: Option<OffsetAndEpoch>,
 }
 
@@ -75,7 +76,7 @@ impl Checker for RequestsAreValidated {
 fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
     // A request without an immediate response was accepted.
     let (api, found) = (request.api, request.error.unwrap_or(Errors::NONE));
-    match refusal(request, receiver) {
+    match expected_error(request, receiver) {
         Some((expected, reason))
             if found != expected
                 && (expected == Errors::INCONSISTENT_CLUSTER_ID
@@ -93,7 +94,7 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
         Some(log)
             if receiver
                 .log_end
-                .is_some_and(|own| position(log) < position(own)) =>
+                .is_some_and(|voter_log| position(log) < position(voter_log)) =>
         {
             "the candidate's log is behind the voter's"
         }
@@ -106,14 +107,14 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
 }
 
 /// The error that the request must get, and why.
-fn refusal(request: &HandledRequest, receiver: Receiver) -> Option<(Errors, &'static str)> {
+fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Errors, &'static str)> {
     let is_between_voters = matches!(
         request.api,
         ApiKey::Vote | ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch
     );
-    let is_for_another = request.receiver.is_some_and(|named| {
-        named.id != receiver.key.id
-            || (named.directory_id.is_some() && named.directory_id != receiver.key.directory_id)
+    let is_misaddressed = request.receiver.is_some_and(|target| {
+        target.id != receiver.key.id
+            || (target.directory_id.is_some() && target.directory_id != receiver.key.directory_id)
     });
     let order = request.epoch.map(|epoch| epoch.cmp(&receiver.epoch));
     Some(match order {
@@ -124,7 +125,7 @@ fn refusal(request: &HandledRequest, receiver: Receiver) -> Option<(Errors, &'st
             Errors::FENCED_LEADER_EPOCH,
             "its epoch is older than the receiver's",
         ),
-        _ if is_for_another => (Errors::INVALID_VOTER_KEY, "it names another replica"),
+        _ if is_misaddressed => (Errors::INVALID_VOTER_KEY, "it names another replica"),
         _ if is_between_voters => return None,
         Some(Ordering::Greater) => (
             Errors::UNKNOWN_LEADER_EPOCH,
@@ -164,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn each_refusal_is_required_and_needs_its_reason() {
+    fn a_validation_error_is_returned_exactly_when_its_condition_holds() {
         let vote_with = |change: fn(&mut HandledRequest)| {
             let mut vote = request(ApiKey::Vote, 6);
             change(&mut vote);

@@ -1,4 +1,4 @@
-//! SNAP-5 and SNAP-6.
+//! SNAP-5 and SNAP-6: nodes start from existing snapshots, keep writing new ones, and delete old ones.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use crate::inspection::{Inspection, LogFiles, PERIOD};
 use crate::replica_log::ReplicaLog;
 use crate::{Breach, Checker, Context, Coverage, Observed};
 
-/// The number of periods after which cleaning is overdue. Raft cleans its log once a minute.
+/// The number of inspection [`PERIOD`]s after which cleaning is overdue. Raft cleans its log once a minute.
 const PERIODS_UNTIL_CLEANED: u64 = 130;
 
 #[derive(Clone, Debug, Default)]
@@ -21,7 +21,7 @@ struct Reader {
     /// The time since which the disk has had a snapshot other than the zero checkpoint.
     snapshot_since: Option<Time>,
     /// The time of the process's first event.
-    started: Option<Time>,
+    started_at: Option<Time>,
     has_empty_log: bool,
 }
 
@@ -34,7 +34,7 @@ impl Checker for SnapshotsAreUsed {
             Observed::DiskReplaced => _ = self.0.remove(&cx.node),
             Observed::Started => {
                 let reader = self.0.entry(cx.node).or_default();
-                (reader.started, reader.has_empty_log) = (None, false);
+                (reader.started_at, reader.has_empty_log) = (None, false);
             }
             _ => {}
         }
@@ -53,7 +53,7 @@ impl Checker for SnapshotsAreUsed {
             return Ok(());
         };
         let reader = self.0.entry(cx.node).or_default();
-        let started = *reader.started.get_or_insert(now);
+        let started_at = *reader.started_at.get_or_insert(now);
         let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|snapshot| snapshot.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
@@ -69,7 +69,7 @@ impl Checker for SnapshotsAreUsed {
             && node.log_start_offset() == 0
             && let Some(leader) = node.leader().filter(|leader| *leader != cx.node)
             && let Some(since) = self.0.get(&leader).and_then(|reader| reader.snapshot_since)
-            && since < started
+            && since < started_at
         {
             return Err(Breach::ReplicaSkipsSnapshot { leader });
         }
@@ -83,11 +83,11 @@ pub(crate) struct SnapshotsContinue(BTreeMap<NodeId, Writer>);
 #[derive(Clone, Copy, Debug, Default)]
 struct Writer {
     /// The loader's offset one period ago.
-    loaded: i64,
+    previous_offset: i64,
     /// The latest snapshot, and the loader's offset and the number of periods since this snapshot was first seen.
     since_snapshot: Option<(Option<OffsetAndEpoch>, i64, u64)>,
     /// The earliest snapshot, and the number of periods for which its deletion has been due.
-    uncleaned: Option<(OffsetAndEpoch, u64)>,
+    pending_deletion: Option<(OffsetAndEpoch, u64)>,
 }
 
 impl Checker for SnapshotsContinue {
@@ -107,10 +107,10 @@ impl Checker for SnapshotsContinue {
             return Ok(());
         };
         let writer = self.0.entry(cx.node).or_default();
-        let written = cx.logs.of(cx.node).map_or(Ok(()), |log| {
+        let result = cx.logs.of(cx.node).map_or(Ok(()), |log| {
             writer.check_snapshotting(node, files, log, cx.coverage)
         });
-        written.and(writer.check_cleaning(node, files))
+        result.and(writer.check_cleaning(node, files))
     }
 }
 
@@ -127,9 +127,9 @@ impl Writer {
         };
         coverage.mark();
         let (position, latest) = (loader.offset, files.latest_snapshot);
-        let before = std::mem::replace(&mut self.loaded, position);
-        let known = self.since_snapshot.filter(|(id, ..)| *id == latest);
-        let (_, from, periods) = known.unwrap_or((latest, position, 0));
+        let before = std::mem::replace(&mut self.previous_offset, position);
+        let progress = self.since_snapshot.filter(|(id, ..)| *id == latest);
+        let (_, from, periods) = progress.unwrap_or((latest, position, 0));
         self.since_snapshot = Some((latest, from, periods + 1));
         let settings = &node.config().server().metadata_log;
         let max_bytes = settings.max_record_bytes_between_snapshots.unsigned_abs();
@@ -142,17 +142,17 @@ impl Writer {
             return Ok(());
         }
         let batch_at = |offset| log.batch_at(offset).map(|stored| &stored.batch);
-        let mut since = std::iter::successors(batch_at(position), |batch| {
+        let mut new_batches = std::iter::successors(batch_at(position), |batch| {
             batch_at(batch.base_offset() - 1)
         })
         .take_while(|batch| batch.base_offset() > from)
         .filter(|batch| batch.last_offset() <= position && !batch.is_control())
         .peekable();
         // Only a new record triggers a snapshot.
-        let has_new_records = since
+        let has_new_records = new_batches
             .peek()
             .is_some_and(|batch| batch.last_offset() > before);
-        let bytes: u64 = since.map(|batch| batch.size() as u64).sum();
+        let bytes: u64 = new_batches.map(|batch| batch.size() as u64).sum();
         if bytes > 2 * max_bytes || (may_be_late && has_new_records) {
             return Err(Breach::SnapshotOverdue { bytes, millis });
         }
@@ -164,12 +164,12 @@ impl Writer {
         let is_due = retention.is_ok_and(|max| files.bytes > max)
             && files.earliest_snapshot != files.latest_snapshot
             && node.high_watermark().is_some();
-        let before = self.uncleaned;
-        self.uncleaned = files.earliest_snapshot.filter(|_| is_due).map(|id| {
-            let same = before.filter(|(old, _)| *old == id);
-            (id, same.map_or(0, |(_, periods)| periods + 1))
+        let before = self.pending_deletion;
+        self.pending_deletion = files.earliest_snapshot.filter(|_| is_due).map(|id| {
+            let unchanged_entry = before.filter(|(old, _)| *old == id);
+            (id, unchanged_entry.map_or(0, |(_, periods)| periods + 1))
         });
-        match self.uncleaned {
+        match self.pending_deletion {
             Some((id, PERIODS_UNTIL_CLEANED)) => Err(Breach::CleaningOverdue { end: id.offset }),
             _ => Ok(()),
         }

@@ -4,10 +4,10 @@ use raft_log::batch::partition_point_near_end;
 
 /// A run-length encoded map from log offsets to values.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ByOffset<T>(Vec<(Range<i64>, T)>);
+pub(super) struct OffsetMap<T>(Vec<(Range<i64>, T)>);
 
-impl<T: Copy + PartialEq> ByOffset<T> {
-    /// Sets the value of offsets that come after all earlier ones.
+impl<T: Copy + PartialEq> OffsetMap<T> {
+    /// Maps `offsets` to `value`. Ranges must be pushed in ascending order.
     pub(super) fn push(&mut self, offsets: Range<i64>, value: T) {
         match self.0.last_mut() {
             Some((run, last_value)) if (run.end, *last_value) == (offsets.start, value) => {
