@@ -1,4 +1,4 @@
-//! Names and wordings of earlier releases.
+//! Deprecated names and frozen error messages, kept for compatibility with earlier kraftsim releases.
 
 use crate::ConfigError;
 
@@ -8,7 +8,7 @@ pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
 pub const MOST_PROVIDED_BYTES: usize = crate::providers::MAX_PROVIDED_BYTES;
 
 /// Message prefixes after which stored transcripts say "holds" where current messages say "contains".
-const LISTS: [&str; 5] = [
+const LIST_PREFIXES: [&str; 5] = [
     "advertised.listeners",
     "controller.listener.names",
     "controller.quorum.voters",
@@ -28,15 +28,18 @@ impl ConfigError {
                 found,
                 expected,
             } => format!("{key} holds `{found}`: {expected}"),
-            // Callers match on these two released variants, whose only description is text.
+            // `Inconsistent` and `TooMuch` store preformatted text, so the old wording is restored by editing that text.
             Self::Inconsistent { problem, remedy } => match problem.split_once(" contains ") {
-                Some((list, entry)) if LISTS.contains(&list) => {
+                Some((list, entry)) if LIST_PREFIXES.contains(&list) => {
                     format!("{list} holds {entry}: {remedy}")
                 }
                 _ => self.to_string(),
             },
-            Self::TooMuch { what, most } => match what.split_once(" contains ") {
-                Some((key, items)) => format!("{key} holds {items}, and at most {most} are read"),
+            Self::TooMuch {
+                what: input,
+                most: limit,
+            } => match input.split_once(" contains ") {
+                Some((key, items)) => format!("{key} holds {items}, and at most {limit} are read"),
                 None => self.to_string(),
             },
             _ => self.to_string(),

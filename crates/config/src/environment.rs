@@ -1,4 +1,4 @@
-//! Configurations of containers: environment variables instead of a `server.properties`.
+//! Converts between the `KAFKA_*` environment variables of container images and server properties.
 
 use crate::properties::Properties;
 
@@ -6,7 +6,7 @@ const PREFIX: &str = "KAFKA_";
 /// Some images write `CFG_` before the name of a property, after [`PREFIX`].
 const CFG_PREFIX: &str = "cfg.";
 
-/// Variables that are not properties, although their names begin in the same way
+/// Variables that are not properties, although their names begin with `KAFKA_`
 /// (`4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`).
 const NON_PROPERTY_VARIABLES: [&str; 11] = [
     "KAFKA_GC_LOG_OPTS",
@@ -25,7 +25,7 @@ const NON_PROPERTY_VARIABLES: [&str; 11] = [
 /// Returns the properties of a server. If the file contains environment variables, it converts their names like the
 /// Kafka Docker images: `KAFKA_NODE_ID` is `node.id`. `_` means a dot, `__` an underscore and `___` a dash. Quotation
 /// marks around a value are removed.
-pub fn of_server(file: Properties) -> Properties {
+pub fn to_server_properties(file: Properties) -> Properties {
     if !is_environment(&file) {
         return file;
     }
@@ -76,13 +76,13 @@ mod tests {
 
     fn read(text: &'static str) -> Vec<(String, String)> {
         let file = Properties::parse("f", &Bytes::from(text)).expect("these are properties");
-        let properties = of_server(file);
+        let properties = to_server_properties(file);
         let owned = |(key, value): (&str, &str)| (key.to_owned(), value.to_owned());
         properties.iter().map(owned).collect()
     }
 
     #[test]
-    fn variables_are_named_as_the_images_do() {
+    fn variables_map_to_properties_as_in_the_docker_images() {
         let environment = "PATH=/bin\nCLUSTER_ID=x\nKAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_NODE_ID=1\nKAFKA_CFG_LOG_DIRS: '/a'\n\
                            KAFKA_LISTENERS=CONTROLLER://:9093\nKAFKA_A__B___C=d\n";
         let expected = [

@@ -1,8 +1,8 @@
-//! The text of Java's `Date.toString()` in UTC, for the comment line of a properties file.
+//! Formats a time like Java's `Date.toString()` in UTC, for the comment line of a properties file.
 
 use jiff::Timestamp;
 
-/// The text for a time in ms since 1970, such as `Sat Jan 04 12:00:00 UTC 2025`. Years end at ±9999.
+/// Formats a Unix time in milliseconds, such as `Sat Jan 04 12:00:00 UTC 2025`. The year is clamped to ±9999.
 pub fn java_date(millis: i64) -> String {
     let limit = if millis < 0 {
         Timestamp::MIN
@@ -18,7 +18,7 @@ mod tests {
     use super::java_date;
 
     #[test]
-    fn dates_of_the_calendar() {
+    fn dates_match_java() {
         for (millis, expected) in [
             (0, "Thu Jan 01 00:00:00 UTC 1970"),
             (951_782_399_999, "Mon Feb 28 23:59:59 UTC 2000"),

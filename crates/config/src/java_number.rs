@@ -10,6 +10,7 @@ const ZEROS: [u16; 36] = [
 
 /// Parses an integer like `Integer.parseInt`, `Long.parseLong` and `Short.parseShort`: with an optional sign, and
 /// with the digits of any script. `None` if the text is not a number or the number is out of range.
+#[deprecated = "RENAME parse_java_integer"]
 pub fn whole_number<T: FromStr>(text: &str) -> Option<T> {
     if text.is_ascii() {
         return text.parse().ok();
@@ -32,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digits_of_any_script_count() {
+    fn unicode_digits_are_accepted() {
         for (text, expected) in [
             ("-12", Some(-12)),
             ("+7", Some(7)),

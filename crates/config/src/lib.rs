@@ -1,15 +1,15 @@
 //! The configuration of a server: `server.properties`, `meta.properties`, and the text format of both.
 //!
-//! This crate reads no files. It converts text to typed settings like a release, and
-//! refuses the same settings.
+//! This crate reads no files. It converts text to typed settings as the selected Kafka release does, and
+//! rejects the settings that the release rejects.
 //!
 //! Reading order:
 //!
 //! * [`properties`]: Java's `.properties` text; [`java_date`]: the date in its comment.
 //! * [`meta_properties`]: the cluster and the node to which a log directory belongs.
-//! * [`environment`]: the same settings as environment variables; [`providers`]: values from other places.
-//! * [`ServerConfig`]: the content of `server.properties`; [`ConfigError`]: the reasons for a refusal.
-//! * [`preflight`]: failures that follow from the configurations of a quorum, and what they leave unchecked.
+//! * [`environment`]: the same settings as environment variables; [`providers`]: config providers.
+//! * [`ServerConfig`]: the content of `server.properties`; [`ConfigError`]: validation errors.
+//! * [`preflight`]: static checks that predict startup and connection failures from a quorum's configurations.
 //!
 //! ```
 //! use config::ServerConfig;

@@ -55,19 +55,19 @@ impl MetaProperties {
 
     /// Reads the file like 4.4:server-common/…/MetaProperties.java, and ignores other keys.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<MetaProperties, Corrupt> {
-        thread_local!(static PARSED: RecentResults<MetaProperties> = const { RecentResults::new() });
+        thread_local!(static CACHE: RecentResults<MetaProperties> = const { RecentResults::new() });
         let parse = || MetaProperties::from_properties(file, &Properties::parse(file, bytes)?);
-        PARSED.with(|recent| recent.get_or(bytes, parse))
+        CACHE.with(|cache| cache.get_or(bytes, parse))
     }
 
     /// Like `parse`, for properties that were already read.
     pub fn from_properties(file: &str, properties: &Properties) -> Result<MetaProperties, Corrupt> {
         let invalid_value = |key: &str, expected: &str| {
-            let at = properties.position(key).unwrap_or(0);
+            let position = properties.position(key).unwrap_or(0);
             let found = properties
                 .get(key)
                 .map_or_else(|| "none".to_owned(), quoted);
-            Corrupt::invalid(file, at, expected, found)
+            Corrupt::invalid(file, position, expected, found)
         };
         let version = match whole_number::<i16>(properties.get("version").unwrap_or("0")) {
             Some(0) => MetaPropertiesVersion::V0,
@@ -75,25 +75,15 @@ impl MetaProperties {
             _ => return Err(invalid_value("version", "version 0 or 1")),
         };
         let id_key = id_key(version);
-        let node_id = match properties.get(id_key) {
-            None => None,
-            Some(text) => {
-                let id = whole_number(text)
-                    .ok_or_else(|| invalid_value(id_key, &format!("{id_key} as a number")))?;
-                Some(NodeId(id))
-            }
-        };
+        let invalid_id = || invalid_value(id_key, &format!("{id_key} as a number"));
+        let parse_id = |text| whole_number(text).map(NodeId).ok_or_else(invalid_id);
+        let node_id = properties.get(id_key).map(parse_id).transpose()?;
         let cluster_id = properties.get("cluster.id").map(str::to_owned);
-        let directory_id =
-            match properties.get("directory.id") {
-                None => None,
-                Some(text) => {
-                    let parsed = text.parse();
-                    Some(parsed.map_err(|_| {
-                        invalid_value("directory.id", "directory.id as a base64 uuid")
-                    })?)
-                }
-            };
+        let directory_id = properties
+            .get("directory.id")
+            .map(str::parse)
+            .transpose()
+            .map_err(|_| invalid_value("directory.id", "directory.id as a base64 uuid"))?;
         if version == MetaPropertiesVersion::V1 {
             if node_id.is_none() {
                 return Err(invalid_value("node.id", "a property node.id"));
@@ -147,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_kafka_is_read_and_rewritten() {
+    fn a_file_written_by_kafka_round_trips() {
         let text = "#\n#Sat Nov 29 17:14:10 UTC 2025\nnode.id=1\ndirectory.id=j1f40bp1NYeL-BcTIJlCpA\n\
             version=1\ncluster.id=a3JhZnRzaW0tb3JhY2xlMQ\n";
         let meta = parse(text).unwrap();
@@ -157,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn version_0_needs_nothing() {
+    fn version_0_has_no_required_keys() {
         let meta = parse("").unwrap();
         assert_eq!(meta.version, MetaPropertiesVersion::V0);
         assert_eq!(

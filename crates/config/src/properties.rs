@@ -25,11 +25,8 @@ impl Properties {
         let mut lines = Vec::new();
         let mut position = 0;
         while position < bytes.len() {
-            let (end, logical) = logical_line(bytes, position);
-            let property = match logical {
-                None => None,
-                Some(characters) => Some(split(file, &characters)?),
-            };
+            let (end, characters) = logical_line(bytes, position);
+            let property = characters.map(|line| split(file, &line)).transpose()?;
             lines.push(LogicalLine {
                 position,
                 raw: bytes.slice(position..end),
@@ -54,11 +51,12 @@ impl Properties {
 
     /// Number of the line with this key, counted from 1.
     pub fn line_number(&self, key: &str) -> Option<usize> {
-        let lines = self.numbered().filter(|(_, found, _)| *found == key);
+        let lines = self.numbered().filter(|(_, name, _)| *name == key);
         lines.last().map(|(number, ..)| number)
     }
 
     /// Like [`Properties::iter`], with the number of each line.
+    #[deprecated = "RENAME iter_with_line_numbers"]
     pub fn numbered(&self) -> impl Iterator<Item = (usize, &str, &str)> {
         let mut next = 1;
         self.lines.iter().filter_map(move |line| {
@@ -85,6 +83,7 @@ impl Properties {
 
     /// Maps each key and value through `rewrite`. A line for which it returns `None` is treated as a comment.
     #[must_use]
+    #[deprecated = "RENAME filter_map"]
     pub fn rewritten(mut self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
         for line in &mut self.lines {
             let property = line.property.take();
@@ -95,7 +94,7 @@ impl Properties {
 
     /// Sets a value. An existing line is changed, and a new key gets a new line at the end.
     pub fn set(&mut self, key: &str, value: &str) {
-        let raw = Bytes::from(escape_non_ascii(&line(key, value)));
+        let raw = Bytes::from(escape_non_ascii(&format_line(key, value)));
         let property = Some((key.to_owned(), value.to_owned()));
         let is_key =
             |line: &&mut LogicalLine| line.property.as_ref().is_some_and(|(k, _)| k == key);
@@ -136,12 +135,12 @@ pub fn store(properties: &[(&str, &str)], date: &str) -> Bytes {
     let mut table = ConcurrentTable::new();
     for &(key, value) in properties {
         match table.find_mut(|(name, _)| *name == key) {
-            Some((_, earlier)) => *earlier = value,
+            Some((_, old_value)) => *old_value = value,
             None => table.insert(hash_string(key), (key, value)),
         }
     }
     for (key, value) in table.iter() {
-        text.push_str(&line(key, value));
+        text.push_str(&format_line(key, value));
     }
     Bytes::from(text)
 }
@@ -161,47 +160,47 @@ fn is_space(byte: u8) -> bool {
 /// spaces and continuations; `None` for a comment or a blank line.
 fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
     let mut characters: Vec<Character> = Vec::with_capacity(64);
-    let mut at = start;
-    let mut leading = true;
-    let mut comment = false;
+    let mut cursor = start;
+    let mut at_line_start = true;
+    let mut is_comment = false;
     let mut backslashes = 0;
-    while at < bytes.len() {
-        let byte = bytes[at];
+    while cursor < bytes.len() {
+        let byte = bytes[cursor];
         if byte == b'\n' || byte == b'\r' {
-            at += if bytes[at..].starts_with(b"\r\n") {
+            cursor += if bytes[cursor..].starts_with(b"\r\n") {
                 2
             } else {
                 1
             };
             if backslashes % 2 == 1 {
                 characters.pop();
-                (leading, backslashes) = (true, 0);
+                (at_line_start, backslashes) = (true, 0);
                 continue;
             }
             break;
         }
-        let byte_position = at;
-        at += 1;
-        if leading && is_space(byte) {
+        let byte_position = cursor;
+        cursor += 1;
+        if at_line_start && is_space(byte) {
             continue;
         }
-        if leading && characters.is_empty() && matches!(byte, b'#' | b'!') {
-            comment = true;
+        if at_line_start && characters.is_empty() && matches!(byte, b'#' | b'!') {
+            is_comment = true;
         }
-        leading = false;
-        if comment {
+        at_line_start = false;
+        if is_comment {
             continue;
         }
         backslashes = if byte == b'\\' { backslashes + 1 } else { 0 };
         characters.push((byte_position, byte));
     }
     // A single backslash at the end of the file has no effect.
-    if at == bytes.len() && backslashes % 2 == 1 {
+    if cursor == bytes.len() && backslashes % 2 == 1 {
         characters.pop();
     }
     (
-        at,
-        (!comment && !characters.is_empty()).then_some(characters),
+        cursor,
+        (!is_comment && !characters.is_empty()).then_some(characters),
     )
 }
 
@@ -218,43 +217,43 @@ fn split(file: &str, characters: &[Character]) -> Result<(String, String), Corru
         end += 1;
     }
     let end = end.min(characters.len());
-    let mut value = end;
-    let mut separated = false;
-    while let Some((_, byte)) = characters.get(value) {
+    let mut value_start = end;
+    let mut has_separator = false;
+    while let Some((_, byte)) = characters.get(value_start) {
         match byte {
-            b'=' | b':' if !separated => separated = true,
+            b'=' | b':' if !has_separator => has_separator = true,
             byte if is_space(*byte) => {}
             _ => break,
         }
-        value += 1;
+        value_start += 1;
     }
     Ok((
         unescape(file, &characters[..end])?,
-        unescape(file, &characters[value..])?,
+        unescape(file, &characters[value_start..])?,
     ))
 }
 
 fn unescape(file: &str, characters: &[Character]) -> Result<String, Corrupt> {
     let mut units: Vec<u16> = Vec::with_capacity(characters.len());
-    let mut at = 0;
-    while at < characters.len() {
-        let byte = characters[at].1;
-        at += 1;
+    let mut cursor = 0;
+    while cursor < characters.len() {
+        let byte = characters[cursor].1;
+        cursor += 1;
         if byte != b'\\' {
             units.push(u16::from(byte));
             continue;
         }
-        let Some((position, escaped)) = characters.get(at).copied() else {
+        let Some((position, escaped)) = characters.get(cursor).copied() else {
             break;
         };
-        at += 1;
+        cursor += 1;
         units.push(match escaped {
             b't' => u16::from(b'\t'),
             b'n' => u16::from(b'\n'),
             b'r' => u16::from(b'\r'),
             b'f' => 0x0c,
             b'u' => {
-                let digits: String = characters[at..]
+                let digits: String = characters[cursor..]
                     .iter()
                     .take(4)
                     .map(|(_, digit)| char::from(*digit))
@@ -268,7 +267,7 @@ fn unescape(file: &str, characters: &[Character]) -> Result<String, Corrupt> {
                     let found = "other characters";
                     return Err(Corrupt::invalid(file, position as u64 + 1, expected, found));
                 };
-                at += 4;
+                cursor += 4;
                 unit
             }
             other => u16::from(other),
@@ -284,7 +283,7 @@ enum Part {
 }
 
 /// One property in the form that Java writes.
-fn line(key: &str, value: &str) -> String {
+fn format_line(key: &str, value: &str) -> String {
     format!(
         "{}={}\n",
         escape(key, Part::Key),
@@ -294,7 +293,7 @@ fn line(key: &str, value: &str) -> String {
 
 /// Writes characters outside ASCII as `\\uXXXX`, because Kafka reads a configuration byte by byte, like
 /// [`Properties::parse`].
-fn escape_non_ascii(line: &str) -> String {
+pub(crate) fn escape_non_ascii(line: &str) -> String {
     let mut escaped = String::with_capacity(line.len());
     for character in line.chars() {
         if character.is_ascii() {

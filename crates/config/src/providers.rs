@@ -1,15 +1,14 @@
-//! Config providers: references to values in other places, in the form `${PROVIDER:PATH:KEY}`
+//! Config providers: references to external values, in the form `${PROVIDER:PATH:KEY}`
 //! (4.4:clients/…/common/config/AbstractConfig.java, ConfigTransformer.java). Kafka's own three providers are
 //! supported. The caller provides the files and variables.
 
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use disk::path;
 use regex_lite::Regex;
 
 use crate::ConfigError;
-use crate::properties::Properties;
+use crate::properties::{Properties, escape_non_ascii};
 
 /// The files and variables that providers can read.
 pub trait Sources {
@@ -36,7 +35,7 @@ impl Sources for NoSources {
 /// each value that refers to it.
 pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 
-/// Returns an error if the sources return too many bytes.
+/// Wraps [`Sources`] and enforces [`MAX_PROVIDED_BYTES`].
 struct LimitedSources<'a> {
     sources: &'a mut dyn Sources,
     bytes: usize,
@@ -78,14 +77,14 @@ enum Kind {
 
 /// What to do if a provider's class or file is not available on this machine.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Unavailable {
-    Refused,
-    Unresolved,
+enum UnavailablePolicy {
+    Fail,
+    KeepReference,
 }
 
 struct Provider {
     kind: Kind,
-    unavailable: Unavailable,
+    policy: UnavailablePolicy,
     /// The provider can read only files below these paths; `None` means any file.
     allowed_paths: Option<Vec<String>>,
     /// The provider can read only variables whose names match; `None` means any variable.
@@ -93,11 +92,11 @@ struct Provider {
 }
 
 /// The result of looking up a reference in a provider.
-enum Provided {
+enum Lookup {
     Value(String),
-    /// Kafka keeps the reference as text too.
-    Nothing,
-    /// The value may exist where the node runs.
+    /// The provider has no value. As in Kafka, the reference stays in the text.
+    NotFound,
+    /// The value is unavailable on this machine, but may exist on the real node.
     Unknown,
 }
 
@@ -109,7 +108,7 @@ pub fn resolve<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
 ) -> Result<BTreeMap<String, String>, ConfigError> {
-    resolve_with(lines, sources, Unavailable::Refused).map(|(lines, _)| lines)
+    resolve_with(lines, sources, UnavailablePolicy::Fail).map(|(lines, _)| lines)
 }
 
 /// Like [`resolve`], for the configuration of another machine: references to plug-in providers and to missing files stay
@@ -118,24 +117,24 @@ pub fn resolve_available<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
-    resolve_with(lines, sources, Unavailable::Unresolved)
+    resolve_with(lines, sources, UnavailablePolicy::KeepReference)
 }
 
 fn resolve_with<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
-    unavailable: Unavailable,
+    policy: UnavailablePolicy,
 ) -> Result<(BTreeMap<String, String>, Vec<String>), ConfigError> {
     let lines = lines
         .into_iter()
         .map(|(key, value)| (key.to_owned(), value.to_owned()));
     let mut lines: BTreeMap<String, String> = lines.collect();
-    let providers = providers(&lines, unavailable)?;
+    let providers = providers(&lines, policy)?;
     let mut unresolved = Vec::new();
     let mut sources = LimitedSources { sources, bytes: 0 };
     for (key, value) in &mut lines {
         let is_known;
-        (*value, is_known) = resolved(value, &providers, &mut sources)?;
+        (*value, is_known) = resolve_value(value, &providers, &mut sources)?;
         if !is_known {
             unresolved.push(key.clone());
         }
@@ -145,7 +144,7 @@ fn resolve_with<'a>(
 
 fn providers(
     lines: &BTreeMap<String, String>,
-    unavailable: Unavailable,
+    policy: UnavailablePolicy,
 ) -> Result<BTreeMap<String, Provider>, ConfigError> {
     let mut providers = BTreeMap::new();
     let names = lines.get(PROVIDERS).map_or("", String::as_str);
@@ -159,7 +158,7 @@ fn providers(
             Some("FileConfigProvider") => Kind::File,
             Some("DirectoryConfigProvider") => Kind::Directory,
             Some("EnvVarConfigProvider") => Kind::Environment,
-            None if unavailable == Unavailable::Unresolved => Kind::Plugin,
+            None if policy == UnavailablePolicy::KeepReference => Kind::Plugin,
             _ => {
                 let problem =
                     format!("{key}={class} is not one of Kafka's built-in config providers");
@@ -182,7 +181,7 @@ fn providers(
         let pattern = pattern.filter(|_| kind == Kind::Environment);
         let provider = Provider {
             kind,
-            unavailable,
+            policy,
             allowed_paths,
             allowed_variables: pattern
                 .map(|pattern| allowlist(name, pattern))
@@ -195,9 +194,9 @@ fn providers(
 
 /// The pattern must match a whole name (4.4:clients/…/config/provider/EnvVarConfigProvider.java).
 fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
-    // The added group could balance the brackets of an invalid pattern.
-    let whole = Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$")));
-    whole.map_err(|error| ConfigError::Provider {
+    // Validate the bare pattern first, because the anchoring group could balance its unmatched parentheses.
+    let anchored = Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$")));
+    anchored.map_err(|error| ConfigError::Provider {
         problem: format!(
             "allowlist.pattern of {provider} is invalid, or has Java syntax that kraftsim cannot evaluate: {error}"
         ),
@@ -205,7 +204,7 @@ fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
 }
 
 /// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. The flag is false if a value is unavailable on this machine.
-fn resolved(
+fn resolve_value(
     value: &str,
     providers: &BTreeMap<String, Provider>,
     sources: &mut LimitedSources,
@@ -219,21 +218,21 @@ fn resolved(
             rest = from;
             break;
         };
-        let whole = &from[..reference.len() + 3];
+        let placeholder = &from[..reference.len() + 3];
         rest = after;
         let Some((name, path_and_key)) = reference.split_once(':') else {
-            result.push_str(whole);
+            result.push_str(placeholder);
             continue;
         };
         let (path, key) = path_and_key.split_once(':').unwrap_or(("", path_and_key));
-        let found = match providers.get(name) {
+        let lookup = match providers.get(name) {
             Some(provider) => provider.get(path, key, sources)?,
-            None => Provided::Nothing,
+            None => Lookup::NotFound,
         };
-        is_known &= !matches!(found, Provided::Unknown);
-        result.push_str(match &found {
-            Provided::Value(value) => value,
-            Provided::Nothing | Provided::Unknown => whole,
+        is_known &= !matches!(lookup, Lookup::Unknown);
+        result.push_str(match &lookup {
+            Lookup::Value(value) => value,
+            Lookup::NotFound | Lookup::Unknown => placeholder,
         });
     }
     result.push_str(rest);
@@ -246,52 +245,44 @@ impl Provider {
         path: &str,
         key: &str,
         sources: &mut LimitedSources,
-    ) -> Result<Provided, ConfigError> {
+    ) -> Result<Lookup, ConfigError> {
         if self.kind == Kind::Environment {
             if path.is_empty() {
                 let allowed = self.allowed_variables.as_ref();
                 if allowed.is_some_and(|pattern| !pattern.is_match(key)) {
-                    return Ok(Provided::Nothing);
+                    return Ok(Lookup::NotFound);
                 }
                 return Ok(sources
                     .variable(key)?
-                    .map_or(Provided::Unknown, Provided::Value));
+                    .map_or(Lookup::Unknown, Lookup::Value));
             }
             let problem = format!("a config provider of variables has no path: {path}");
             return Err(ConfigError::Provider { problem });
         }
         if self.kind == Kind::Plugin {
-            return Ok(Provided::Unknown);
+            return Ok(Lookup::Unknown);
         }
         if path.is_empty() || !self.allows(path) {
-            return Ok(Provided::Nothing);
+            return Ok(Lookup::NotFound);
         }
         if self.kind == Kind::Directory {
             let content = sources.file(&format!("{path}/{key}"))?;
             let text = content.map(|content| String::from_utf8_lossy(&content).into_owned());
-            return Ok(text.map_or(Provided::Unknown, Provided::Value));
+            return Ok(text.map_or(Lookup::Unknown, Lookup::Value));
         }
         let unreadable = || ConfigError::Provider {
             problem: format!("a config provider cannot read {path}"),
         };
         let content = sources.file(path)?;
-        if content.is_none() && self.unavailable == Unavailable::Unresolved {
-            return Ok(Provided::Unknown);
+        if content.is_none() && self.policy == UnavailablePolicy::KeepReference {
+            return Ok(Lookup::Unknown);
         }
         let content = content.and_then(|content| String::from_utf8(content).ok());
         // The properties parser reads ISO 8859-1, so non-ASCII characters must be escaped first.
-        let mut escaped = String::new();
-        for character in content.ok_or_else(unreadable)?.encode_utf16() {
-            match u8::try_from(character) {
-                Ok(byte) if byte.is_ascii() => escaped.push(char::from(byte)),
-                _ => {
-                    let _ = write!(escaped, "\\u{character:04x}");
-                }
-            }
-        }
+        let escaped = escape_non_ascii(&content.ok_or_else(unreadable)?);
         let properties = Properties::parse(path, &escaped.into()).map_err(|_| unreadable())?;
         let value = properties.get(key).map(str::to_owned);
-        Ok(value.map_or(Provided::Nothing, Provided::Value))
+        Ok(value.map_or(Lookup::NotFound, Lookup::Value))
     }
 
     fn allows(&self, path: &str) -> bool {
@@ -314,9 +305,9 @@ pub use crate::compat::MOST_PROVIDED_BYTES;
 mod tests {
     use super::*;
 
-    struct Fixed;
+    struct FixedSources;
 
-    impl Sources for Fixed {
+    impl Sources for FixedSources {
         fn file(&mut self, path: &str) -> Option<Vec<u8>> {
             match path {
                 "/s" => Some("id=5\nname=\u{e4}\n".as_bytes().to_vec()),
@@ -346,7 +337,7 @@ mod tests {
             ("config.providers.allowed.param.allowed.paths", "/d,/e"),
             ("x", text),
         ];
-        resolve(lines, &mut Fixed).map(|lines| lines["x"].clone())
+        resolve(lines, &mut FixedSources).map(|lines| lines["x"].clone())
     }
 
     #[test]
@@ -377,7 +368,7 @@ mod tests {
                 ("config.providers.env.param.allowlist.pattern", pattern),
                 ("x", reference),
             ];
-            let (lines, unknown) = resolve_available(lines, &mut Fixed).ok()?;
+            let (lines, unknown) = resolve_available(lines, &mut FixedSources).ok()?;
             Some((lines["x"].clone(), unknown.len()))
         };
         assert_eq!(
@@ -399,8 +390,8 @@ mod tests {
 
     #[test]
     fn provider_output_is_limited() {
-        struct Large;
-        impl Sources for Large {
+        struct LargeFileSource;
+        impl Sources for LargeFileSource {
             fn file(&mut self, _path: &str) -> Option<Vec<u8>> {
                 Some(vec![b'#'; 1 << 20])
             }
@@ -417,7 +408,7 @@ mod tests {
                 ("config.providers.p.class", class),
                 ("x", &value),
             ];
-            resolve(lines, &mut Large)
+            resolve(lines, &mut LargeFileSource)
         };
         assert!(resolve_repeated(16).is_ok());
         assert!(matches!(
@@ -428,7 +419,7 @@ mod tests {
 
     #[test]
     fn without_providers_nothing_is_replaced() {
-        let lines = resolve([("x", "${env:ID}")], &mut Fixed).unwrap();
+        let lines = resolve([("x", "${env:ID}")], &mut FixedSources).unwrap();
         assert_eq!(lines["x"], "${env:ID}");
     }
 }

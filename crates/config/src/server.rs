@@ -26,7 +26,7 @@ pub use values::MAX_ITEMS;
 use values::{Entries, Values};
 
 impl ServerConfig {
-    /// Reads and checks a configuration like a release that starts or formats with it. `entries` are the keys and
+    /// Reads and checks a configuration as the Kafka release does at startup or when formatting. `entries` are the keys and
     /// values in the order of the file.
     pub fn parse<K: Into<String>, V: Into<String>>(
         rules: &Rules,
@@ -50,6 +50,7 @@ impl ServerConfig {
     }
 
     /// Parses the same properties again with the rules of another release.
+    #[deprecated = "RENAME reparse_with"]
     pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
         let lines = self.lines.iter();
         ServerConfig::parse(
@@ -58,7 +59,7 @@ impl ServerConfig {
         )
     }
 
-    /// The checks are in the order of Kafka's constructor, so that the same error is found first.
+    /// Builds the configuration. The checks are in the order of Kafka's constructor, so that the same error is found first.
     fn read(rules: &Rules, values: &Values) -> Result<Self, ConfigError> {
         values.check()?;
         let process_roles = process_roles(values)?;
@@ -67,10 +68,10 @@ impl ServerConfig {
         let listeners = listeners::parse(values, "listeners", &protocols, Ports::Distinct)?;
         let listeners = listeners.unwrap_or_default();
         let controller_listener_names = controller_names(values);
-        validate::early_start_listeners(values, &listeners)?;
-        validate::rebalance_protocols(values, &process_roles)?;
+        validate::check_early_start_listeners(values, &listeners)?;
+        validate::check_rebalance_protocols(values, &process_roles)?;
         let node_id = node_id(rules, values, &process_roles)?;
-        limits::log_times(values)?;
+        limits::check_log_times(values)?;
         let log_dirs = values.list("log.dirs").or_else(|| values.list("log.dir"));
         let log_dirs = log_dirs.unwrap_or_default();
         let Some(first_log_dir) = log_dirs.first() else {
@@ -80,10 +81,10 @@ impl ServerConfig {
             .text("metadata.log.dir")
             .unwrap_or(first_log_dir)
             .to_owned();
-        limits::log_cleaner(values)?;
+        limits::check_log_cleaner(values)?;
         values.check_relations(&["replica."])?;
         let advertised = listeners::parse(values, "advertised.listeners", &protocols, Ports::Any)?;
-        let invariant = "values that are checked are read";
+        let invariant = "the addresses were validated";
         Ok(ServerConfig {
             release: rules.release,
             node_id,
@@ -107,7 +108,7 @@ impl ServerConfig {
                 .entries
                 .get("inter.broker.protocol.version")
                 .cloned(),
-            zookeeper_migration: values.either(
+            zookeeper_migration: values.select_by_flag(
                 "zookeeper.metadata.migration.enable",
                 ZookeeperMigration::Disabled,
                 ZookeeperMigration::Enabled,
@@ -121,17 +122,17 @@ impl ServerConfig {
 /// Copies `node.id` to `broker.id` or the other way round, if one of them is missing. `None` if nothing must be
 /// added.
 fn with_id_synonym(lines: &Entries) -> Option<Entries> {
-    let (from, to) = match (lines.get("node.id"), lines.get("broker.id")) {
+    let (id, missing_key) = match (lines.get("node.id"), lines.get("broker.id")) {
         (Some(id), None) => (id, "broker.id"),
         (None, Some(id)) => (id, "node.id"),
         _ => return None,
     };
     let mut entries = lines.clone();
-    entries.insert(to.to_owned(), from.clone());
+    entries.insert(missing_key.to_owned(), id.clone());
     Some(entries)
 }
 
-/// Each release defines one of the two keys: 3.8 renamed it.
+/// Reads whether unstable versions are enabled. Kafka 3.8 renamed the key, so each release defines only one of the two.
 fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
     let keys = [
         "unstable.feature.versions.enable",
@@ -146,14 +147,14 @@ fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
 
 fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     let mut roles = Vec::new();
-    for found in values.list("process.roles").unwrap_or_default() {
-        let role = match found.as_str() {
+    for name in values.list("process.roles").unwrap_or_default() {
+        let role = match name.as_str() {
             "broker" => ProcessRole::Broker,
             _ => ProcessRole::Controller,
         };
         if roles.contains(&role) {
             match values.rules.duplicate_roles {
-                DuplicateRoles::Refused => return Err(ConfigError::DuplicateRole { found }),
+                DuplicateRoles::Refused => return Err(ConfigError::DuplicateRole { found: name }),
                 DuplicateRoles::Merged => continue,
             }
         }

@@ -49,7 +49,7 @@ impl Digest {
     }
 }
 
-/// For values that derive `Hash`. Such a result depends on the build, so it must not reach the hash of a run.
+/// Hashes values that derive `Hash`. Derived hashes can differ between builds, so they must not be part of a run's digest.
 impl std::hash::Hasher for Digest {
     fn write(&mut self, bytes: &[u8]) {
         self.write_bytes(bytes);

@@ -5,7 +5,7 @@ use crate::java::JavaRandom;
 
 /// A stream of random numbers with the interface of `java.util.Random`.
 ///
-/// A driver can set the next numbers with [`Draws::prescribe`], and can read all drawn numbers with
+/// A test harness can override the next numbers with [`Draws::prescribe`], and can read all drawn numbers with
 /// [`Draws::take_log`].
 #[derive(Clone, Debug)]
 pub struct Draws {
@@ -39,6 +39,7 @@ impl Draws {
     }
 
     /// The same numbers as `new java.util.Random(seed)`.
+    #[deprecated = "RENAME from_java_seed"]
     pub fn like_java(seed: i64) -> Self {
         Draws {
             source: Source::Java(JavaRandom::new(seed)),
@@ -58,6 +59,7 @@ impl Draws {
     }
 
     /// Begins to record the drawn numbers.
+    #[deprecated = "RENAME enable_log"]
     pub fn keep_log(&mut self) {
         self.log.get_or_insert_with(Vec::new);
     }
@@ -69,22 +71,22 @@ impl Draws {
 
     /// A number of at least 0 and less than `bound`, like `Random.nextInt(bound)`.
     pub fn next_int(&mut self, bound: i32) -> i32 {
-        let drawn = match &mut self.source {
+        let generated = match &mut self.source {
             Source::Stream(rng) => rng.below(bound as u64) as i32,
             Source::Java(random) => random.next_int(bound),
         };
         let value = self
             .prescribed
             .pop_front()
-            .map_or(drawn, |given| given.rem_euclid(bound));
+            .map_or(generated, |preset| preset.rem_euclid(bound));
         if let Some(log) = &mut self.log {
             log.push(Draw { bound, value });
         }
         value
     }
 
-    /// A number of at least `origin` and less than `bound`, like `Random.nextInt(origin, bound)`. Kafka's drivers
-    /// cannot set these numbers in advance.
+    /// A number of at least `origin` and less than `bound`, like `Random.nextInt(origin, bound)`. These numbers
+    /// cannot be overridden and are not logged.
     pub fn next_int_between(&mut self, origin: i32, bound: i32) -> i32 {
         match &mut self.source {
             Source::Stream(rng) => rng.range(origin as u64, bound as u64) as i32,
@@ -99,17 +101,17 @@ mod tests {
 
     /// The numbers that `new java.util.Random(…)` of Java 17 draws with the seeds 42 and 7.
     #[test]
-    fn like_java_draws_what_java_draws() {
+    fn matches_java_util_random() {
         let mut draws = Draws::like_java(42);
         let values: Vec<i32> = (0..5).map(|_| draws.next_int(100)).collect();
         assert_eq!(values, [30, 63, 48, 84, 70]);
         let mut draws = Draws::like_java(7);
-        let mut three = || {
+        let mut next_triple = || {
             let ranges = (draws.next_int_between(1, 9), draws.next_int_between(1, 20));
             (ranges.0, ranges.1, draws.next_int(1024))
         };
         assert_eq!(
-            [three(), three(), three()],
+            [next_triple(), next_triple(), next_triple()],
             [(2, 13, 767), (2, 3, 502), (2, 12, 725)]
         );
     }

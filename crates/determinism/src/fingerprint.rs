@@ -16,9 +16,9 @@ impl Default for Fingerprint {
 }
 
 impl Fingerprint {
-    /// Adds all that `Debug` shows. For a derived implementation that is every field, also those that are added later.
+    /// Hashes the `Debug` output of `value`. With a derived `Debug`, new fields are covered automatically.
     pub fn add(&mut self, value: &impl fmt::Debug) {
-        write!(self, "{value:?};").expect("a fingerprint takes any text");
+        write!(self, "{value:?};").expect("writing to a fingerprint cannot fail");
     }
 
     /// Adds content without formatting it.

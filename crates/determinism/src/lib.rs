@@ -1,12 +1,12 @@
-//! Time, random numbers and hashes. They make sure that two runs with the same seed are equal.
+//! Simulated time, random numbers and hashes, which make two runs with the same seed identical.
 //!
-//! This crate does not know Kafka, and knows only the collections of Java. It cannot read a clock or the random
-//! numbers of the system. Every value depends only on the inputs.
+//! This crate has no Kafka-specific code. It never reads the system clock or the system
+//! random number generator. Every value depends only on the inputs.
 //!
 //! Reading order: [`Time`] (simulated microseconds), [`Rng`] (xoshiro256++ with named streams), [`Draws`] (a stream
 //! of numbers that can be set in advance and read back), [`Digest`] (the hash with which runs are compared), [`java`]
-//! (the visible effects of Java's collections). The engine and the terminal also share [`visible`] (escapes that transcripts
-//! contain, and that therefore must not change) and [`unless_stopped`] (ends a run from outside).
+//! (the iteration orders of Java's collections). [`visible`] escapes unprintable characters; its output is part of
+//! stored transcripts and must not change. [`unless_stopped`] makes a run cancellable.
 //!
 //! ```
 //! use determinism::{Digest, Rng, Time};

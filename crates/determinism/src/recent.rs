@@ -11,7 +11,7 @@ type Slot<V> = Option<(Box<[u8]>, V)>;
 /// A fixed-size memoization cache for a pure function of bytes.
 ///
 /// All nodes and seeds decode the same records and parse the same files. A result is found only for equal bytes, so a caller cannot
-/// tell whether it was computed, and a table can be shared by all runs of a thread.
+/// tell whether it was computed, and the cache can be shared by all runs of a thread.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct RecentResults<V>(RefCell<Vec<Slot<V>>>);
@@ -21,7 +21,8 @@ impl<V: Clone> RecentResults<V> {
         RecentResults(RefCell::new(Vec::new()))
     }
 
-    /// The result for `input`. Errors are not kept, so they may depend on more than the input.
+    /// Returns the cached result for `input`, or calls `compute`. Errors are not cached, so they may depend on more than the input.
+    #[deprecated = "RENAME get_or_try_compute"]
     pub fn get_or<E>(&self, input: &[u8], compute: impl FnOnce() -> Result<V, E>) -> Result<V, E> {
         if input.len() > MAX_INPUT_BYTES {
             return compute();

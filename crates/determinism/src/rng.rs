@@ -1,8 +1,8 @@
 /// The random number generator of a run: xoshiro256++, with a seed from splitmix64.
 ///
 /// The generator is implemented here, so that an update of a dependency cannot change the runs of existing seeds. The
-/// tests compare it with `rand_xoshiro`. Each purpose has its own named stream, so that an additional number in one
-/// place changes no other place.
+/// tests compare it with `rand_xoshiro`. Each purpose has its own named stream, so that drawing an extra number from one
+/// stream does not affect the others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rng {
     state: [u64; 4],
@@ -121,12 +121,12 @@ mod tests {
     }
 
     #[test]
-    fn forks_differ_and_draw_nothing() {
+    fn forks_differ_and_do_not_advance_the_parent() {
         let mut rng = Rng::from_seed(3);
         let before = rng.clone();
         assert_ne!(rng.fork("a").next_u64(), rng.fork("b").next_u64());
         assert_eq!(rng, before);
-        let drawn: Vec<u64> = (0..1000).map(|_| rng.range(5, 9)).collect();
-        assert!(drawn.iter().all(|x| (5..9).contains(x)) && (5..9).all(|x| drawn.contains(&x)));
+        let samples: Vec<u64> = (0..1000).map(|_| rng.range(5, 9)).collect();
+        assert!(samples.iter().all(|x| (5..9).contains(x)) && (5..9).all(|x| samples.contains(&x)));
     }
 }

@@ -1,4 +1,4 @@
-//! Ends runs early, for a program that got a signal.
+//! Cancels simulation runs early, for example when the process receives a signal.
 //!
 //! A stopped run never returns to the code that drives it: the stack unwinds up to [`unless_stopped`]. So no loop can wait for a
 //! run that has stopped, and no result is computed from half a run.
@@ -15,7 +15,7 @@ struct Stopped;
 
 /// Calls `body` on this thread. Soon after `should_stop` returns true, the simulation in it unwinds and the result is `None`.
 ///
-/// Whatever `body` has changed is then left as it was in the middle of that run. Stopping needs `panic = "unwind"`, the default.
+/// State that `body` has modified may then be incomplete. Stopping needs `panic = "unwind"`, the default.
 pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) -> Option<R> {
     let previous = SHOULD_STOP.replace(should_stop);
     let result = catch_unwind(AssertUnwindSafe(body));
@@ -27,7 +27,7 @@ pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) ->
     }
 }
 
-/// Unwinds to the innermost [`unless_stopped`] of this thread, if its function says to stop.
+/// Unwinds to the innermost [`unless_stopped`] of this thread, if its `should_stop` returns true.
 pub fn unwind_if_stopped() {
     if SHOULD_STOP.get()() {
         // Unlike `panic!`, this prints nothing.

@@ -17,13 +17,14 @@ impl Time {
         ("us", 1),
     ];
 
-    /// The exact time with a unit, as scenarios write it: `300ms`, `3.2s`.
+    /// Formats the time without rounding, in the syntax of scenario files: `300ms`, `3.2s`.
+    #[deprecated = "RENAME format_with_unit"]
     pub fn with_unit(self) -> String {
         let micros = self.as_micros();
-        let whole = Self::UNITS[..4]
+        let largest_exact_unit = Self::UNITS[..4]
             .iter()
             .find(|(_, size)| micros.is_multiple_of(*size));
-        let (unit, size) = match whole {
+        let (unit, size) = match largest_exact_unit {
             _ if micros == 0 => ("s", 1),
             Some((unit, size)) if *size > 1_000 || micros < 1_000_000 => (*unit, *size),
             _ if micros < 1_000 => ("us", 1),

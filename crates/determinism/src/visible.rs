@@ -13,29 +13,30 @@ pub fn visible(text: &str) -> Cow<'_, str> {
     if !text.contains(is_hidden) {
         return Cow::Borrowed(text);
     }
-    let mut shown = String::with_capacity(text.len() + 8);
+    let mut escaped = String::with_capacity(text.len() + 8);
     for c in text.chars() {
         match c {
-            '\n' => shown.push_str("\\n"),
-            '\r' => shown.push_str("\\r"),
-            '\t' => shown.push_str("\\t"),
-            c if is_hidden(c) => push_escape(&mut shown, c),
-            c => shown.push(c),
+            '\n' => escaped.push_str("\\n"),
+            '\r' => escaped.push_str("\\r"),
+            '\t' => escaped.push_str("\\t"),
+            c if is_hidden(c) => push_escape(&mut escaped, c),
+            c => escaped.push(c),
         }
     }
-    Cow::Owned(shown)
+    Cow::Owned(escaped)
 }
 
 /// Appends a character as a JSON escape, such as `\u001b`. A character outside the basic plane becomes two escapes.
-pub fn push_escape(shown: &mut String, c: char) {
+pub fn push_escape(escaped: &mut String, c: char) {
     let mut units = [0; 2];
     for unit in c.encode_utf16(&mut units) {
-        write!(shown, "\\u{unit:04x}").expect("text takes any writing");
+        write!(escaped, "\\u{unit:04x}").expect("writing to a String cannot fail");
     }
 }
 
 /// Whether a character must be escaped. This is true for control characters, for characters that change the text
 /// direction or separate lines and paragraphs, and for characters without width.
+#[deprecated = "RENAME needs_escape"]
 pub fn is_hidden(c: char) -> bool {
     c.is_control()
         || matches!(c,

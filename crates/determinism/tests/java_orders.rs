@@ -28,19 +28,19 @@ fn immutable_set<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'
     let mut table = vec![None; slots];
     let mut downward = items.to_vec();
     sort_as_immutable_set(&mut downward, hash);
-    // The set does not show its slots. They are computed here again, in the order of insertion.
+    // `sort_as_immutable_set` does not expose its table, so rebuild the table, in the order of insertion.
     for item in items {
-        let mut at = hash(item).rem_euclid(slots as i32) as usize;
-        while table[at].is_some() {
-            at = (at + 1) % slots;
+        let mut slot = hash(item).rem_euclid(slots as i32) as usize;
+        while table[slot].is_some() {
+            slot = (slot + 1) % slots;
         }
-        table[at] = Some(*item);
+        table[slot] = Some(*item);
     }
     let from_the_end: Vec<&str> = table.iter().rev().flatten().copied().collect();
     assert_eq!(downward, from_the_end);
     let forward = if is_upward { 1 } else { slots - 1 };
-    let at = |step: usize| (start + forward * step) % slots;
-    (1..=slots).filter_map(|step| table[at(step)]).collect()
+    let slot = |step: usize| (start + forward * step) % slots;
+    (1..=slots).filter_map(|step| table[slot(step)]).collect()
 }
 
 fn hashes(items: &[&str], hash: impl Fn(&str) -> i32) -> Vec<String> {
@@ -63,37 +63,37 @@ fn iteration_orders_match_the_jvm() {
     for line in RECORDED.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
         let (kind, argument) = (fields[0], fields[1].parse::<i32>().unwrap());
-        let (given, wanted) = (items(fields[2]), items(fields[3]));
-        let found = match kind {
-            "new" => sorted(HashTable::new(), &given),
-            "capacity" => sorted(HashTable::with_capacity(argument as usize), &given),
-            "copy" => sorted(HashTable::copy_of_map(given.len()), &given),
-            "collection" => sorted(HashTable::copy_of_collection(given.len()), &given),
+        let (inputs, expected) = (items(fields[2]), items(fields[3]));
+        let actual = match kind {
+            "new" => sorted(HashTable::new(), &inputs),
+            "capacity" => sorted(HashTable::with_capacity(argument as usize), &inputs),
+            "copy" => sorted(HashTable::copy_of_map(inputs.len()), &inputs),
+            "collection" => sorted(HashTable::copy_of_collection(inputs.len()), &inputs),
             "concurrent" => {
                 let mut table = ConcurrentTable::new();
-                for key in &given {
+                for key in &inputs {
                     table.insert(hash(key), *key);
                 }
                 table.iter().copied().collect()
             }
-            "set-up" | "set-down" => immutable_set(&given, argument as usize, kind == "set-up"),
+            "set-up" | "set-down" => immutable_set(&inputs, argument as usize, kind == "set-up"),
             "uuid" | "long" | "bool" => {
-                let found = match kind {
-                    "uuid" => hashes(&given, |text| hash_uuid(&uuid(text))),
-                    "long" => hashes(&given, |text| hash_long(long(text))),
-                    _ => hashes(&given, |text| hash_bool(text == "true")),
+                let actual = match kind {
+                    "uuid" => hashes(&inputs, |text| hash_uuid(&uuid(text))),
+                    "long" => hashes(&inputs, |text| hash_long(long(text))),
+                    _ => hashes(&inputs, |text| hash_bool(text == "true")),
                 };
-                assert_eq!(found, wanted, "{kind}");
-                wanted.clone()
+                assert_eq!(actual, expected, "{kind}");
+                expected.clone()
             }
             "list" => {
-                let all = given.iter().map(|text| hash_long(long(text)));
+                let all = inputs.iter().map(|text| hash_long(long(text)));
                 assert_eq!(hash_all(all), argument);
-                wanted.clone()
+                expected.clone()
             }
             other => panic!("{other}"),
         };
-        assert_eq!(found, wanted, "{line}");
+        assert_eq!(actual, expected, "{line}");
         kinds.insert(kind);
     }
     assert!(kinds.len() >= 9, "{kinds:?}");

@@ -1,4 +1,4 @@
-//! Names of earlier releases.
+//! Deprecated aliases, kept for compatibility with earlier kraftsim releases.
 
 pub use crate::path::PathError as Misplaced;
 pub use crate::tree::LimitExceeded as Excess;

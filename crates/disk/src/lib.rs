@@ -1,7 +1,8 @@
 //! The file system of a controller: the [`Disk`] trait, with implementations in memory and on the real disk.
 //!
-//! This crate does not know Kafka's files. The simulator has its own disk, which implements the same trait and has the faults
-//! that [`DiskState`] and [`NamePattern`] describe. Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
+//! This crate is independent of Kafka's file formats. The simulator has its own disk, which implements the same trait and has the faults
+//! that [`DiskState`] and [`NamePattern`] describe.
+//! Paths are text with `/`, as in `server.properties`. A disk does not resolve `..` or links. Operations
 //! are synchronous, as in Kafka, where the raft thread waits for them.
 //!
 //! Reading order: [`Disk`] (the operations), [`MemDisk`], [`StdDisk`], [`ReadOnlyDisk`] (a wrapper that refuses to
@@ -66,7 +67,7 @@ pub enum Special {
     /// A named pipe. Opening it waits for another process.
     Fifo,
     Socket,
-    /// A device such as `/dev/zero`, which may never end.
+    /// A device such as `/dev/zero`, which may never reach end of file.
     CharacterDevice,
     /// A device such as a disk partition.
     BlockDevice,
@@ -74,7 +75,7 @@ pub enum Special {
     BrokenLink,
     /// A symbolic link whose target cannot be examined.
     Unreachable(std::io::ErrorKind),
-    /// A name that is not UTF-8. The list contains `�` instead of the invalid parts, so no operation can reach the
+    /// A name that is not UTF-8. The listed name contains `�` instead of the invalid parts, so no operation can reach the
     /// entry.
     NameNotUtf8,
     /// The system does not report the type.
@@ -131,7 +132,7 @@ impl Operation {
         !matches!(self, Operation::Read | Operation::List)
     }
 
-    /// The word for the operation in scenarios, such as `crash 1 at sync 3 of quorum-state`.
+    /// The keyword of the operation in scenarios, such as `crash 1 at sync 3 of quorum-state`.
     pub fn name(self) -> &'static str {
         match self {
             Operation::List => "list",

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 
 use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path, refuse};
 
@@ -28,12 +28,8 @@ struct MemFile {
 impl MemFile {
     fn content(&mut self) -> Bytes {
         if self.extents.len() > 1 {
-            let mut whole = BytesMut::with_capacity(self.size as usize);
-            for extent in &self.extents {
-                whole.extend_from_slice(extent);
-            }
             // The joined bytes are stored, so that a second read does not copy them again.
-            self.extents = vec![whole.freeze()];
+            self.extents = vec![self.extents.concat().into()];
         }
         self.extents.first().cloned().unwrap_or_default()
     }
@@ -85,7 +81,7 @@ impl MemDisk {
         }
     }
 
-    fn writable(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
+    fn writable_file(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
         let file = self.file(operation, path)?;
         if file.read_only {
             return refuse(operation, path, "the file is read-only");
@@ -156,7 +152,7 @@ impl Disk for MemDisk {
         let key = path::clean(path);
         self.existing_directory(Operation::Create, path::parent(&key))
             .map_err(|error| error.with_path(path))?;
-        match self.writable(Operation::Create, path) {
+        match self.writable_file(Operation::Create, path) {
             Ok(file) => *file = MemFile::default(),
             Err(DiskError::NotFound { .. }) => {
                 self.files.insert(key, Arc::new(MemFile::default()));
@@ -167,7 +163,7 @@ impl Disk for MemDisk {
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
-        let file = self.writable(Operation::Append, path)?;
+        let file = self.writable_file(Operation::Append, path)?;
         if !bytes.is_empty() {
             file.extents.push(bytes.clone());
             file.size += bytes.len() as u64;
@@ -199,7 +195,7 @@ impl Disk for MemDisk {
     }
 
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
-        let file = self.writable(Operation::Truncate, path)?;
+        let file = self.writable_file(Operation::Truncate, path)?;
         if size > file.size {
             return refuse(Operation::Truncate, path, "the file is shorter than that");
         }

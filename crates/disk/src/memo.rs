@@ -1,4 +1,4 @@
-//! [`Memo`]: results that are computed once.
+//! [`Memo`]: a thread-safe memoization cache.
 
 use std::any::Any;
 use std::fmt;
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 /// Caches the results of pure functions of one immutable input, keyed by their other arguments.
 ///
-/// A caller cannot tell whether a result was computed or found, so runs stay deterministic even if they share a memo across
+/// A caller cannot tell whether a result was computed or cached, so runs stay deterministic even if they share a memo across
 /// threads. It is meant for a few expensive results: a lookup is linear, and nothing is evicted.
 #[derive(Default)]
 pub struct Memo {
@@ -28,13 +28,13 @@ impl Memo {
     {
         let entry = {
             let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
-            let known = entries.iter().find(|entry| {
+            let existing_entry = entries.iter().find(|entry| {
                 entry
                     .downcast_ref::<Entry<K, V>>()
                     .is_some_and(|entry| entry.key == key)
             });
-            let known = known.and_then(|entry| entry.clone().downcast().ok());
-            known.unwrap_or_else(|| {
+            let existing_entry = existing_entry.and_then(|entry| entry.clone().downcast().ok());
+            existing_entry.unwrap_or_else(|| {
                 let entry = Arc::new(Entry {
                     key,
                     value: OnceLock::<Arc<V>>::new(),

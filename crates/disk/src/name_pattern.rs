@@ -34,7 +34,7 @@ impl fmt::Display for NamePattern {
     }
 }
 
-/// The number of steps is at most the product of both lengths, because only the last `*` is ever extended.
+/// Matches `name` against a pattern with `*` wildcards. Only the last `*` backtracks, so the time is O(pattern × name).
 fn glob(pattern: &[u8], name: &[u8]) -> bool {
     let (mut pattern_index, mut name_index) = (0, 0);
     let mut star = None;

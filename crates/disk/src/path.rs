@@ -1,7 +1,7 @@
 //! Functions for paths. Paths are text with `/` between names, and nothing is resolved.
 //!
-//! [`below`] is the only function that joins untrusted names (members of archives, scenarios, configurations) to a
-//! directory.
+//! [`below`] is the only function that validates untrusted names (from archives, scenarios and configurations) before
+//! they are joined to a directory.
 
 use std::fmt;
 
@@ -48,7 +48,7 @@ impl fmt::Display for PathError {
 
 impl std::error::Error for PathError {}
 
-/// `name` as a path below a directory, without `.` and without double or trailing slashes. Names that could lead out
+/// Returns `name` as a relative path, without `.` and without double or trailing slashes. Names that could lead out
 /// of the directory are refused.
 ///
 /// ```
@@ -56,6 +56,7 @@ impl std::error::Error for PathError {}
 /// assert_eq!(below("./node-1//meta.properties").as_deref(), Ok("node-1/meta.properties"));
 /// assert_eq!(below("node-1/../../secret"), Err(PathError::Upwards));
 /// ```
+#[deprecated = "RENAME sanitize_relative"]
 pub fn below(name: &str) -> Result<String, PathError> {
     if name.starts_with('/') {
         return Err(PathError::Absolute);
@@ -70,8 +71,8 @@ pub fn below(name: &str) -> Result<String, PathError> {
     if clean.is_empty() {
         return Err(PathError::Empty);
     }
-    let long = |part: &str| part.len() > MAX_NAME_BYTES;
-    if clean.len() > MAX_PATH_BYTES || clean.split('/').any(long) {
+    let is_too_long = |part: &str| part.len() > MAX_NAME_BYTES;
+    if clean.len() > MAX_PATH_BYTES || clean.split('/').any(is_too_long) {
         return Err(PathError::TooLong);
     }
     Ok(clean)
@@ -95,8 +96,9 @@ pub fn clean(path: &str) -> String {
     clean
 }
 
-/// A clean path without `..`. Each `..` is removed together with the name before it, whatever that name is on the
-/// disk. Java's `Files.createDirectories` does the same if parent directories are missing.
+/// A clean path without `..`. Each `..` is removed together with the name before it, even if that name is a
+/// symbolic link. Java's `Files.createDirectories` does the same if parent directories are missing.
+#[deprecated = "RENAME normalize"]
 pub fn without_dots(path: &str) -> String {
     let path = clean(path);
     let root = if path.starts_with('/') { "/" } else { "" };
@@ -118,7 +120,7 @@ pub fn parent(path: &str) -> &str {
     match path.rfind('/') {
         None => "",
         Some(0) => "/",
-        Some(at) => &path[..at],
+        Some(index) => &path[..index],
     }
 }
 
@@ -143,8 +145,8 @@ pub fn join(dir: &str, name: &str) -> String {
 pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     let ends = path
         .char_indices()
-        .filter(|(at, character)| *character == '/' && *at > 0)
-        .map(|(at, _)| at)
+        .filter(|(index, character)| *character == '/' && *index > 0)
+        .map(|(index, _)| index)
         .chain((path.len() > 1 || !path.starts_with('/')).then_some(path.len()));
     ends.map(|end| &path[..end])
         .filter(|ancestor| !ancestor.is_empty())

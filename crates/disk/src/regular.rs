@@ -2,7 +2,7 @@
 //!
 //! It opens only regular files, and links to them. Opening a FIFO would wait for its writer, and a device may never
 //! end; a link can lead to both. The type is checked before the file is opened, and again after that, because the
-//! file could have been replaced in between. Flags make sure that even then the opening does not wait.
+//! file could have been replaced in between. `O_NONBLOCK` keeps `open` from blocking in that case.
 #![allow(
     clippy::disallowed_types,
     clippy::disallowed_methods,
@@ -11,6 +11,8 @@
 
 use std::fs::{self, File, FileType, Metadata, OpenOptions};
 use std::io::{self, Read};
+#[cfg(unix)]
+use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _};
 use std::path::Path;
 
 use bytes::Bytes;
@@ -25,6 +27,7 @@ pub const MAX_FILE_BYTES: u64 = 2 << 30;
 
 /// A regular file that is open for reading.
 #[derive(Debug)]
+#[deprecated = "RENAME RegularFile"]
 pub struct Regular {
     /// The file, positioned at its beginning.
     pub file: File,
@@ -34,10 +37,13 @@ pub struct Regular {
 
 /// Opens a regular file for reading.
 pub fn open(path: &Path) -> io::Result<Regular> {
-    must_be_regular(&fs::metadata(path)?)?;
-    let file = options().open(path)?;
+    ensure_regular(&fs::metadata(path)?)?;
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    options.custom_flags(libc::O_NONBLOCK | libc::O_NOCTTY);
+    let file = options.read(true).open(path)?;
     let metadata = file.metadata()?;
-    must_be_regular(&metadata)?;
+    ensure_regular(&metadata)?;
     Ok(Regular { file, metadata })
 }
 
@@ -66,26 +72,21 @@ pub fn too_large(size: u64, max_bytes: u64) -> io::Error {
     )
 }
 
-fn must_be_regular(metadata: &Metadata) -> io::Result<()> {
+fn ensure_regular(metadata: &Metadata) -> io::Result<()> {
     let file_type = metadata.file_type();
     if file_type.is_file() {
         return Ok(());
     }
-    let kind = if file_type.is_dir() {
-        return Err(io::Error::new(
-            io::ErrorKind::IsADirectory,
-            "a directory, not a regular file",
-        ));
-    } else {
-        special(file_type)
-    };
-    Err(io::Error::other(kind.to_string()))
+    if file_type.is_dir() {
+        let message = "a directory, not a regular file";
+        return Err(io::Error::new(io::ErrorKind::IsADirectory, message));
+    }
+    Err(io::Error::other(special_kind(file_type).to_string()))
 }
 
 /// The type of an entry that is neither a directory nor a regular file.
 #[cfg(unix)]
-pub(crate) fn special(file_type: FileType) -> Special {
-    use std::os::unix::fs::FileTypeExt as _;
+pub(crate) fn special_kind(file_type: FileType) -> Special {
     if file_type.is_fifo() {
         Special::Fifo
     } else if file_type.is_socket() {
@@ -100,25 +101,8 @@ pub(crate) fn special(file_type: FileType) -> Special {
 }
 
 #[cfg(not(unix))]
-pub(crate) fn special(_found: FileType) -> Special {
+pub(crate) fn special_kind(_file_type: FileType) -> Special {
     Special::Unknown
-}
-
-#[cfg(unix)]
-fn options() -> OpenOptions {
-    use std::os::unix::fs::OpenOptionsExt as _;
-    let mut options = OpenOptions::new();
-    options
-        .read(true)
-        .custom_flags(libc::O_NONBLOCK | libc::O_NOCTTY);
-    options
-}
-
-#[cfg(not(unix))]
-fn options() -> OpenOptions {
-    let mut options = OpenOptions::new();
-    options.read(true);
-    options
 }
 
 #[cfg(all(test, unix))]
@@ -142,13 +126,8 @@ mod tests {
         assert_eq!(read(&path_of("link"), 10).unwrap(), "0123456789");
         assert!(read(&path_of("plain"), 9).is_err());
 
-        assert!(
-            Command::new("mkfifo")
-                .arg(path_of("fifo"))
-                .status()
-                .unwrap()
-                .success()
-        );
+        let status = Command::new("mkfifo").arg(path_of("fifo")).status();
+        assert!(status.unwrap().success());
         let _socket = UnixListener::bind(path_of("socket")).unwrap();
         symlink("/dev/zero", path_of("zero")).unwrap();
         symlink("nowhere", path_of("broken")).unwrap();

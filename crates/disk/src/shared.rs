@@ -1,4 +1,4 @@
-//! [`SharedFiles`]: immutable file contents, with everything that was derived from them.
+//! [`SharedFiles`]: immutable file contents, with caches for the results derived from them.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,9 +9,9 @@ use bytes::Bytes;
 
 use crate::Memo;
 
-/// The contents of the files that were given to a simulation. Each has a [`Memo`] for its index and its decoded forms.
+/// The contents of a simulation's input files. Each has a [`Memo`] for its index and its decoded forms.
 ///
-/// Bytes are recognized by their address. A slice of a given file therefore finds the memo after any clone, rename or
+/// Bytes are recognized by their address. A slice of an input file therefore finds the memo after any clone, rename or
 /// fetch, and changed bytes never do, because they are a copy.
 #[derive(Clone, Default)]
 pub struct SharedFiles {
@@ -23,7 +23,7 @@ struct SharedFile {
     memo: Memo,
 }
 
-/// The place of some bytes in a shared file.
+/// The location of a slice in a shared file.
 #[non_exhaustive]
 pub struct SharedRange<'a> {
     /// The whole file.
@@ -102,7 +102,7 @@ impl SharedFiles {
         V: Send + Sync + 'static,
     {
         match self.find(bytes) {
-            Some(found) => found.memo.get_or_compute((found.range, key), compute),
+            Some(location) => location.memo.get_or_compute((location.range, key), compute),
             None => Arc::new(compute()),
         }
     }

@@ -2,10 +2,10 @@ use std::fmt;
 
 use determinism::Time;
 
-/// A state of the whole disk. It lasts until somebody changes it.
+/// The fault mode of a simulated disk. A mode stays in effect until another one is set.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum DiskState {
-    /// `works`: the disk has none of the other states.
+    /// `works`: the disk is healthy.
     #[default]
     Works,
     /// `full`: creating files and appending fail. A failed append still writes its first half.
@@ -21,7 +21,7 @@ impl fmt::Display for DiskState {
         match self {
             DiskState::Full => f.write_str("full"),
             DiskState::ReadOnly => f.write_str("read-only"),
-            DiskState::Slow(by) => write!(f, "slow {}", by.with_unit()),
+            DiskState::Slow(latency) => write!(f, "slow {}", latency.with_unit()),
             DiskState::Works => f.write_str("works"),
         }
     }

@@ -17,7 +17,7 @@ use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via, 
 /// The real file system. Paths are absolute, or relative to the working directory.
 ///
 /// A read-only file is never written, even if the system allows this for a privileged user. A complete checkpoint is
-/// therefore as safe here as in memory. Only regular files, and links to them, are read and written.
+/// therefore protected in the same way as on a `MemDisk`. Only regular files, and links to them, are read and written.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StdDisk {}
 
@@ -51,13 +51,13 @@ impl StdDisk {
             return refuse(operation, path, IS_A_DIRECTORY);
         }
         if !metadata.is_file() {
-            let kind = regular::special(metadata.file_type());
+            let kind = regular::special_kind(metadata.file_type());
             return refuse(operation, path, &kind.to_string());
         }
         Ok(metadata)
     }
 
-    fn writable(operation: Operation, path: &str) -> Result<fs::Metadata> {
+    fn writable_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
         let metadata = Self::file_metadata(operation, path)?;
         if metadata.permissions().readonly() {
             return refuse(operation, path, "the file is read-only");
@@ -69,18 +69,18 @@ impl StdDisk {
 /// Reads the type of a directory entry. `None` if the entry has disappeared, which can happen in the directory of a
 /// running process.
 fn read_entry(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
-    let found = match entry.metadata() {
-        Ok(found) => found,
+    let metadata = match entry.metadata() {
+        Ok(metadata) => metadata,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => return Err(error),
     };
-    let via = if found.is_symlink() {
+    let via = if metadata.is_symlink() {
         Via::Link
     } else {
         Via::Name
     };
     let kind = match via {
-        Via::Name => kind_of(&found),
+        Via::Name => kind_of(&metadata),
         // The link is followed, because the type of its target matters to a reader.
         Via::Link => match fs::metadata(entry.path()) {
             Ok(target) => kind_of(&target),
@@ -108,16 +108,16 @@ fn kind_of(metadata: &fs::Metadata) -> EntryKind {
             size: metadata.len(),
         }
     } else {
-        EntryKind::Special(regular::special(metadata.file_type()))
+        EntryKind::Special(regular::special_kind(metadata.file_type()))
     }
 }
 
 impl Disk for StdDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
-        let failed = |error| disk_error(Operation::List, dir, &error);
+        let to_disk_error = |error| disk_error(Operation::List, dir, &error);
         let mut entries = Vec::new();
-        for entry in fs::read_dir(Self::or_current_dir(dir)).map_err(failed)? {
-            entries.extend(read_entry(&entry.map_err(failed)?).map_err(failed)?);
+        for entry in fs::read_dir(Self::or_current_dir(dir)).map_err(to_disk_error)? {
+            entries.extend(read_entry(&entry.map_err(to_disk_error)?).map_err(to_disk_error)?);
         }
         entries.sort();
         Ok(entries)
@@ -129,7 +129,7 @@ impl Disk for StdDisk {
     }
 
     fn create(&mut self, path: &str) -> Result<()> {
-        match Self::writable(Operation::Create, path) {
+        match Self::writable_metadata(Operation::Create, path) {
             Ok(_) | Err(DiskError::NotFound { .. }) => {}
             Err(error) => return Err(error),
         }
@@ -139,7 +139,7 @@ impl Disk for StdDisk {
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
-        Self::writable(Operation::Append, path)?;
+        Self::writable_metadata(Operation::Append, path)?;
         OpenOptions::new()
             .append(true)
             .open(path)
@@ -163,18 +163,18 @@ impl Disk for StdDisk {
     }
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
-        let failed = |error| disk_error(Operation::SyncDirectory, dir, &error);
+        let to_disk_error = |error| disk_error(Operation::SyncDirectory, dir, &error);
         let path = Self::or_current_dir(dir);
-        if !fs::metadata(path).map_err(failed)?.is_dir() {
+        if !fs::metadata(path).map_err(to_disk_error)?.is_dir() {
             return refuse(Operation::SyncDirectory, dir, "not a directory");
         }
         File::open(path)
             .and_then(|file| file.sync_all())
-            .map_err(failed)
+            .map_err(to_disk_error)
     }
 
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
-        if size > Self::writable(Operation::Truncate, path)?.len() {
+        if size > Self::writable_metadata(Operation::Truncate, path)?.len() {
             return refuse(Operation::Truncate, path, "the file is shorter than that");
         }
         OpenOptions::new()

@@ -17,18 +17,18 @@ pub type Case = (&'static str, fn(&mut dyn Disk, &str));
 pub const CASES: &[Case] = &[
     ("appended bytes are read back", appended_bytes_are_read_back),
     ("a missing file is not found", missing_file_is_not_found),
-    ("create empties", create_empties),
+    ("create truncates", create_truncates),
     (
         "directories nest and list in order",
         directories_nest_and_list_in_order,
     ),
     ("rename replaces", rename_replaces),
     ("truncate only shortens", truncate_only_shortens),
+    ("remove a file and a directory", remove_file_and_directory),
     (
-        "remove removes the one or the whole",
-        remove_file_and_directory,
+        "read-only files reject writes",
+        read_only_files_reject_writes,
     ),
-    ("read-only files stay", read_only_files_reject_writes),
     ("a directory is not a file", directory_is_not_a_file),
     ("slashes do not matter", slashes_do_not_matter),
 ];
@@ -58,8 +58,8 @@ fn ok<T>(result: Result<T>) -> T {
 fn assert_not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
     match result {
         Err(DiskError::NotFound {
-            operation: found, ..
-        }) if found == operation => {}
+            operation: actual, ..
+        }) if actual == operation => {}
         other => panic!(
             "expected `{}` to find nothing, got {other:?}",
             operation.name()
@@ -71,8 +71,8 @@ fn assert_not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation)
 fn assert_refused<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
     match result {
         Err(DiskError::Failed {
-            operation: found, ..
-        }) if found == operation => {}
+            operation: actual, ..
+        }) if actual == operation => {}
         other => panic!(
             "expected `{}` to be refused, got {other:?}",
             operation.name()
@@ -132,7 +132,7 @@ fn missing_file_is_not_found(disk: &mut dyn Disk, root: &str) {
     assert!(names(disk, root).is_empty());
 }
 
-fn create_empties(disk: &mut dyn Disk, root: &str) {
+fn create_truncates(disk: &mut dyn Disk, root: &str) {
     let file = path::join(root, "f");
     write(disk, &file, &HELLO);
     ok(disk.create(&file));
@@ -174,8 +174,8 @@ fn rename_replaces(disk: &mut dyn Disk, root: &str) {
     assert_eq!(ok(disk.read(&to)), "hello");
     ok(disk.rename(&to, &to));
     assert_eq!(ok(disk.read(&to)), "hello");
-    let lost = path::join(root, "missing/f");
-    assert_not_found(disk.rename(&to, &lost), Operation::Rename);
+    let missing_target = path::join(root, "missing/f");
+    assert_not_found(disk.rename(&to, &missing_target), Operation::Rename);
     assert_eq!(ok(disk.read(&to)), "hello");
 }
 

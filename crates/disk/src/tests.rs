@@ -57,27 +57,27 @@ fn step() -> impl Strategy<Value = Step> {
         3 => index.clone().prop_map(Step::CreateDir),
         4 => index.clone().prop_map(Step::Create),
         4 => (index.clone(), proptest::collection::vec(any::<u8>(), 0..5))
-            .prop_map(|(at, bytes)| Step::Append(at, bytes)),
+            .prop_map(|(index, bytes)| Step::Append(index, bytes)),
         2 => (index.clone(), index.clone()).prop_map(|(from, to)| Step::Rename(from, to)),
-        1 => (index.clone(), 0..6_u64).prop_map(|(at, size)| Step::Truncate(at, size)),
+        1 => (index.clone(), 0..6_u64).prop_map(|(index, size)| Step::Truncate(index, size)),
         1 => index.clone().prop_map(Step::Remove),
         1 => index.clone().prop_map(Step::RemoveDir),
         1 => index.prop_map(Step::ReadOnly),
     ]
 }
 
-/// `Ok`, or the kind of the error. The messages of a real system can differ.
+/// Applies `step`. Only the kind of an error is returned, because the messages differ between disks.
 fn apply(disk: &mut dyn Disk, root: &str, step: &Step) -> Result<(), &'static str> {
-    let at = |index: &usize| path::join(root, PATHS[*index]);
+    let path_of = |index: &usize| path::join(root, PATHS[*index]);
     let result = match step {
-        Step::CreateDir(index) => disk.create_dir_all(&at(index)),
-        Step::Create(index) => disk.create(&at(index)),
-        Step::Append(index, bytes) => disk.append(&at(index), &Bytes::copy_from_slice(bytes)),
-        Step::Rename(from, to) => disk.rename(&at(from), &at(to)),
-        Step::Truncate(index, size) => disk.truncate(&at(index), *size),
-        Step::Remove(index) => disk.remove(&at(index)),
-        Step::RemoveDir(index) => disk.remove_dir(&at(index)),
-        Step::ReadOnly(index) => disk.set_read_only(&at(index)),
+        Step::CreateDir(index) => disk.create_dir_all(&path_of(index)),
+        Step::Create(index) => disk.create(&path_of(index)),
+        Step::Append(index, bytes) => disk.append(&path_of(index), &Bytes::copy_from_slice(bytes)),
+        Step::Rename(from, to) => disk.rename(&path_of(from), &path_of(to)),
+        Step::Truncate(index, size) => disk.truncate(&path_of(index), *size),
+        Step::Remove(index) => disk.remove(&path_of(index)),
+        Step::RemoveDir(index) => disk.remove_dir(&path_of(index)),
+        Step::ReadOnly(index) => disk.set_read_only(&path_of(index)),
     };
     result.map_err(|error| match error {
         DiskError::NotFound { .. } => "not found",

@@ -14,14 +14,14 @@ pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
 use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
-/// Maximum number of files and directories in one reading.
+/// Maximum number of files and directories that one command reads.
 pub const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
 pub const MAX_BYTES: u64 = 12 << 30;
 /// Maximum number of names in a path below the directory.
 pub const MAX_DEPTH: usize = 32;
 
-/// The remaining limits of one command. Several readings of a command share them.
+/// The remaining limits of one command. All directory walks of the command share the budget.
 #[derive(Clone, Debug)]
 pub struct Budget {
     entries: usize,
@@ -39,12 +39,14 @@ impl Default for Budget {
 
 impl Budget {
     /// Counts another entry.
+    #[deprecated = "RENAME charge_entry"]
     pub fn entry(&mut self) -> std::result::Result<(), LimitExceeded> {
         self.entries = self.entries.checked_sub(1).ok_or(LimitExceeded::Entries)?;
         Ok(())
     }
 
     /// Counts a file of `size` bytes before it is read.
+    #[deprecated = "RENAME charge_file"]
     pub fn file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
         if size > MAX_FILE_BYTES {
             return Err(LimitExceeded::File { size });
@@ -101,8 +103,9 @@ impl fmt::Display for LimitExceeded {
     }
 }
 
-/// What the caller needs from an entry.
+/// How much of a directory entry to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ReadPolicy"]
 pub enum Want {
     /// A file with its content, or a directory with everything in it. Any other entry counts as not read.
     Whole,
@@ -143,12 +146,13 @@ pub struct ReadFile {
     pub size: u64,
     /// The content; `None` if the caller needs only the name.
     pub content: Option<Bytes>,
-    /// Number of bytes that were appended during the reading. The content does not include them.
+    /// Number of bytes that were appended during the read. The content does not include them.
     pub grew_by: u64,
 }
 
 impl ReadFile {
     /// A file without its content.
+    #[deprecated = "RENAME without_content"]
     pub fn named(path: String, size: u64) -> Self {
         ReadFile {
             path,
@@ -161,6 +165,7 @@ impl ReadFile {
 
 /// An entry that was not read, or not completely.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME SkippedEntry"]
 pub struct NotRead {
     /// Path below the directory or in the archive; empty for the directory or archive itself.
     pub path: String,
@@ -180,6 +185,7 @@ impl fmt::Display for NotRead {
 /// The files below a directory or in an archive, and the entries that were not read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use]
+#[deprecated = "RENAME TreeContents"]
 pub struct Reading {
     directories: Vec<String>,
     files: Vec<ReadFile>,
@@ -188,6 +194,7 @@ pub struct Reading {
 
 impl Reading {
     /// The files, sorted by path. Returns an error if anything was not read.
+    #[deprecated = "RENAME into_complete_files"]
     pub fn whole(self) -> std::result::Result<Vec<ReadFile>, Vec<NotRead>> {
         let (files, not_read) = self.parts();
         if not_read.is_empty() {
@@ -198,6 +205,7 @@ impl Reading {
     }
 
     /// The files, and the entries that were not read, both sorted by path.
+    #[deprecated = "RENAME into_parts"]
     pub fn parts(mut self) -> (Vec<ReadFile>, Vec<NotRead>) {
         self.files.sort_by(|a, b| a.path.cmp(&b.path));
         self.not_read.sort();
@@ -220,6 +228,7 @@ impl Reading {
     }
 
     /// Adds an entry that was not read.
+    #[deprecated = "RENAME add_skipped"]
     pub fn leave_out(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
         self.not_read.push(NotRead {
             path: path.into(),
@@ -235,31 +244,31 @@ pub fn read_tree(
     disk: &mut dyn Disk,
     root: &str,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> Want,
+    policy: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Result<Reading> {
     let mut walk = Walk {
         disk,
         root,
         budget,
-        want,
-        reading: Reading::default(),
-        admitted: Some(Vec::new()),
+        policy,
+        contents: Reading::default(),
+        pending_files: Some(Vec::new()),
     };
     walk.visit_directory("", 0)?;
-    for (path, size) in walk.admitted.take().unwrap_or_default() {
-        walk.file(path, size)?;
+    for (path, size) in walk.pending_files.take().unwrap_or_default() {
+        walk.read_file(path, size)?;
     }
-    Ok(walk.reading)
+    Ok(walk.contents)
 }
 
 struct Walk<'a> {
     disk: &'a mut dyn Disk,
     root: &'a str,
     budget: &'a mut Budget,
-    want: &'a mut dyn FnMut(&Candidate) -> Want,
-    reading: Reading,
+    policy: &'a mut dyn FnMut(&Candidate) -> Want,
+    contents: Reading,
     /// The files to read, with their sizes; `None` once they exceed the budget.
-    admitted: Option<Vec<(String, u64)>>,
+    pending_files: Option<Vec<(String, u64)>>,
 }
 
 impl Walk<'_> {
@@ -271,20 +280,20 @@ impl Walk<'_> {
         for entry in self.disk.list(&dir)? {
             let path = path::join(relative_dir, &entry.name);
             let (kind, via) = (entry.kind, entry.via);
-            let want = (self.want)(&Candidate {
+            let policy = (self.policy)(&Candidate {
                 path: &path,
                 kind,
                 via,
             });
-            if want != Want::Nothing
-                && let Err(excess) = self.budget.entry()
+            if policy != Want::Nothing
+                && let Err(error) = self.budget.entry()
             {
-                self.reading.leave_out("", excess);
+                self.contents.leave_out("", error);
                 return Ok(());
             }
-            match (want, kind) {
+            match (policy, kind) {
                 (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-                (Want::Refused(reason), _) => self.reading.leave_out(path, reason),
+                (Want::Refused(reason), _) => self.contents.leave_out(path, reason),
                 (Want::Name, EntryKind::File { size }) => self.add_name_only(path, size),
                 (Want::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
@@ -292,67 +301,72 @@ impl Walk<'_> {
                         Err(error) => self.record_error(path, error)?,
                     }
                 }
-                (Want::Whole | Want::File, EntryKind::File { size }) => self.admit(path, size),
+                (Want::Whole | Want::File, EntryKind::File { size }) => {
+                    self.enqueue_file(path, size)
+                }
                 (Want::File | Want::Openable, EntryKind::Directory) => {
-                    self.reading
+                    self.contents
                         .leave_out(path, "a directory, not a regular file");
                 }
                 (Want::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
-                    self.reading.leave_out(path, LimitExceeded::Depth);
+                    self.contents.leave_out(path, LimitExceeded::Depth);
                 }
                 (Want::Whole, EntryKind::Directory) => match self.visit_directory(&path, depth + 1)
                 {
-                    Ok(()) => self.reading.add_directory(path),
+                    Ok(()) => self.contents.add_directory(path),
                     Err(error) => self.record_error(path, error)?,
                 },
-                (_, EntryKind::Special(special)) => self.reading.leave_out(path, special),
+                (_, EntryKind::Special(special)) => self.contents.leave_out(path, special),
             }
         }
         Ok(())
     }
 
     fn add_name_only(&mut self, path: String, size: u64) {
-        self.reading.add(ReadFile::named(path, size));
+        self.contents.add(ReadFile::named(path, size));
     }
 
-    fn admit(&mut self, relative_path: String, size: u64) {
-        match (self.budget.file(size), &mut self.admitted) {
-            (Ok(()), Some(admitted)) => admitted.push((relative_path, size)),
-            (Err(excess @ LimitExceeded::Bytes { .. }), Some(_)) => {
-                self.admitted = None;
-                self.reading
-                    .leave_out("", format!("{relative_path}: {excess}; no file is read"));
+    fn enqueue_file(&mut self, relative_path: String, size: u64) {
+        match (self.budget.file(size), &mut self.pending_files) {
+            (Ok(()), Some(pending_files)) => pending_files.push((relative_path, size)),
+            (Err(error @ LimitExceeded::Bytes { .. }), Some(_)) => {
+                self.pending_files = None;
+                self.contents
+                    .leave_out("", format!("{relative_path}: {error}; no file is read"));
             }
-            (Err(excess), Some(_)) => self.reading.leave_out(relative_path, excess),
+            (Err(error), Some(_)) => self.contents.leave_out(relative_path, error),
             (_, None) => {}
         }
     }
 
-    fn file(&mut self, relative_path: String, listed_size: u64) -> Result<()> {
+    fn read_file(&mut self, relative_path: String, listed_size: u64) -> Result<()> {
         let path = path::join(self.root, &relative_path);
         let content = match self.disk.read(&path) {
             Ok(content) => content,
             Err(error) => return self.record_error(relative_path, error),
         };
         let read = content.len() as u64;
-        let after = match self.disk.size(&path) {
-            Ok(after) => after,
+        let final_size = match self.disk.size(&path) {
+            Ok(final_size) => final_size,
             Err(error) => return self.record_error(relative_path, error),
         };
-        match after {
+        match final_size {
             // If bytes were only appended, the earlier bytes still show the file as it was at one moment.
-            Some(after) if listed_size <= read && read <= after => self.reading.add(ReadFile {
-                path: relative_path,
-                size: listed_size,
-                content: Some(content),
-                grew_by: after - read,
-            }),
+            Some(final_size) if listed_size <= read && read <= final_size => {
+                self.contents.add(ReadFile {
+                    path: relative_path,
+                    size: listed_size,
+                    content: Some(content),
+                    grew_by: final_size - read,
+                })
+            }
             _ => {
-                let after = after.map_or("it is gone".to_owned(), |after| after.to_string());
+                let final_size =
+                    final_size.map_or("it is gone".to_owned(), |final_size| final_size.to_string());
                 let reason = format!(
-                    "it changed while it was read: {listed_size} bytes were listed, {read} read, then {after}"
+                    "it changed while it was read: {listed_size} bytes were listed, {read} read, then {final_size}"
                 );
-                self.reading.leave_out(relative_path, reason);
+                self.contents.leave_out(relative_path, reason);
             }
         }
         Ok(())
@@ -365,7 +379,7 @@ impl Walk<'_> {
             DiskError::NotFound { .. } => "it went away while it was read".to_owned(),
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
         };
-        self.reading.leave_out(relative_path, reason);
+        self.contents.leave_out(relative_path, reason);
         Ok(())
     }
 }

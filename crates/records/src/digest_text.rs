@@ -1,6 +1,6 @@
 //! The text form in which some values are hashed, such as `ReplicaKey { id: NodeId(1), directory_id: None }`.
 //!
-//! Stored hashes depend on every name in it, and on how it is split into tokens. Rust promises neither for `Debug`.
+//! Stored hashes depend on the exact text and on its token boundaries. `Debug` is not used, because it guarantees neither.
 
 use std::fmt::{self, Write as _};
 use std::sync::Arc;
@@ -15,11 +15,11 @@ use crate::metadata::{
 use crate::{NodeId, ReplicaKey, TaggedField, TaggedFields, Uuid};
 
 /// Receives the text token by token.
-pub type Out<'a> = &'a mut dyn FnMut(&str);
+pub type TokenSink<'a> = &'a mut dyn FnMut(&str);
 
 /// A value with a frozen text form.
 pub trait Text {
-    fn write(&self, out: Out);
+    fn write(&self, out: TokenSink);
 
     /// The tokens as one string.
     fn to_text(&self) -> String {
@@ -47,7 +47,7 @@ macro_rules! digest_text {
     };
     ($($($type:ty),+ => |$value:ident, $out:ident| $body:expr;)+) => {$($(
         impl $crate::digest_text::Text for $type {
-            fn write(&self, $out: $crate::digest_text::Out) {
+            fn write(&self, $out: $crate::digest_text::TokenSink) {
                 let $value = self;
                 $body;
             }
@@ -56,7 +56,7 @@ macro_rules! digest_text {
 }
 
 /// Writes the separator, and then `name: value`.
-pub fn field(separator: &str, name: &str, value: &dyn Text, out: Out) {
+pub fn field(separator: &str, name: &str, value: &dyn Text, out: TokenSink) {
     out(separator);
     out(name);
     out(": ");
@@ -64,15 +64,15 @@ pub fn field(separator: &str, name: &str, value: &dyn Text, out: Out) {
 }
 
 /// Writes `name(value)`.
-pub fn tuple(name: &str, value: &(impl Text + ?Sized), out: Out) {
+pub fn tuple(name: &str, value: &(impl Text + ?Sized), out: TokenSink) {
     out(name);
     out("(");
     value.write(out);
     out(")");
 }
 
-fn display(value: &dyn fmt::Display, out: Out) {
-    struct Sink<'a>(Out<'a>);
+fn display(value: &dyn fmt::Display, out: TokenSink) {
+    struct Sink<'a>(TokenSink<'a>);
     impl fmt::Write for Sink<'_> {
         fn write_str(&mut self, token: &str) -> fmt::Result {
             (self.0)(token);
@@ -122,7 +122,7 @@ digest_text! {
 }
 
 impl Text for str {
-    fn write(&self, out: Out) {
+    fn write(&self, out: TokenSink) {
         out("\"");
         let mut start = 0;
         for (position, character) in self.char_indices() {
@@ -139,7 +139,7 @@ impl Text for str {
 }
 
 impl<T: Text> Text for Option<T> {
-    fn write(&self, out: Out) {
+    fn write(&self, out: TokenSink) {
         match self {
             Some(value) => tuple("Some", value, out),
             None => out("None"),
@@ -148,7 +148,7 @@ impl<T: Text> Text for Option<T> {
 }
 
 impl<T: Text> Text for [T] {
-    fn write(&self, out: Out) {
+    fn write(&self, out: TokenSink) {
         out("[");
         for (index, item) in self.iter().enumerate() {
             if index > 0 {
@@ -161,14 +161,14 @@ impl<T: Text> Text for [T] {
 }
 
 impl<T: Text> Text for Vec<T> {
-    fn write(&self, out: Out) {
+    fn write(&self, out: TokenSink) {
         self.as_slice().write(out);
     }
 }
 
 impl<A: Text, B: Text> Text for (A, B) {
-    fn write(&self, out: Out) {
-        // The empty name is a token too.
+    fn write(&self, out: TokenSink) {
+        // A tuple has an empty type name, which is hashed as a token of its own.
         out("");
         out("(");
         self.0.write(out);

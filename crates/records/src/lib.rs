@@ -1,7 +1,7 @@
 //! The content of the log: metadata and control records, feature levels and ids, and their conversion from and to
 //! bytes.
 //!
-//! This crate does not know batches, files and disks (`raft-log`), the effect of a record on the state of a cluster
+//! This crate does not cover batches, files and disks (`raft-log`), the effect of a record on the state of a cluster
 //! (`image`), or differences in behaviour between releases (`releases`). It contains only the schemas and tables of
 //! each *line*, which is a minor release with all its patch releases.
 //!
@@ -11,7 +11,7 @@
 //! * [`metadata`]: the records of the metadata log, in every version.
 //! * [`control`]: the records that raft itself writes.
 //! * [`visit`]: the fields of any record, one after the other, with Kafka's names.
-//! * [`feature`]: `metadata.version` and the other features, line by line.
+//! * [`feature`]: `metadata.version` and the other features, for each release line.
 //! * [`wire`]: the encodings, and the macro that describes the structs of `metadata` and `control` and the RPCs of
 //!   `raft`.
 //!

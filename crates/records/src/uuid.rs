@@ -202,24 +202,24 @@ mod tests {
 
     #[test]
     fn generated_ids_are_version_4_without_a_leading_dash() {
-        let drawn = Uuid::generate_from([0xff; 16]).expect("does not start with a dash");
-        assert_eq!(drawn.as_bytes()[6], 0x4f);
-        assert_eq!(drawn.as_bytes()[8], 0xbf);
+        let uuid = Uuid::generate_from([0xff; 16]).expect("does not start with a dash");
+        assert_eq!(uuid.as_bytes()[6], 0x4f);
+        assert_eq!(uuid.as_bytes()[8], 0xbf);
         for first in 0..=u8::MAX {
             let mut random = [0; 16];
             random[0] = first;
-            let drawn = Uuid::generate_from(random);
+            let uuid = Uuid::generate_from(random);
             assert_eq!(
-                drawn.is_none(),
+                uuid.is_none(),
                 (0xf8..=0xfb).contains(&first),
                 "first byte {first:#x}"
             );
-            assert!(drawn.is_none_or(|uuid| !uuid.to_string().starts_with('-')));
+            assert!(uuid.is_none_or(|uuid| !uuid.to_string().starts_with('-')));
         }
     }
 
     #[test]
-    fn the_first_hundred_are_reserved() {
+    fn the_first_hundred_ids_are_reserved() {
         let low = |low: u8| {
             let mut bytes = [0; 16];
             bytes[15] = low;

@@ -1,13 +1,13 @@
-//! The first records of a new cluster: feature levels, then credentials.
+//! Builds the feature level records with which a new cluster is bootstrapped.
 
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{FeatureLevelRecord, VersionedRecord};
 
 use crate::levels::Levels;
 
-/// `metadata.version` first, then every other feature with a level above 0, sorted by name. kraft.version is not
+/// Returns the records: `metadata.version` first, then every other feature with a level above 0, sorted by name. kraft.version is not
 /// included, because control records contain it.
-pub(crate) fn of_levels(levels: &Levels) -> Vec<VersionedRecord> {
+pub(crate) fn from_levels(levels: &Levels) -> Vec<VersionedRecord> {
     let others = levels
         .iter()
         .filter(|(name, level)| *name != METADATA_VERSION && *name != KRAFT_VERSION && **level > 0);
@@ -40,12 +40,9 @@ mod tests {
             ("group.version", 1),
             ("share.version", 0),
         ];
-        let levels: Levels = levels
-            .iter()
-            .map(|(name, level)| ((*name).to_owned(), *level))
-            .collect();
+        let levels = Levels::from(levels.map(|(name, level)| (name.to_owned(), level)));
         assert_eq!(
-            of_levels(&levels),
+            from_levels(&levels),
             [
                 feature_level("metadata.version", 21),
                 feature_level("group.version", 1)

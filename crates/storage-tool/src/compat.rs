@@ -1,18 +1,20 @@
-//! The wording of earlier releases, which stored transcripts contain.
+//! Error messages in the wording of earlier kraftsim releases, which stored scenario transcripts depend on.
 
 use crate::dynamic_voters::DynamicVotersError::{Number, Twice};
-use crate::refusal::{DYNAMIC_NEEDS_1, FormatError, Refusal, STATIC_NEEDS_0, no_quorum_flag};
+use crate::refusal::{
+    DYNAMIC_QUORUM_HINT, FormatError, Refusal, STATIC_QUORUM_HINT, no_quorum_flag_message,
+};
 
 impl FormatError {
     /// The message as a scenario prints it.
     pub fn frozen_text(&self) -> String {
         match self {
-            Self::Refused(Refusal::NoQuorumFlag) => no_quorum_flag("be told of"),
+            Self::Refused(Refusal::NoQuorumFlag) => no_quorum_flag_message("be told of"),
             Self::Refused(Refusal::KRaftVersionOfDynamicQuorum) => {
-                format!("kraft.version 0 was asked for, but {DYNAMIC_NEEDS_1}")
+                format!("kraft.version 0 was asked for, but {DYNAMIC_QUORUM_HINT}")
             }
             Self::Refused(Refusal::KRaftVersionOfStaticQuorum { level }) => {
-                format!("kraft.version {level} was asked for, but {STATIC_NEEDS_0}")
+                format!("kraft.version {level} was asked for, but {STATIC_QUORUM_HINT}")
             }
             Self::Refused(Refusal::InitialControllers(Twice { id })) => format!(
                 "--initial-controllers: node {id} stands twice among the voters: give each id once"

@@ -9,8 +9,8 @@ use records::Uuid;
 pub trait Draws {
     /// The id for a directory that is being formatted.
     fn directory_id(&mut self, directory: &str) -> Uuid;
-    /// The current time in ms since 1970. It is read once for each time that is written to a file: for each
-    /// directory; for each batch of `bootstrap.checkpoint`; for the header and for each batch of the zero checkpoint;
+    /// The current time in ms since 1970. It is read once for each timestamp that is written to a file: for each
+    /// batch of `bootstrap.checkpoint`; for the header and for each batch of the zero checkpoint;
     /// and for the date in `meta.properties`.
     fn now_ms(&mut self) -> i64;
     /// The salt for a SCRAM credential.
@@ -78,6 +78,7 @@ pub fn salt_text(random: [u8; 17]) -> Vec<u8> {
 
 /// Returns preset directory ids and timestamps first, and then falls back to `D`.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME PresetValues"]
 pub struct Prescribed<D> {
     ids_by_path: BTreeMap<String, Uuid>,
     ids: VecDeque<Uuid>,
@@ -87,7 +88,8 @@ pub struct Prescribed<D> {
 }
 
 impl<D: Draws> Prescribed<D> {
-    /// Begins without given values, so all values come from `fallback`.
+    /// Begins without preset values, so all values come from `fallback`.
+    #[deprecated = "RENAME with_fallback"]
     pub fn over(fallback: D) -> Self {
         Prescribed {
             ids_by_path: BTreeMap::new(),
@@ -99,22 +101,25 @@ impl<D: Draws> Prescribed<D> {
     }
 
     /// Sets the id of one directory.
+    #[deprecated = "RENAME set_directory_id"]
     pub fn directory(&mut self, path: &str, id: Uuid) {
         self.ids_by_path.insert(path.to_owned(), id);
     }
 
-    /// Sets the id of the next directory without a given id. With `--standalone`, the metadata directory comes first,
+    /// Sets the id of the next directory without a preset id. With `--standalone`, the metadata directory comes first,
     /// and the others follow in ascending order.
+    #[deprecated = "RENAME push_directory_id"]
     pub fn next_directory(&mut self, id: Uuid) {
         self.ids.push_back(id);
     }
 
     /// Queues the next clock reading. After the last one, the clock does not advance.
+    #[deprecated = "RENAME push_timestamp"]
     pub fn reading(&mut self, ms: i64) {
         self.timestamps_ms.push_back(ms);
     }
 
-    /// The given ids that no directory used, with their paths.
+    /// The preset ids that no directory used, with their paths.
     pub fn unused_ids(&self) -> impl Iterator<Item = (Option<&str>, Uuid)> {
         let by_path = self
             .ids_by_path
@@ -179,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn salts_are_digits_to_base_36() {
+    fn salts_are_base_36_numbers() {
         let salt = |number: u32| {
             let mut random = [0; 17];
             random[13..].copy_from_slice(&number.to_be_bytes());

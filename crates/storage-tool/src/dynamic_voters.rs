@@ -42,6 +42,7 @@ pub enum DynamicVotersError {
     /// The list is empty.
     #[error("no voter given: expected ID@HOST:PORT:DIRECTORY-ID, and more after commas")]
     Empty,
+    /// A node id is duplicated.
     #[error("node {id} appears twice among the voters: give each id once")]
     Twice { id: NodeId },
     /// The `field` of an item, its node id or its port, has an invalid value.
@@ -129,7 +130,7 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     Ok(DynamicVoter::new(NodeId(id), host, port, directory_id))
 }
 
-/// Java keeps a host name as it is, and replaces an empty one by `localhost`. It converts a numeric address to its
+/// Normalizes a host like Java, which keeps a host name as it is, and replaces an empty one by `localhost`. It converts a numeric address to its
 /// own form. For an IPv6 address, this form has all eight groups, and the number of the zone.
 fn normalize_host(host: &str) -> String {
     if host.is_empty() {
@@ -193,9 +194,9 @@ mod tests {
     fn a_list_is_read_and_ordered_by_id() {
         let text = format!("3@c.example.com:8084:{DIRECTORY},1@[::1]:8082:{DIRECTORY}");
         let voters: DynamicVoters = text.parse().unwrap();
-        let shown: Vec<String> = voters.iter().map(ToString::to_string).collect();
-        assert_eq!(shown[0], format!("1@[0:0:0:0:0:0:0:1]:8082:{DIRECTORY}"));
-        assert_eq!(shown[1], format!("3@c.example.com:8084:{DIRECTORY}"));
+        let actual: Vec<String> = voters.iter().map(ToString::to_string).collect();
+        assert_eq!(actual[0], format!("1@[0:0:0:0:0:0:0:1]:8082:{DIRECTORY}"));
+        assert_eq!(actual[1], format!("3@c.example.com:8084:{DIRECTORY}"));
     }
 
     #[test]

@@ -11,7 +11,7 @@ use crate::Refusal;
 
 /// The configured directories, grouped by the state of their `meta.properties`. Each list is sorted.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Existing {
+pub(crate) struct DirectoryScan {
     /// Directories with a readable file.
     pub(crate) formatted: Vec<(String, MetaProperties)>,
     /// Directories without the file.
@@ -20,22 +20,17 @@ pub(crate) struct Existing {
     pub(crate) unreadable: Vec<(String, String)>,
 }
 
-impl Existing {
+impl DirectoryScan {
     pub(crate) fn read(config: &ServerConfig, disk: &mut impl Disk) -> Result<Self, DiskError> {
-        let mut existing = Existing::default();
+        let mut scan = DirectoryScan::default();
         for directory in config.all_directories() {
-            let file = meta_properties_path(&directory);
-            match disk.read(&file) {
-                Ok(bytes) => match MetaProperties::parse(&file, &bytes) {
-                    Ok(meta) => existing.formatted.push((directory, meta)),
-                    Err(corrupt) => existing.unreadable.push((directory, corrupt.to_string())),
-                },
-                Err(DiskError::NotFound { .. }) => existing.unformatted.push(directory),
-                Err(DiskError::Crash) => return Err(DiskError::Crash),
-                Err(failed) => existing.unreadable.push((directory, failed.to_string())),
+            match read_meta(&directory, disk)? {
+                MetaFile::Valid(meta) => scan.formatted.push((directory, meta)),
+                MetaFile::Missing => scan.unformatted.push(directory),
+                MetaFile::Unreadable(reason) => scan.unreadable.push((directory, reason)),
             }
         }
-        Ok(existing)
+        Ok(scan)
     }
 
     pub(crate) fn first_formatted(&self) -> Option<&str> {
@@ -103,6 +98,26 @@ impl Existing {
             }
             _ => Ok(()),
         }
+    }
+}
+
+/// The state of a directory's `meta.properties`.
+pub(crate) enum MetaFile {
+    Missing,
+    Unreadable(String),
+    Valid(MetaProperties),
+}
+
+pub(crate) fn read_meta(directory: &str, disk: &mut impl Disk) -> Result<MetaFile, DiskError> {
+    let file = meta_properties_path(directory);
+    match disk.read(&file) {
+        Ok(bytes) => Ok(match MetaProperties::parse(&file, &bytes) {
+            Ok(meta) => MetaFile::Valid(meta),
+            Err(corrupt) => MetaFile::Unreadable(corrupt.to_string()),
+        }),
+        Err(DiskError::NotFound { .. }) => Ok(MetaFile::Missing),
+        Err(DiskError::Crash) => Err(DiskError::Crash),
+        Err(error) => Ok(MetaFile::Unreadable(error.to_string())),
     }
 }
 

@@ -3,8 +3,10 @@
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
-use config::meta_properties::{self, MetaProperties, MetaPropertiesVersion};
+use config::meta_properties::{MetaProperties, MetaPropertiesVersion};
 use disk::{Disk, DiskError};
+
+use crate::existing::{MetaFile, read_meta};
 
 /// The output of `kafka-storage info`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -13,7 +15,7 @@ pub struct DirectoryInfo {
     pub found: Vec<String>,
     /// The content of the first readable `meta.properties`, by key.
     pub metadata: Option<BTreeMap<&'static str, String>>,
-    /// The problems in the order in which they were found. If there are any, the tool ends with status 1.
+    /// The problems in the order in which they were found. If there are any, the tool exits with status 1.
     pub problems: Vec<String>,
 }
 
@@ -34,7 +36,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
             }
             Err(DiskError::Crash) => return Err(DiskError::Crash),
             Err(DiskError::Failed { reason, .. }) => {
-                // Only a directory has no size. A directory that cannot be listed still counts as found.
+                // `size` returns `None` for a directory. A directory that cannot be listed still counts as found.
                 let problem = match disk.size(&directory) {
                     Ok(None) => {
                         info.found.push(directory.clone());
@@ -48,47 +50,28 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
             }
         }
         match read_meta(&directory, disk)? {
-            Meta::Missing => info.problems.push(format!("{directory} is not formatted")),
-            Meta::Unreadable(problem) => info.problems.push(problem),
-            Meta::Read(meta) => match &first {
+            MetaFile::Missing => info.problems.push(format!("{directory} is not formatted")),
+            MetaFile::Unreadable(problem) => info.problems.push(problem),
+            MetaFile::Valid(meta) => match &first {
                 None => first = Some(meta),
-                Some(earlier) => info
+                Some(first_meta) => info
                     .problems
-                    .extend(id_mismatch(earlier, &meta).map(str::to_owned)),
+                    .extend(id_mismatch(first_meta, &meta).map(str::to_owned)),
             },
         }
     }
     if let Some(meta) = first {
         info.problems
             .extend(mode_mismatch(config, &meta).map(str::to_owned));
-        info.metadata = Some(by_key(&meta));
+        info.metadata = Some(to_property_map(&meta));
     }
     Ok(info)
 }
 
-enum Meta {
-    Missing,
-    Unreadable(String),
-    Read(MetaProperties),
-}
-
-fn read_meta(directory: &str, disk: &mut impl Disk) -> Result<Meta, DiskError> {
-    let file = format!("{directory}/{}", meta_properties::FILE_NAME);
-    match disk.read(&file) {
-        Ok(bytes) => Ok(match MetaProperties::parse(&file, &bytes) {
-            Ok(meta) => Meta::Read(meta),
-            Err(corrupt) => Meta::Unreadable(corrupt.to_string()),
-        }),
-        Err(DiskError::NotFound { .. }) => Ok(Meta::Missing),
-        Err(DiskError::Crash) => Err(DiskError::Crash),
-        Err(failed) => Ok(Meta::Unreadable(failed.to_string())),
-    }
-}
-
-fn id_mismatch(earlier: &MetaProperties, meta: &MetaProperties) -> Option<&'static str> {
-    if earlier.cluster_id != meta.cluster_id {
+fn id_mismatch(first_meta: &MetaProperties, meta: &MetaProperties) -> Option<&'static str> {
+    if first_meta.cluster_id != meta.cluster_id {
         Some("the directories belong to different clusters (cluster.id)")
-    } else if earlier.node_id != meta.node_id {
+    } else if first_meta.node_id != meta.node_id {
         Some("the directories belong to different nodes (node.id)")
     } else {
         None
@@ -108,7 +91,7 @@ fn mode_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Option<&'stati
     }
 }
 
-fn by_key(meta: &MetaProperties) -> BTreeMap<&'static str, String> {
+fn to_property_map(meta: &MetaProperties) -> BTreeMap<&'static str, String> {
     let id_key = match meta.version {
         MetaPropertiesVersion::V0 => "broker.id",
         MetaPropertiesVersion::V1 => "node.id",

@@ -19,7 +19,7 @@ const KRAFT_VERSION_1_SINCE: i16 = 21;
 pub(crate) type Levels = BTreeMap<String, i16>;
 
 /// Reads the `--feature NAME=LEVEL` options. If a name appears several times, the last one applies.
-pub(crate) fn requested(features: &[String]) -> Result<Levels, Refusal> {
+pub(crate) fn parse_requested(features: &[String]) -> Result<Levels, Refusal> {
     let mut levels = Levels::new();
     for feature in features {
         let parsed = feature
@@ -34,7 +34,7 @@ pub(crate) fn requested(features: &[String]) -> Result<Levels, Refusal> {
 }
 
 /// The initial levels of a cluster at `version`: the requested ones, and the defaults for all others.
-pub(crate) fn effective(
+pub(crate) fn effective_levels(
     rules: &Rules,
     config: &ServerConfig,
     quorum: &QuorumFlag,
@@ -73,7 +73,7 @@ pub(crate) fn effective(
         }
     }
     for feature in table.features {
-        check(rules, feature, config.unstable_feature_versions, &levels)?;
+        check_level(rules, feature, config.unstable_feature_versions, &levels)?;
     }
     Ok(levels)
 }
@@ -101,21 +101,21 @@ fn kraft_version(
 }
 
 /// Checks that a level exists, can be used, and has its dependencies.
-fn check(
+fn check_level(
     rules: &Rules,
     feature: &'static Feature,
     unstable: UnstableFeatureVersions,
     levels: &Levels,
 ) -> Result<(), Refusal> {
     let found = levels[feature.name];
-    let usable = |level: &&FeatureLevel| {
+    let is_usable = |level: &&FeatureLevel| {
         unstable == UnstableFeatureVersions::Enabled || level.level <= feature.latest_production
     };
-    let Some(level) = feature.level(found).filter(usable) else {
+    let Some(level) = feature.level(found).filter(is_usable) else {
         let numbers = feature
             .levels
             .iter()
-            .filter(|level| usable(level))
+            .filter(|level| is_usable(level))
             .map(|level| level.level.to_string());
         let expected = format!(
             "one of the levels {}",
@@ -127,11 +127,11 @@ fn check(
             expected,
         });
     };
-    let mut needs = dependencies(rules, feature, level);
+    let mut requirements = dependencies(rules, feature, level);
     if found > 0 {
-        needs.push((METADATA_VERSION, rules.features.minimum_bootstrap.0));
+        requirements.push((METADATA_VERSION, rules.features.minimum_bootstrap.0));
     }
-    for (needed, needed_level) in needs {
+    for (needed, needed_level) in requirements {
         let actual = levels.get(needed).copied().unwrap_or(0);
         if actual < needed_level {
             let name = feature.name.to_owned();
@@ -153,10 +153,10 @@ pub(crate) fn dependencies(
     feature: &Feature,
     level: &FeatureLevel,
 ) -> Vec<(&'static str, i16)> {
-    let mut needs = level.dependencies.to_vec();
+    let mut requirements = level.dependencies.to_vec();
     let needs_version = rules.storage.kraft_version != FormatKRaftVersion::WithoutStaticVoters;
     if needs_version && feature.name == KRAFT_VERSION && level.level == 1 {
-        needs.push((METADATA_VERSION, KRAFT_VERSION_1_SINCE));
+        requirements.push((METADATA_VERSION, KRAFT_VERSION_1_SINCE));
     }
-    needs
+    requirements
 }

@@ -3,10 +3,10 @@
 //!
 //! [`plan`] checks a request with the rules of a release. It also makes all random choices and reads everything that
 //! it needs. [`FormatPlan::write`] then does the same disk operations as Kafka, in the same order and with the same
-//! bytes. Real and simulated directories use the same code, because the disk is a trait. [`Draws`] does the same for
+//! bytes. Real and simulated directories use the same code, because the disk is a trait. [`Draws`] likewise abstracts
 //! random values and times.
 //!
-//! This crate does not know the command line, or how a server later uses the files.
+//! This crate does not parse the command line or model how a server later uses the files.
 //!
 //! Reading order: [`FormatRequest`] (the request), [`Draws`] (random values and times), `version` and `levels` (the
 //! features), `bootstrap_records` and [`scram`] (the records), [`dynamic_voters`] and `voters_record`, `existing`

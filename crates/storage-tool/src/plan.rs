@@ -17,7 +17,7 @@ use releases::storage::{
 use releases::{Rules, Safeguard, mutant};
 
 use crate::dynamic_voters::DynamicVoters;
-use crate::existing::Existing;
+use crate::existing::DirectoryScan;
 use crate::scram::ScramArgument;
 use crate::voters_record::voters_record;
 use crate::{
@@ -102,7 +102,7 @@ impl FormatPlan {
         }
     }
 
-    /// Whether a directory gets a zero checkpoint.
+    /// Whether a directory gets a zero checkpoint, the snapshot at offset 0 and epoch 0.
     pub(crate) fn writes_zero_checkpoint(&self, directory: &PlannedDirectory) -> bool {
         let is_metadata = directory.kind != DirectoryKind::Data;
         match self.bootstrap_file {
@@ -114,7 +114,7 @@ impl FormatPlan {
     }
 }
 
-fn recorded_voters(rules: &Rules, voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
+fn build_voters_record(rules: &Rules, voters: &DynamicVoters, listener_name: &str) -> VotersRecord {
     let mut record = voters_record(voters, listener_name);
     if mutant!(rules, FormatLosesAVoter) && record.voters.len() > 1 {
         record.voters.pop();
@@ -138,19 +138,19 @@ pub fn plan(
         return Err(Refusal::NoMetadataDirectory.into());
     }
     // The checks are in Kafka's order, so that the same error is found first.
-    let named = version::by_name(rules, config, request.release_version.as_deref())?;
+    let named_version = version::by_name(rules, config, request.release_version.as_deref())?;
     let features = match rules.safeguards.features_are_written {
         Safeguard::Present => request.features.as_slice(),
         Safeguard::Missing => &[],
     };
-    let requested = levels::requested(features)?;
+    let requested = levels::parse_requested(features)?;
     let voters = voters(rules, config, &request.quorum, draws)?;
     let level = requested.get(METADATA_VERSION).copied();
-    let version = version::choose(rules, config, named, level)?;
-    let levels = levels::effective(rules, config, &request.quorum, version, &requested)?;
+    let version = version::choose(rules, config, named_version, level)?;
+    let levels = levels::effective_levels(rules, config, &request.quorum, version, &requested)?;
     check_log_dirs(rules, config, version)?;
     version::check_bootstrap(rules, version)?;
-    let mut bootstrap_records = bootstrap_records::of_levels(&levels);
+    let mut bootstrap_records = bootstrap_records::from_levels(&levels);
     if mutant!(rules, FormatLosesAFeature) && bootstrap_records.len() > 1 {
         bootstrap_records.pop();
     }
@@ -162,7 +162,7 @@ pub fn plan(
     }
     let is_controller = config.has_role(ProcessRole::Controller);
     check_size(rules, is_controller, &bootstrap_records)?;
-    let existing = Existing::read(config, disk)?;
+    let existing = DirectoryScan::read(config, disk)?;
     existing.check(&request.cluster_id, config.node_id)?;
     if let (AlreadyFormatted::Refused, Some(directory)) =
         (request.already_formatted, existing.first_formatted())
@@ -187,7 +187,7 @@ pub fn plan(
         directories,
         unreadable: existing.unreadable,
         kraft_version: levels.get(KRAFT_VERSION).copied().unwrap_or(0),
-        voters: voters.map(|voters| recorded_voters(rules, &voters, listener_name)),
+        voters: voters.map(|voters| build_voters_record(rules, &voters, listener_name)),
         bootstrap_file: rules.storage.bootstrap_file,
         is_controller,
     })
@@ -229,7 +229,7 @@ fn check_log_dirs(
     Ok(())
 }
 
-/// Records that are appended to a checkpoint together must fit into one batch. In the legacy file, each single record
+/// Checks that the bootstrap records of a checkpoint fit into one batch. In the legacy file, each single record
 /// must fit.
 fn check_size(
     rules: &Rules,
@@ -339,7 +339,7 @@ fn credentials(
 fn directories(
     config: &ServerConfig,
     request: &FormatRequest,
-    existing: &Existing,
+    existing: &DirectoryScan,
     voters: Option<&DynamicVoters>,
     draws: &mut impl Draws,
 ) -> Vec<PlannedDirectory> {
@@ -365,9 +365,12 @@ fn directories(
     in_hash_order(planned, existing)
 }
 
-/// Kafka adds the new directories to a copy of the map of formatted ones. The new ones are then inserted into another
+/// Sorts like Kafka, which adds the new directories to a copy of the map of formatted ones. The new ones are then inserted into another
 /// map, which was created empty.
-fn in_hash_order(mut planned: Vec<PlannedDirectory>, existing: &Existing) -> Vec<PlannedDirectory> {
+fn in_hash_order(
+    mut planned: Vec<PlannedDirectory>,
+    existing: &DirectoryScan,
+) -> Vec<PlannedDirectory> {
     let formatted = existing.formatted.iter().map(|(path, _)| path.clone());
     let new = planned.iter().map(|directory| directory.path.clone());
     let mut order: Vec<String> = formatted.chain(new).collect();

@@ -5,7 +5,7 @@ use disk::DiskError;
 use crate::dynamic_voters::DynamicVotersError;
 use crate::scram::ScramError;
 
-/// Why formatting is refused. The tool of the release refuses for the same reason. Nothing has been written.
+/// Why formatting is refused. The release's kafka-storage refuses for the same reason. Nothing has been written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The configuration does not contain `process.roles`.
@@ -27,7 +27,7 @@ pub enum Refusal {
     )]
     StaticVoters { flag: &'static str },
     /// This is a controller of a dynamic quorum, but there is no information about its voters.
-    #[error("{}", no_quorum_flag("know"))]
+    #[error("{}", no_quorum_flag_message("know"))]
     NoQuorumFlag,
     /// A broker cannot be the only voter.
     #[error(
@@ -102,10 +102,10 @@ pub enum Refusal {
         found: i16,
     },
     /// A dynamic quorum cannot have kraft.version 0.
-    #[error("kraft.version 0 was requested, but {DYNAMIC_NEEDS_1}")]
+    #[error("kraft.version 0 was requested, but {DYNAMIC_QUORUM_HINT}")]
     KRaftVersionOfDynamicQuorum,
     /// A quorum with static voters cannot have kraft.version 1.
-    #[error("kraft.version {level} was requested, but {STATIC_NEEDS_0}")]
+    #[error("kraft.version {level} was requested, but {STATIC_QUORUM_HINT}")]
     KRaftVersionOfStaticQuorum { level: i16 },
     /// The metadata.version does not support SCRAM credentials.
     #[error(
@@ -152,7 +152,7 @@ pub enum Refusal {
         found: String,
         problem: String,
     },
-    /// The tool of the release does not have an option.
+    /// The release's kafka-storage does not have an option.
     #[error(
         "the kafka-storage of this release does not accept {option}: leave it out, or use Kafka {since} or later"
     )]
@@ -165,7 +165,7 @@ pub enum Refusal {
         "metadata.version {found} does not support a broker with several log directories: choose 3.7-IV2 or a newer one"
     )]
     SeveralLogDirs { found: &'static str },
-    /// One directory cannot be read, and the tool of the release does not skip it.
+    /// One directory cannot be read, and the release's kafka-storage does not skip it.
     #[error("a meta.properties is unreadable ({problem}): repair or remove it")]
     UnreadableDirectory { problem: String },
     /// No directory can be read.
@@ -181,22 +181,22 @@ pub enum Refusal {
 /// Why formatting failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FormatError {
-    /// The request was refused, as by the tool of the release. Nothing has been written.
+    /// The request was refused, as by the release's kafka-storage. Nothing has been written.
     #[error(transparent)]
     Refused(#[from] Refusal),
-    /// The disk failed, or the process ended during a disk operation. Some directories may be incomplete. A directory
+    /// The disk failed, or the process crashed during a disk operation. Some directories may be incomplete. A directory
     /// without `meta.properties` counts as unformatted.
     #[error(transparent)]
     Disk(#[from] DiskError),
 }
 
-pub(crate) const DYNAMIC_NEEDS_1: &str =
+pub(crate) const DYNAMIC_QUORUM_HINT: &str =
     "a dynamic quorum needs 1: leave --feature kraft.version out";
-pub(crate) const STATIC_NEEDS_0: &str = "static voters need 0: leave --feature kraft.version out, or make the \
+pub(crate) const STATIC_QUORUM_HINT: &str = "static voters need 0: leave --feature kraft.version out, or make the \
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";
 
-pub(crate) fn no_quorum_flag(verb: &str) -> String {
+pub(crate) fn no_quorum_flag_message(verb: &str) -> String {
     format!(
         "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \
          voters: add --standalone, --initial-controllers or --no-initial-controllers"

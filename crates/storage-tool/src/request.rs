@@ -31,10 +31,10 @@ impl FormatRequest {
     }
 }
 
-/// The information about the first voters of the quorum.
+/// The option that sets the initial voters of the quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum QuorumFlag {
-    /// No information: the voters are static, or the node is a broker.
+    /// No option: the voters are static, or the node is a broker.
     None,
     /// This node is the only voter.
     Standalone,

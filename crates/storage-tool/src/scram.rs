@@ -6,9 +6,9 @@ use base64::Engine as _;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use bytes::Bytes;
-use hmac::{Hmac, KeyInit as _, Mac as _};
+use hmac::{EagerHash, Hmac, KeyInit as _, Mac as _};
 use records::metadata::{UserScramCredentialRecord, VersionedRecord};
-use sha2::{Digest as _, Sha256, Sha512};
+use sha2::{Digest, Sha256, Sha512};
 
 /// Java's decoder accepts text with and without padding, and ignores the bits that do not fill a byte.
 const BASE64: GeneralPurpose = GeneralPurpose::new(
@@ -32,7 +32,7 @@ pub enum ScramMechanism {
 }
 
 impl ScramMechanism {
-    fn named(name: &str) -> Option<Self> {
+    fn from_name(name: &str) -> Option<Self> {
         match name {
             "SCRAM-SHA-256" => Some(ScramMechanism::Sha256),
             "SCRAM-SHA-512" => Some(ScramMechanism::Sha512),
@@ -56,7 +56,7 @@ const SERVER_KEY: &[u8] = b"Server Key";
 #[derive(Clone, PartialEq, Eq)]
 enum Secret {
     Password(String),
-    Salted(Vec<u8>),
+    SaltedPassword(Vec<u8>),
 }
 
 /// One `--add-scram` argument. Its `Debug` output does not contain the secret.
@@ -114,25 +114,25 @@ impl ScramArgument {
     /// Reads `SCRAM-SHA-256=[name=alice,password=…]`, with the optional parts `salt="…"` (base64) and `iterations=N`.
     /// `saltedpassword="…"` (base64) can replace the password.
     pub fn parse(text: &str) -> Result<Self, ScramError> {
-        let shape = |problem| ScramError::Shape { problem };
+        let syntax_error = |problem| ScramError::Shape { problem };
         let (mechanism, parts) = text
             .trim()
             .split_once('=')
-            .ok_or(shape("there is no `=`"))?;
-        let mechanism = ScramMechanism::named(mechanism).ok_or_else(|| ScramError::Mechanism {
-            found: mechanism.to_owned(),
-        })?;
+            .ok_or(syntax_error("there is no `=`"))?;
+        let mechanism =
+            ScramMechanism::from_name(mechanism).ok_or_else(|| ScramError::Mechanism {
+                found: mechanism.to_owned(),
+            })?;
         let parts = parts
             .strip_prefix('[')
-            .ok_or(shape("no `[` follows the `=`"))?;
+            .ok_or(syntax_error("no `[` follows the `=`"))?;
         let parts = parts
             .strip_suffix(']')
-            .ok_or(shape("it does not end with `]`"))?;
+            .ok_or(syntax_error("it does not end with `]`"))?;
         let mut parts = split(parts)?;
-        let name = parts.remove("name").ok_or(ScramError::Missing {
-            part: "name",
-            reason: "a credential is someone's",
-        })?;
+        let name = parts
+            .remove("name")
+            .ok_or(missing_part("name", "a credential is someone's"))?;
         let salt = parts
             .remove("salt")
             .map(|salt| decode("salt", &salt))
@@ -166,36 +166,9 @@ impl ScramArgument {
     /// The record for the credential. `random_salt` is called if the argument has no salt.
     pub fn to_record(&self, random_salt: impl FnOnce() -> Vec<u8>) -> VersionedRecord {
         let salt = self.salt.clone().unwrap_or_else(random_salt);
-        let rounds = self.iterations.unsigned_abs();
         let (stored_key, server_key) = match self.mechanism {
-            ScramMechanism::Sha256 => {
-                let salted = self.salted(|password, out: &mut [u8; 32]| {
-                    pbkdf2::pbkdf2_hmac::<Sha256>(password, &salt, rounds, out);
-                });
-                let hmac = |text: &[u8]| {
-                    let mac = Hmac::<Sha256>::new_from_slice(&salted)
-                        .expect("HMAC takes keys of any length");
-                    mac.chain_update(text).finalize().into_bytes()
-                };
-                (
-                    Sha256::digest(hmac(CLIENT_KEY)).to_vec(),
-                    hmac(SERVER_KEY).to_vec(),
-                )
-            }
-            ScramMechanism::Sha512 => {
-                let salted = self.salted(|password, out: &mut [u8; 64]| {
-                    pbkdf2::pbkdf2_hmac::<Sha512>(password, &salt, rounds, out);
-                });
-                let hmac = |text: &[u8]| {
-                    let mac = Hmac::<Sha512>::new_from_slice(&salted)
-                        .expect("HMAC takes keys of any length");
-                    mac.chain_update(text).finalize().into_bytes()
-                };
-                (
-                    Sha512::digest(hmac(CLIENT_KEY)).to_vec(),
-                    hmac(SERVER_KEY).to_vec(),
-                )
-            }
+            ScramMechanism::Sha256 => self.derive_keys::<Sha256>(&salt),
+            ScramMechanism::Sha512 => self.derive_keys::<Sha512>(&salt),
         };
         VersionedRecord::new(
             0,
@@ -211,23 +184,28 @@ impl ScramArgument {
         )
     }
 
-    /// The salted password: the given one, or the result of `derive` for the given password.
-    fn salted<const N: usize>(&self, derive: impl FnOnce(&[u8], &mut [u8; N])) -> Vec<u8> {
-        match &self.secret {
-            Secret::Salted(bytes) => bytes.clone(),
+    /// Derives the stored key and the server key with the hash function `H`.
+    fn derive_keys<H: EagerHash>(&self, salt: &[u8]) -> (Vec<u8>, Vec<u8>) {
+        let salted_password = match &self.secret {
+            Secret::SaltedPassword(bytes) => bytes.clone(),
             Secret::Password(password) => {
-                let mut out = [0; N];
-                derive(password.as_bytes(), &mut out);
-                out.to_vec()
+                let mut bytes = vec![0; <H as Digest>::output_size()];
+                let rounds = self.iterations.unsigned_abs();
+                pbkdf2::pbkdf2_hmac::<H>(password.as_bytes(), salt, rounds, &mut bytes);
+                bytes
             }
-        }
+        };
+        let mac = Hmac::<H>::new_from_slice(&salted_password).expect("HMAC accepts any key length");
+        let hmac = |text: &[u8]| mac.clone().chain_update(text).finalize().into_bytes();
+        let stored_key = H::digest(hmac(CLIENT_KEY));
+        (stored_key.to_vec(), hmac(SERVER_KEY).to_vec())
     }
 }
 
 /// The parts by name. If a name appears several times, the last one applies. Quotation marks around a value are
 /// removed.
 fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
-    let mut found = BTreeMap::new();
+    let mut values = BTreeMap::new();
     // Java's `split` removes empty parts at the end, but keeps all others.
     for part in parts.trim_end_matches(',').split(',') {
         let (name, value) = part.split_once('=').ok_or(ScramError::Shape {
@@ -236,41 +214,33 @@ fn split(parts: &str) -> Result<BTreeMap<String, String>, ScramError> {
         let quoted = value
             .strip_prefix('"')
             .and_then(|value| value.strip_suffix('"'));
-        found.insert(name.to_owned(), quoted.unwrap_or(value).to_owned());
+        values.insert(name.to_owned(), quoted.unwrap_or(value).to_owned());
     }
-    Ok(found)
+    Ok(values)
 }
 
 fn secret(parts: &mut BTreeMap<String, String>, has_salt: bool) -> Result<Secret, ScramError> {
     let salted = parts.remove("saltedpassword");
     if let Some(password) = parts.remove("password") {
         if password.is_empty() {
-            return Err(ScramError::Missing {
-                part: "password",
-                reason: "it is empty",
-            });
+            return Err(missing_part("password", "it is empty"));
         }
         return Ok(Secret::Password(password));
     }
     let reason = "one of password and saltedpassword must be given";
-    let salted = salted.ok_or(ScramError::Missing {
-        part: "password",
-        reason,
-    })?;
+    let salted = salted.ok_or(missing_part("password", reason))?;
     if !has_salt {
-        return Err(ScramError::Missing {
-            part: "salt",
-            reason: "saltedpassword was made with one",
-        });
+        return Err(missing_part("salt", "saltedpassword was made with one"));
     }
     let bytes = decode("saltedpassword", &salted)?;
     if bytes.is_empty() {
-        return Err(ScramError::Missing {
-            part: "saltedpassword",
-            reason: "it is empty",
-        });
+        return Err(missing_part("saltedpassword", "it is empty"));
     }
-    Ok(Secret::Salted(bytes))
+    Ok(Secret::SaltedPassword(bytes))
+}
+
+fn missing_part(part: &'static str, reason: &'static str) -> ScramError {
+    ScramError::Missing { part, reason }
 }
 
 fn decode(part: &'static str, text: &str) -> Result<Vec<u8>, ScramError> {
@@ -327,7 +297,7 @@ mod tests {
     #[test]
     fn refusals_name_the_part() {
         let refusal = |text: &str| ScramArgument::parse(text).unwrap_err().to_string();
-        for (text, word) in [
+        for (text, expected) in [
             ("SCRAM-SHA-256", "there is no `=`"),
             ("SCRAM-SHA-1=[name=a,password=b]", "SCRAM-SHA-1"),
             ("SCRAM-SHA-256=name=a", "no `[`"),
@@ -361,7 +331,11 @@ mod tests {
                 "an unknown part",
             ),
         ] {
-            assert!(refusal(text).contains(word), "{text}: {}", refusal(text));
+            assert!(
+                refusal(text).contains(expected),
+                "{text}: {}",
+                refusal(text)
+            );
         }
     }
 

@@ -64,7 +64,7 @@ pub fn version_mapping(
     rules: &Rules,
     release_version: Option<&str>,
 ) -> Result<VersionMapping, TableRefusal> {
-    require(rules, "version-mapping")?;
+    require_command(rules, "version-mapping")?;
     let table = rules.features;
     let newest = version::name_of(table, table.latest_production);
     let requested = release_version.unwrap_or(newest);
@@ -102,12 +102,15 @@ pub fn feature_dependencies(
     rules: &Rules,
     feature: &str,
 ) -> Result<FeatureDependencies, TableRefusal> {
-    require(rules, "feature-dependencies")?;
-    let syntax = || TableRefusal::Syntax {
+    require_command(rules, "feature-dependencies")?;
+    let syntax_error = || TableRefusal::Syntax {
         found: feature.to_owned(),
     };
-    let (name, level) = feature.split_once('=').ok_or_else(syntax)?;
-    let (name, level) = (name.trim(), level.trim().parse().map_err(|_| syntax())?);
+    let (name, level) = feature.split_once('=').ok_or_else(syntax_error)?;
+    let (name, level) = (
+        name.trim(),
+        level.trim().parse().map_err(|_| syntax_error())?,
+    );
     let table = rules.features;
     if name == METADATA_VERSION {
         let Some(info) = table.metadata_version(MetadataVersion(level)) else {
@@ -126,7 +129,7 @@ pub fn feature_dependencies(
             needs: Vec::new(),
         });
     }
-    let Some(known) = table.feature(name) else {
+    let Some(definition) = table.feature(name) else {
         let mut names: Vec<&str> = table.features.iter().map(|feature| feature.name).collect();
         names.push(METADATA_VERSION);
         names.sort_unstable();
@@ -135,23 +138,22 @@ pub fn feature_dependencies(
             expected: names.join(", "),
         });
     };
-    let Some(found) = known.level(level) else {
-        let (lowest, highest) = (known.minimum(), known.latest_testing());
+    let Some(level_info) = definition.level(level) else {
+        let (lowest, highest) = (definition.minimum(), definition.latest_testing());
         return Err(TableRefusal::UnknownFeatureLevel {
-            name: known.name,
+            name: definition.name,
             found: level,
             lowest,
             highest,
         });
     };
-    let needs =
-        levels::dependencies(rules, known, found)
-            .into_iter()
-            .map(|(needed, needed_level)| {
-                let version_name = (needed == METADATA_VERSION)
-                    .then(|| version::name_of(table, MetadataVersion(needed_level)));
-                (needed, needed_level, version_name)
-            });
+    let needs = levels::dependencies(rules, definition, level_info)
+        .into_iter()
+        .map(|(needed, needed_level)| {
+            let version_name = (needed == METADATA_VERSION)
+                .then(|| version::name_of(table, MetadataVersion(needed_level)));
+            (needed, needed_level, version_name)
+        });
     Ok(FeatureDependencies {
         name: name.to_owned(),
         level,
@@ -160,7 +162,7 @@ pub fn feature_dependencies(
     })
 }
 
-fn require(rules: &Rules, command: &'static str) -> Result<(), TableRefusal> {
+fn require_command(rules: &Rules, command: &'static str) -> Result<(), TableRefusal> {
     match rules.storage.commands {
         ToolCommands::WithFeatureTables => Ok(()),
         ToolCommands::Basic => Err(TableRefusal::NoSuchCommand {

@@ -46,15 +46,15 @@ pub(crate) fn by_name(
 pub(crate) fn choose(
     rules: &Rules,
     config: &ServerConfig,
-    named: Option<NamedVersion>,
+    named_version: Option<NamedVersion>,
     feature_level: Option<i16>,
 ) -> Result<&'static MetadataVersionInfo, Refusal> {
     let table = rules.features;
     let unstable = config.unstable_feature_versions;
     let is_lenient = rules.storage.default_release_version
         == DefaultReleaseVersion::InterBrokerProtocolOrProduction;
-    let named = named.filter(|_| !is_lenient || feature_level.is_none());
-    let chosen = match (named, feature_level) {
+    let named_version = named_version.filter(|_| !is_lenient || feature_level.is_none());
+    let chosen = match (named_version, feature_level) {
         (Some((other, _)), Some(_)) => return Err(Refusal::TwoVersions { other }),
         (Some((_, version)), None) => version,
         (None, Some(level)) => table
@@ -100,28 +100,28 @@ fn parse(
     unstable: UnstableFeatureVersions,
 ) -> Result<&'static MetadataVersionInfo, Refusal> {
     let table = rules.features;
-    let found = table.metadata_version_named(name);
-    let unknown = |expected| Refusal::UnknownVersion {
+    let version = table.metadata_version_named(name);
+    let unknown_version = |expected| Refusal::UnknownVersion {
         found: format!("{name} ({option})"),
         expected,
     };
     match rules.storage.unknown_release_version {
         UnknownReleaseVersion::Unexpected => {
-            found.ok_or_else(|| unknown(describe_supported(table)))
+            version.ok_or_else(|| unknown_version(describe_supported(table)))
         }
         UnknownReleaseVersion::RefusedWithList => {
-            let usable = |info: &MetadataVersionInfo| {
+            let is_usable = |info: &MetadataVersionInfo| {
                 unstable == UnstableFeatureVersions::Enabled || table.is_production(info.version)
             };
             let names = table
                 .metadata_versions
                 .iter()
-                .filter(|info| usable(info))
+                .filter(|info| is_usable(info))
                 .map(|info| info.name);
             let list = || format!("one of {}", names.collect::<Vec<_>>().join(", "));
-            found
-                .filter(|info| usable(info))
-                .ok_or_else(|| unknown(list()))
+            version
+                .filter(|info| is_usable(info))
+                .ok_or_else(|| unknown_version(list()))
         }
     }
 }

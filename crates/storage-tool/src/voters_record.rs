@@ -1,4 +1,4 @@
-//! The record with the voters of a new quorum, for the zero checkpoint.
+//! Builds the `VotersRecord` for the bootstrap snapshot of a new dynamic quorum.
 
 use determinism::java::HashTable;
 use records::control::{KRaftVersionFeature, Voter, VoterEndpoint, VotersRecord};
@@ -43,13 +43,13 @@ mod tests {
             .parse()
             .unwrap();
         let record = voters_record(&voters, "controller");
-        let shown: Vec<_> = record
+        let actual: Vec<_> = record
             .voters
             .iter()
             .map(|v| (v.voter_id, v.endpoints[0].name.as_str()))
             .collect();
         assert_eq!(
-            shown,
+            actual,
             [(8, "CONTROLLER"), (1, "CONTROLLER")],
             "of four buckets, 8 is in the first and 1 in the second"
         );

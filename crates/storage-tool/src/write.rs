@@ -15,12 +15,12 @@ use crate::Draws;
 use crate::plan::{FormatPlan, PlannedDirectory};
 
 /// The assertion message for errors that the plan has excluded.
-const PLANNED: &str = "the plan holds records that can be encoded and fit into a batch";
+const PLAN_INVARIANT: &str = "the plan holds records that can be encoded and fit into a batch";
 
 impl FormatPlan {
     /// Formats the directories one after the other. In each directory, `meta.properties` is written last.
     ///
-    /// If the process ends during this work, earlier directories are formatted, and later ones are unchanged. The
+    /// If the process crashes partway, earlier directories are formatted, and later ones are unchanged. The
     /// current directory may contain a bootstrap file but no `meta.properties`. It counts as unformatted, and
     /// formatting it again replaces the file. A `.tmp` or `.part` file may remain, but no reader uses it.
     pub fn write(&self, disk: &mut impl Disk, draws: &mut impl Draws) -> Result<(), DiskError> {
@@ -40,7 +40,7 @@ impl FormatPlan {
         disk.create_dir_all(&path::without_dots(dir))?;
         if self.writes_legacy_file() {
             let content =
-                legacy::to_bytes(&self.bootstrap_records, || draws.now_ms()).expect(PLANNED);
+                legacy::to_bytes(&self.bootstrap_records, || draws.now_ms()).expect(PLAN_INVARIANT);
             legacy::write(disk, dir, &content)?;
         }
         if self.writes_zero_checkpoint(directory) {
@@ -58,8 +58,8 @@ impl FormatPlan {
         file::replace(disk, &target, &meta, Leftover::Removed)
     }
 
-    /// Before 4.4, the zero checkpoint contains only control records, because the legacy file contains the other
-    /// records.
+    /// Writes the snapshot at offset 0. Before 4.4 it contains only control records, because `bootstrap.checkpoint`
+    /// contains the metadata records.
     fn write_zero_checkpoint(
         &self,
         dir: &str,
@@ -90,16 +90,16 @@ impl FormatPlan {
             quorum,
             draws.now_ms(),
         )
-        .expect(PLANNED);
+        .expect(PLAN_INVARIANT);
         let mut batches = Vec::new();
         if !self.writes_legacy_file() {
             batches.extend(
                 writer
                     .append(&self.bootstrap_records, draws.now_ms())
-                    .expect(PLANNED),
+                    .expect(PLAN_INVARIANT),
             );
         }
-        batches.extend(writer.finish(draws.now_ms()).expect(PLANNED));
+        batches.extend(writer.finish(draws.now_ms()).expect(PLAN_INVARIANT));
         for batch in batches {
             file.append(disk, batch.bytes())?;
         }

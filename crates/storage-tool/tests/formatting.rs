@@ -1,6 +1,6 @@
 //! Tests formatting in memory: a crash at each disk operation, the KIP-1170 draft, and `info` for the result.
 
-#![allow(clippy::unwrap_used, reason = "a test fails where it unwraps")]
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use bytes::Bytes;
 use config::ServerConfig;
@@ -49,7 +49,7 @@ fn draws(seed: u64) -> SeededDraws {
 }
 
 fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Result<(), FormatError> {
-    // Each process draws new numbers, so a second process does not find the temporary file of the first.
+    // A retry uses another seed, so that its temporary file has a new name, as in a real second process.
     let mut draws = draws(match request.already_formatted {
         AlreadyFormatted::Refused => 7,
         AlreadyFormatted::Skipped => 8,
@@ -118,23 +118,10 @@ impl Disk for CrashingDisk<'_> {
 
 /// Names and sizes of all complete files, without temporary ones.
 fn finished_files(disk: &mut MemDisk) -> Vec<(String, u64)> {
-    let mut found = Vec::new();
-    let mut folders = vec!["/k".to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in disk.list(&folder).unwrap_or_default() {
-            let path = format!("{folder}/{}", entry.name);
-            match entry.kind {
-                disk::EntryKind::Directory => folders.push(path),
-                disk::EntryKind::Special(special) => panic!("{path}: {special}"),
-                disk::EntryKind::File { size } => found.push((path, size)),
-            }
-        }
-    }
-    found.retain(|(path, _)| {
-        ![Some("tmp"), Some("part")].contains(&path.rsplit_once('.').map(|(_, kind)| kind))
-    });
-    found.sort();
-    found
+    disk.files()
+        .filter(|(path, _)| !matches!(path.rsplit_once('.'), Some((_, "tmp" | "part"))))
+        .map(|(path, content)| (path.to_owned(), content.len() as u64))
+        .collect()
 }
 
 #[test]
@@ -247,19 +234,19 @@ fn a_second_call_is_refused_and_writes_nothing() {
     let mut disk = MemDisk::new();
     format(&rules, &mut disk, &standalone()).unwrap();
     let before = finished_files(&mut disk);
-    let again = format(&rules, &mut disk, &standalone()).unwrap_err();
+    let error = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert_eq!(
-        again,
+        error,
         FormatError::Refused(Refusal::AlreadyFormatted {
             directory: "/k/a".to_owned()
         })
     );
     let mut other = ignore_formatted();
     other.cluster_id = "other".to_owned();
-    let foreign = format(&rules, &mut disk, &other).unwrap_err().to_string();
+    let message = format(&rules, &mut disk, &other).unwrap_err().to_string();
     assert!(
-        foreign.contains("/k/a/meta.properties: expected cluster.id other, found cluster"),
-        "{foreign}"
+        message.contains("/k/a/meta.properties: expected cluster.id other, found cluster"),
+        "{message}"
     );
     format(&rules, &mut disk, &ignore_formatted()).unwrap();
     assert_eq!(finished_files(&mut disk), before);
@@ -291,10 +278,10 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
     assert_eq!(plan.directories.len(), 1);
     assert_eq!(plan.unreadable[0].0, "/k/b");
     corrupt(&mut disk, "/k/a");
-    let refused = format(&rules, &mut disk, &standalone()).unwrap_err();
+    let error = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert!(
-        matches!(refused, FormatError::Refused(Refusal::NoDirectory { .. })),
-        "{refused}"
+        matches!(error, FormatError::Refused(Refusal::NoDirectory { .. })),
+        "{error}"
     );
 }
 
@@ -330,7 +317,7 @@ fn standalone_rejects_an_ipv6_listener() {
     let lines = CONFIG.replace("CONTROLLER://localhost:9093", "CONTROLLER://[::1]:9093");
     let config = config(&lines);
     let request = standalone();
-    let refused = plan(
+    let error = plan(
         &Release::V4_4_0.rules(),
         &config,
         &request,
@@ -339,7 +326,7 @@ fn standalone_rejects_an_ipv6_listener() {
     )
     .unwrap_err();
     assert_eq!(
-        refused,
+        error,
         FormatError::Refused(Refusal::StandaloneAddress {
             host: "::1".to_owned(),
             port: 9093,

@@ -12,14 +12,14 @@ fn is_localhost(host: &str) -> bool {
     host == "127.0.0.1" || host.eq_ignore_ascii_case("localhost")
 }
 
-fn is_same(left: &HostAndPort, right: &HostAndPort) -> bool {
+fn is_same_address(left: &HostAndPort, right: &HostAndPort) -> bool {
     left.port == right.port
         && (left.host.eq_ignore_ascii_case(&right.host)
             || is_localhost(&left.host) && is_localhost(&right.host))
 }
 
 /// The address that a node advertises or binds, if its listeners name a host.
-fn own_address(config: &ServerConfig) -> Option<HostAndPort> {
+fn controller_address(config: &ServerConfig) -> Option<HostAndPort> {
     let listeners =
         config.effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
     let listener = listeners.into_iter().next()?;
@@ -33,20 +33,20 @@ fn own_address(config: &ServerConfig) -> Option<HostAndPort> {
 }
 
 fn collision(voters: &[(NodeId, HostAndPort)], address: &HostAndPort) -> Option<Cause> {
-    let mut same: Vec<_> = voters
+    let mut colliding_voters: Vec<_> = voters
         .iter()
-        .filter(|(_, other)| is_same(address, other))
+        .filter(|(_, other)| is_same_address(address, other))
         .collect();
-    same.sort();
-    (same.len() > 1).then(|| Cause::VotersShareAnAddress {
-        voters: same.iter().map(|(id, _)| *id).collect(),
-        address: same[0].1.clone(),
+    colliding_voters.sort();
+    (colliding_voters.len() > 1).then(|| Cause::VotersShareAnAddress {
+        voters: colliding_voters.iter().map(|(id, _)| *id).collect(),
+        address: colliding_voters[0].1.clone(),
     })
 }
 
 /// Address collisions among the static voters. In a dynamic quorum, checks this node's advertised address against the other
 /// nodes.
-pub(super) fn collisions(config: &ServerConfig, all: &[ServerConfig]) -> Vec<Cause> {
+pub(super) fn collisions(config: &ServerConfig, nodes: &[ServerConfig]) -> Vec<Cause> {
     let voters = &config.quorum_voters;
     if !voters.is_empty() {
         return voters
@@ -54,38 +54,38 @@ pub(super) fn collisions(config: &ServerConfig, all: &[ServerConfig]) -> Vec<Cau
             .filter_map(|(_, address)| collision(voters, address))
             .collect();
     }
-    let advertised = all
+    let advertised = nodes
         .iter()
-        .filter_map(|node| Some((node.node_id, own_address(node)?)));
+        .filter_map(|node| Some((node.node_id, controller_address(node)?)));
     let advertised: Vec<_> = advertised.collect();
-    let own = own_address(config).and_then(|own| collision(&advertised, &own));
-    own.into_iter().collect()
+    let cause = controller_address(config).and_then(|address| collision(&advertised, &address));
+    cause.into_iter().collect()
 }
 
 /// The collision that makes `sender` connect to itself instead of `voter`.
-pub(super) fn loops_back(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
-    let (own, address) = (
+pub(super) fn self_connection(sender: &ServerConfig, voter: NodeId) -> Option<Cause> {
+    let (sender_address, address) = (
         sender.quorum_voter(sender.node_id)?,
         sender.quorum_voter(voter)?,
     );
-    let is_own = voter != sender.node_id
-        && is_same(own, address)
-        && is_localhost(&own.host)
+    let reaches_itself = voter != sender.node_id
+        && is_same_address(sender_address, address)
+        && is_localhost(&sender_address.host)
         && sender.controller_listeners().any(|listener| {
-            listener.port == i32::from(own.port)
+            listener.port == i32::from(sender_address.port)
                 && (listener.binds_everywhere()
                     || listener.host.as_deref().is_some_and(is_localhost))
         });
-    is_own.then(|| collision(&sender.quorum_voters, own))?
+    reaches_itself.then(|| collision(&sender.quorum_voters, sender_address))?
 }
 
 /// `controller.quorum.voters` with each wrong address replaced by the one in that voter's listeners; `None` if this
 /// does not give every voter its own address.
-pub(super) fn corrected_voters(config: &ServerConfig, all: &[ServerConfig]) -> Option<String> {
+pub(super) fn corrected_voters(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<String> {
     let mut voters = config.quorum_voters.clone();
     for (id, address) in &mut voters {
         if address.host == "0.0.0.0" || collision(&config.quorum_voters, address).is_some() {
-            *address = own_address(all.iter().find(|node| node.node_id == *id)?)?;
+            *address = controller_address(nodes.iter().find(|node| node.node_id == *id)?)?;
         }
     }
     let is_distinct = voters
@@ -101,17 +101,17 @@ pub(super) fn corrected_voters(config: &ServerConfig, all: &[ServerConfig]) -> O
 /// The union of all nodes' static voters. If addresses differ, the one in `config` wins.
 pub(super) fn all_voters<'a>(
     config: &'a ServerConfig,
-    all: &'a [ServerConfig],
+    nodes: &'a [ServerConfig],
 ) -> BTreeMap<NodeId, &'a HostAndPort> {
-    let voters = all
+    let voters = nodes
         .iter()
         .chain([config])
         .flat_map(|node| &node.quorum_voters);
     voters.map(|(id, address)| (*id, address)).collect()
 }
 
-pub(super) fn missing_voters(config: &ServerConfig, all: &[ServerConfig]) -> Option<Cause> {
-    let voters: Vec<_> = all_voters(config, all).into_keys().collect();
+pub(super) fn missing_voters(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<Cause> {
+    let voters: Vec<_> = all_voters(config, nodes).into_keys().collect();
     (1..voters.len())
         .contains(&config.quorum_voters.len())
         .then_some(Cause::VoterSetsDiffer { voters })

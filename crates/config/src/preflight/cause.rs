@@ -67,7 +67,7 @@ pub enum Cause {
     /// Several voters have one address.
     #[error(
         "the voters {} all have the address {address}, so requests for them reach one process at most",
-        ids(voters)
+        join_ids(voters)
     )]
     VotersShareAnAddress {
         voters: Vec<NodeId>,
@@ -76,7 +76,7 @@ pub enum Cause {
     /// A list of static voters lacks ids that another node lists.
     #[error(
         "controller.quorum.voters does not list all of the voters {} that the configurations name, so the nodes count different majorities and may elect two leaders",
-        ids(voters)
+        join_ids(voters)
     )]
     VoterSetsDiffer { voters: Vec<NodeId> },
     /// The sender and the listener use different security protocols.
@@ -176,7 +176,7 @@ impl Cause {
     }
 }
 
-pub(super) fn ids(nodes: &[NodeId]) -> String {
+pub(super) fn join_ids(nodes: &[NodeId]) -> String {
     let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }

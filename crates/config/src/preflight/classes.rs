@@ -15,12 +15,12 @@ pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
         && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
 }
 
-/// Each loaded class with the key that names it.
-pub(super) fn loaded(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
+/// Returns a (key, class name) pair for each class that the server loads.
+pub(super) fn loaded_classes(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)> {
     let lines = config
         .lines
         .iter()
-        .filter(|(key, value)| names_classes(config, key) && !is_unresolved(value));
+        .filter(|(key, value)| loads_classes(config, key) && !is_unresolved(value));
     lines.flat_map(|(key, value)| {
         // Assignors can also have short names.
         let classes =
@@ -29,7 +29,7 @@ pub(super) fn loaded(config: &ServerConfig) -> impl Iterator<Item = (&str, &str)
     })
 }
 
-fn names_classes(config: &ServerConfig, key: &str) -> bool {
+fn loads_classes(config: &ServerConfig, key: &str) -> bool {
     let provider = key
         .strip_prefix("config.providers.")
         .and_then(|rest| rest.strip_suffix(".class"));
@@ -37,11 +37,11 @@ fn names_classes(config: &ServerConfig, key: &str) -> bool {
         return items(property(config, "config.providers").unwrap_or(""), ',')
             .any(|name| name == provider);
     }
-    let (prefix, bare) = of_listener(key);
-    let Some((_, definition)) = Definitions::of(config.release).get(bare) else {
+    let (prefix, unprefixed_key) = of_listener(key);
+    let Some((_, definition)) = Definitions::of(config.release).get(unprefixed_key) else {
         return false;
     };
-    // Parsing such a value loads the class, even if nothing uses it. A listener parses all values with its prefix
+    // Parsing a value of type `Class` loads the class, even if nothing uses it. A listener parses all values with its prefix
     // (`4.4:clients/…/common/config/AbstractConfig.java`, `valuesWithPrefixOverride`).
     if definition.kind == ValueKind::Class {
         return prefix.is_empty()

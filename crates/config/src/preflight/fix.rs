@@ -32,9 +32,13 @@ pub struct PropertyChange {
 }
 
 impl Fix {
-    pub(super) fn of(cause: &Cause, affected: &[&ServerConfig], all: &[ServerConfig]) -> Fix {
+    pub(super) fn for_cause(
+        cause: &Cause,
+        affected: &[&ServerConfig],
+        nodes: &[ServerConfig],
+    ) -> Fix {
         let changes = affected.iter().map(|config| {
-            let (key, value) = change(cause, config, all)?;
+            let (key, value) = change(cause, config, nodes)?;
             Some(PropertyChange {
                 node: config.node_id,
                 key: key.to_owned(),
@@ -56,10 +60,11 @@ impl PropertyChange {
     }
 }
 
+/// The key and the new value that fix `cause` on one node; `None` if there is no automatic fix.
 fn change<'a>(
     cause: &'a Cause,
     config: &ServerConfig,
-    all: &[ServerConfig],
+    nodes: &[ServerConfig],
 ) -> Option<(&'a str, String)> {
     Some(match cause {
         Cause::MissingClass { key, class, .. } => (
@@ -83,14 +88,15 @@ fn change<'a>(
         }
         Cause::UnroutableVoter | Cause::VotersShareAnAddress { .. } => (
             "controller.quorum.voters",
-            addresses::corrected_voters(config, all)?,
+            addresses::corrected_voters(config, nodes)?,
         ),
         Cause::VoterSetsDiffer { .. } => {
-            // An id without a configuration may be the mistake itself.
-            let entries = addresses::all_voters(config, all)
+            // Propose no change if a listed voter has no configuration, because its id may be a typo.
+            let entries = addresses::all_voters(config, nodes)
                 .into_iter()
                 .map(|(id, address)| {
-                    all.iter()
+                    nodes
+                        .iter()
                         .any(|node| node.node_id == id)
                         .then(|| format!("{id}@{address}"))
                 });
@@ -104,7 +110,7 @@ fn change<'a>(
             (EARLY_START, early.collect::<Vec<_>>().join(","))
         }
         Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
-            (SUPER_USERS, super_users_with_controllers(config, all)?)
+            (SUPER_USERS, super_users_with_controllers(config, nodes)?)
         }
         Cause::SaslMechanismNotEnabled {
             listener,
@@ -123,14 +129,14 @@ fn change<'a>(
 }
 
 /// Adds all controllers at once, so that the fixes of several principals agree.
-fn super_users_with_controllers(config: &ServerConfig, all: &[ServerConfig]) -> Option<String> {
+fn super_users_with_controllers(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<String> {
     // A comma before `User:` was meant as a separator. Other commas belong to distinguished names.
     let listed = super_users(config)?
         .join(";")
         .replace(", User:", ";User:")
         .replace(",User:", ";User:");
     let mut users: Vec<String> = items(&listed, ';').map(str::to_owned).collect();
-    for sender in all {
+    for sender in nodes {
         let client = Channel::outbound(sender)?;
         let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
         let principal = client.peer(config, port)?.principal_of(client)?;

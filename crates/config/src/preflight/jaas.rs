@@ -13,7 +13,7 @@ pub(super) struct JaasEntry<'a> {
 
 impl<'a> JaasEntry<'a> {
     /// Reads `MODULE FLAG NAME=VALUE …;`. The result is `None` for any other form, such as one with comments or
-    /// escapes, and nothing is concluded from it.
+    /// escapes. The preflight checks skip such entries.
     pub(super) fn parse(mut text: &'a str) -> Option<Self> {
         if text.contains('\\') {
             return None;
@@ -33,7 +33,7 @@ impl<'a> JaasEntry<'a> {
         })
     }
 
-    /// The value of an option, if it is set and known.
+    /// The value of an option, or `None` if the option is missing or refers to an unresolved variable.
     pub(super) fn option(&self, name: &str) -> Option<&'a str> {
         self.options
             .get(name)

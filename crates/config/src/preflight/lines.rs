@@ -1,4 +1,4 @@
-//! The raw values of a configuration.
+//! Helpers that read raw property values from a configuration.
 
 use crate::ServerConfig;
 

@@ -1,4 +1,4 @@
-//! [`NotChecked`]: what a configuration depends on beyond its properties.
+//! Lists the external dependencies of a configuration, such as key stores and plug-ins, that preflight cannot verify.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -16,7 +16,7 @@ use crate::{ProcessRole, ServerConfig};
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum NotChecked {
-    /// The broker of a node with both roles.
+    /// The broker role of a combined broker and controller node.
     BrokerHalf,
     /// Key stores, certificates and host name verification.
     Tls { listener: String },
@@ -34,11 +34,11 @@ pub enum NotChecked {
     UnresolvedValue { key: String },
 }
 
-/// What is not checked for one node, sorted and without duplicates.
+/// Returns the unverified assumptions about one node, sorted and without duplicates.
 pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
-    let mut found = BTreeSet::new();
+    let mut assumptions = BTreeSet::new();
     if config.has_role(ProcessRole::Broker) {
-        found.insert(NotChecked::BrokerHalf);
+        assumptions.insert(NotChecked::BrokerHalf);
     }
     let node = config.node_id;
     let advertised = config
@@ -46,25 +46,27 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         .iter()
         .flatten()
         .filter(|listener| config.controller_listener_names.contains(&listener.name));
-    let as_voter = config.quorum_voter(node).map(|voter| i32::from(voter.port));
-    for port in advertised.map(|listener| listener.port).chain(as_voter) {
+    let voter_port = config.quorum_voter(node).map(|voter| i32::from(voter.port));
+    for port in advertised.map(|listener| listener.port).chain(voter_port) {
         if config
             .controller_listeners()
             .all(|listener| listener.port != port)
         {
-            found.insert(NotChecked::PortMapping { node, port });
+            assumptions.insert(NotChecked::PortMapping { node, port });
         }
     }
-    let mut plugins: Vec<&str> = classes::loaded(config).map(|(_, class)| class).collect();
+    let mut plugins: Vec<&str> = classes::loaded_classes(config)
+        .map(|(_, class)| class)
+        .collect();
     for channel in Channel::all(config) {
         let listener = channel.listener.name.clone();
         if channel.listener.security_protocol.ends_with("SSL") {
-            found.insert(NotChecked::Tls {
+            assumptions.insert(NotChecked::Tls {
                 listener: listener.clone(),
             });
         }
         if channel.uses_sasl() {
-            found.insert(NotChecked::SaslCredentials { listener });
+            assumptions.insert(NotChecked::SaslCredentials { listener });
             let mechanisms = items(channel.enabled_mechanisms(), ',');
             let modules = mechanisms.filter_map(|mechanism| Some(channel.jaas(mechanism)?.module));
             // The first word of a malformed entry could be a part of a secret.
@@ -74,28 +76,28 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         }
     }
     plugins.retain(|class| *class != STANDARD_AUTHORIZER);
-    found.extend(plugins.into_iter().map(|class| NotChecked::PluginClass {
+    assumptions.extend(plugins.into_iter().map(|class| NotChecked::PluginClass {
         class: class.to_owned(),
     }));
     let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
     let broker_principal =
-        Channel::between_brokers(config).map(|channel| channel.principal_of(channel));
+        Channel::inter_broker(config).map(|channel| channel.principal_of(channel));
     if has_standard_authorizer(config)
         && (principal.and(super_users(config)).is_none() || broker_principal == Some(None))
     {
-        found.insert(NotChecked::ControllerPrincipal);
+        assumptions.insert(NotChecked::ControllerPrincipal);
     }
     for (key, value) in &config.lines {
         if let "sasl.oauthbearer.jwks.endpoint.url" | "sasl.oauthbearer.token.endpoint.url" =
             of_listener(key).1
         {
-            found.insert(NotChecked::OAuthAllowedUrls);
+            assumptions.insert(NotChecked::OAuthAllowedUrls);
         }
         if is_unresolved(value) {
-            found.insert(NotChecked::UnresolvedValue { key: key.clone() });
+            assumptions.insert(NotChecked::UnresolvedValue { key: key.clone() });
         }
     }
-    found.into_iter().collect()
+    assumptions.into_iter().collect()
 }
 
 impl NotChecked {

@@ -5,7 +5,7 @@ use std::fmt;
 use records::NodeId;
 use releases::Rules;
 
-use super::cause::ids;
+use super::cause::join_ids;
 use super::{Cause, Effect, Fix, LoadedMetadata, addresses, exit_causes, requests};
 use crate::{ProcessRole, ServerConfig};
 
@@ -38,12 +38,12 @@ impl fmt::Display for Problem {
         } else {
             "nodes"
         };
-        write!(f, "on {noun} {}, {}", ids(&self.nodes), self.cause)
+        write!(f, "on {noun} {}, {}", join_ids(&self.nodes), self.cause)
     }
 }
 
-/// The problems of these nodes when all of them start, each on its release. A configuration that its release does not
-/// parse is skipped: [`ServerConfig::read_by`] reports that.
+/// Returns the problems that occur when all `nodes` start, each on its own Kafka release. Configurations that fail to
+/// parse are skipped, because [`ServerConfig::read_by`] reports those errors.
 pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
     problems_with(nodes, None)
 }
@@ -63,22 +63,24 @@ pub fn problems_with(
         .cloned()
         .collect();
     brokers.retain(|config| config.has_role(ProcessRole::Broker));
-    let mut found: Vec<(Cause, Vec<&ServerConfig>)> = Vec::new();
-    let mut add = |cause: Cause, config| match found.iter_mut().find(|(known, _)| *known == cause) {
-        Some((_, affected)) => affected.push(config),
-        None => found.push((cause, vec![config])),
-    };
+    let mut nodes_by_cause: Vec<(Cause, Vec<&ServerConfig>)> = Vec::new();
+    let mut add =
+        |cause: Cause, config| match nodes_by_cause.iter_mut().find(|(known, _)| *known == cause) {
+            Some((_, affected)) => affected.push(config),
+            None => nodes_by_cause.push((cause, vec![config])),
+        };
     for config in &configs {
         let rejections = configs.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
-            // A node needs no request for its own vote, but the leader registers through its own listener. If it is
-            // the only given node of several voters, the others are assumed to have the same configuration.
+            // A node needs no request for its own vote, but the leader registers through its own listener. If the caller
+            // passed only one of several voters, the other voters are assumed to have the same configuration.
             let is_peer = sender.node_id != config.node_id
                 || configs.len() == 1 && config.quorum_voters.len() > 1;
-            let at_start = requests::security_rejection(sender, config, port, None);
-            let at_start =
-                at_start.filter(|cause| is_peer || !cause.ends_when_metadata_is_loaded());
-            at_start.or_else(|| requests::security_rejection(sender, config, port, Some(metadata?)))
+            let startup_rejection = requests::security_rejection(sender, config, port, None);
+            let startup_rejection =
+                startup_rejection.filter(|cause| is_peer || !cause.ends_when_metadata_is_loaded());
+            startup_rejection
+                .or_else(|| requests::security_rejection(sender, config, port, Some(metadata?)))
         });
         let causes = exit_causes(config)
             .into_iter()
@@ -96,12 +98,12 @@ pub fn problems_with(
             add(cause, leader);
         }
     }
-    let problems = found.into_iter().map(|(cause, mut affected)| {
+    let problems = nodes_by_cause.into_iter().map(|(cause, mut affected)| {
         affected.sort_by_key(|config| config.node_id);
         affected.dedup_by_key(|config| config.node_id);
         Problem {
             nodes: affected.iter().map(|config| config.node_id).collect(),
-            fix: Fix::of(&cause, &affected, &configs),
+            fix: Fix::for_cause(&cause, &affected, &configs),
             cause,
         }
     });

@@ -1,4 +1,4 @@
-//! [`RemovedProperty`]: a line that a release no longer reads.
+//! Finds configured properties that the selected Kafka release no longer reads.
 
 use std::fmt;
 
@@ -14,11 +14,11 @@ pub struct RemovedProperty {
     pub key: String,
     /// The first simulated release that ignores it.
     pub since: Release,
-    /// What to set instead.
+    /// The setting to use instead, if there is one.
     pub replacement: Option<&'static str>,
 }
 
-/// The lines that the release of `config` no longer reads, sorted by key.
+/// The properties that the release of `config` no longer reads, sorted by key.
 pub fn removed_properties(config: &ServerConfig) -> Vec<RemovedProperty> {
     let removed = config.lines.keys().filter_map(|key| {
         Some(RemovedProperty {

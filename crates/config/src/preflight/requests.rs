@@ -1,15 +1,15 @@
-//! Whether a controller accepts the requests of another node.
+//! Decides from their configurations whether a controller accepts the requests of another node.
 
 use super::lines::{is_unresolved, items, property};
 use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
 use super::{Cause, addresses};
 use crate::ServerConfig;
 
-/// What a controller knows about its clients once it has caught up with a leader.
+/// The credentials and ACLs that a controller has loaded once it has caught up with a leader.
 pub trait LoadedMetadata {
     /// Whether `user` has a credential for the SCRAM mechanism with this id in `UserScramCredentialRecord`.
     fn has_scram_credential(&self, mechanism: i8, user: &str) -> bool;
-    /// What the ACLs say about `ClusterAction` on the cluster.
+    /// Looks up whether the ACLs allow `principal` the `ClusterAction` operation.
     fn cluster_action(&self, principal: &str) -> AclMatch;
 }
 
@@ -25,7 +25,7 @@ pub enum AclMatch {
     NoAcls,
 }
 
-/// Whether [`rejection`] can find anything with this node on either side. Most simulated nodes need no check.
+/// Whether [`rejection`] can return a cause with this node as sender or receiver. Most simulated nodes need no check.
 pub fn may_reject(config: &ServerConfig) -> bool {
     has_standard_authorizer(config)
         || config
@@ -35,7 +35,7 @@ pub fn may_reject(config: &ServerConfig) -> bool {
         || config
             .quorum_voters
             .iter()
-            .any(|(voter, _)| addresses::loops_back(config, *voter).is_some())
+            .any(|(voter, _)| addresses::self_connection(config, *voter).is_some())
 }
 
 /// Why a request of `sender` to this port of `receiver` fails. `metadata` is `None` until the receiver has caught up.
@@ -45,7 +45,7 @@ pub fn rejection(
     port: Option<u16>,
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
-    addresses::loops_back(sender, receiver.node_id)
+    addresses::self_connection(sender, receiver.node_id)
         .or_else(|| security_rejection(sender, receiver, port, metadata))
 }
 
@@ -73,9 +73,9 @@ pub(super) fn security_rejection(
             used,
         });
     }
-    authentication(client, server, metadata)
-        .or_else(|| late_start(server).filter(|_| metadata.is_none()))
-        .or_else(|| authorization(client, server, metadata))
+    authentication_failure(client, server, metadata)
+        .or_else(|| late_listener_failure(server).filter(|_| metadata.is_none()))
+        .or_else(|| authorization_failure(client, server, metadata))
 }
 
 /// A follower needs `ClusterAction` for its fetches (`4.4:core/…/server/KafkaApis.scala`, `handleFetchRequest`).
@@ -84,17 +84,16 @@ pub(super) fn replication_rejection(
     leader: &ServerConfig,
     metadata: Option<&dyn LoadedMetadata>,
 ) -> Option<Cause> {
-    let client =
-        Channel::between_brokers(follower).filter(|_| follower.node_id != leader.node_id)?;
+    let client = Channel::inter_broker(follower).filter(|_| follower.node_id != leader.node_id)?;
     let server = Channel::named(leader, &client.listener.name)?;
-    match authorization(client, server, Some(metadata?))? {
+    match authorization_failure(client, server, Some(metadata?))? {
         Cause::ClusterActionDenied { principal } => Some(Cause::ReplicationDenied { principal }),
         _ => None,
     }
 }
 
-/// `4.4:clients/…/common/network/SaslChannelBuilder.java`, `createServerCallbackHandlers`.
-fn authentication(
+/// Checks SASL authentication. See `4.4:clients/…/common/network/SaslChannelBuilder.java`, `createServerCallbackHandlers`.
+fn authentication_failure(
     client: Channel<'_>,
     server: Channel<'_>,
     metadata: Option<&dyn LoadedMetadata>,
@@ -141,8 +140,8 @@ fn authentication(
     (!is_known).then_some(Cause::UnknownScramUser { mechanism })
 }
 
-/// `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
-fn late_start(server: Channel<'_>) -> Option<Cause> {
+/// Detects a listener that waits for the authorizer. See `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
+fn late_listener_failure(server: Channel<'_>) -> Option<Cause> {
     let listener = &server.listener.name;
     let is_early = items(property(server.config, EARLY_START)?, ',').any(|name| name == listener);
     (has_standard_authorizer(server.config) && !is_early).then(|| Cause::ListenerStartsLate {
@@ -150,8 +149,8 @@ fn late_start(server: Channel<'_>) -> Option<Cause> {
     })
 }
 
-/// `4.4:metadata/…/authorizer/StandardAuthorizerData.java`, `authorize`.
-fn authorization(
+/// Checks super users and ACLs. See `4.4:metadata/…/authorizer/StandardAuthorizerData.java`, `authorize`.
+fn authorization_failure(
     client: Channel<'_>,
     server: Channel<'_>,
     metadata: Option<&dyn LoadedMetadata>,

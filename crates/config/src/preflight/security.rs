@@ -19,7 +19,7 @@ const PASSWORD_MODULES: [&str; 2] = [
     "org.apache.kafka.common.security.scram.ScramLoginModule",
 ];
 
-/// The properties as one listener sees them (`4.4:clients/…/common/network/ChannelBuilders.java`).
+/// The effective security properties of one listener (`4.4:clients/…/common/network/ChannelBuilders.java`).
 #[derive(Clone, Copy)]
 pub(super) struct Channel<'a> {
     pub(super) config: &'a ServerConfig,
@@ -44,7 +44,7 @@ impl<'a> Channel<'a> {
         Self::named(config, config.controller_listener_names.first()?)
     }
 
-    pub(super) fn between_brokers(config: &'a ServerConfig) -> Option<Self> {
+    pub(super) fn inter_broker(config: &'a ServerConfig) -> Option<Self> {
         Self::named(config, &config.inter_broker_listener_name()?)
     }
 
@@ -70,7 +70,7 @@ impl<'a> Channel<'a> {
         self.key(&format!("{}.{key}", mechanism.to_lowercase()))
     }
 
-    /// The listener's own value, or else that of the server.
+    /// The listener-prefixed value of `key`, or else the server-wide value.
     pub(super) fn get(self, key: &str) -> Option<&'a str> {
         property(self.config, &self.key(key)).or_else(|| property(self.config, key))
     }
@@ -126,7 +126,7 @@ impl<'a> Channel<'a> {
         entry.option(option).filter(|_| !is_replaced)
     }
 
-    /// The principal that this listener gives to `client`, if the properties decide it
+    /// The principal that this listener assigns to `client`; `None` if the properties do not determine it
     /// (`4.4:clients/…/authenticator/DefaultKafkaPrincipalBuilder.java`).
     pub(super) fn principal_of(self, client: Channel<'_>) -> Option<String> {
         let builder = self.get("principal.builder.class");

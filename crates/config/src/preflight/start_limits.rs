@@ -1,7 +1,7 @@
 //! Values that pass Kafka's config validation but still make a server fail at startup.
 //!
-//! `oracle/kafka-oracle edge-values` finds them on real servers, and `tests/fixtures/preflight.json` says which of them also stop a
-//! controller.
+//! `oracle/kafka-oracle edge-values` finds these values on real servers, and `tests/fixtures/preflight.json` records
+//! the values that also stop a controller.
 
 use super::Cause;
 use super::lines::{is_unresolved, property};
@@ -16,7 +16,7 @@ enum Constraint {
     RecordingLevel,
 }
 
-/// Each key with the role that reads it at its start; `None` for both roles.
+/// (key, constraint, the role that reads the key at startup). A role of `None` means both roles.
 const READ_AT_START: [(&str, Constraint, Option<ProcessRole>); 10] = {
     use Constraint::{BufferSize, NotNegative, Positive, RecordingLevel};
     const BROKER: Option<ProcessRole> = Some(ProcessRole::Broker);
@@ -48,8 +48,8 @@ const SAFE_MINIMUMS: [(&str, f64); 8] = [
 ];
 
 impl Constraint {
-    /// What is expected instead, if the value is not accepted.
-    fn refusal(self, value: &str) -> Option<&'static str> {
+    /// Describes the expected values; `None` if `value` is valid.
+    fn violation(self, value: &str) -> Option<&'static str> {
         let satisfies = |predicate: fn(i64) -> bool| whole_number(value).is_none_or(predicate);
         let (is_accepted, expected) = match self {
             Constraint::NotNegative => (satisfies(|number| number >= 0), "at least 0"),
@@ -64,18 +64,18 @@ impl Constraint {
     }
 }
 
-pub(super) fn refused(config: &ServerConfig) -> impl Iterator<Item = Cause> {
+pub(super) fn invalid_values(config: &ServerConfig) -> impl Iterator<Item = Cause> {
     READ_AT_START
         .into_iter()
         .filter(|(.., role)| role.is_none_or(|role| config.has_role(role)))
         .filter_map(|(key, constraint, _)| {
             let value = property(config, key).filter(|value| !is_unresolved(value))?;
-            let expected = constraint.refusal(value)?;
+            let expected = constraint.violation(value)?;
             Some(Cause::InvalidAtStart { key, expected })
         })
 }
 
-/// The keys of limits that may be too low for a real start.
+/// The keys of limits that may be too low for a real server to start.
 pub fn low_limits(config: &ServerConfig) -> impl Iterator<Item = &'static str> {
     let is_low = |(key, minimum): &(&str, f64)| {
         let value = property(config, key).and_then(|value| value.parse::<f64>().ok());

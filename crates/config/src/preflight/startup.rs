@@ -11,7 +11,7 @@ use crate::ServerConfig;
 /// The reasons why a server of `config.release` exits at startup with this configuration.
 pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
-    for (key, class) in classes::loaded(config) {
+    for (key, class) in classes::loaded_classes(config) {
         // A real plug-in class always has a package name.
         if !class.contains('.')
             || releases_with(class).is_some_and(|releases| !releases.contains(&release.base()))
@@ -64,7 +64,7 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
             }
         }
     }
-    causes.extend(start_limits::refused(config));
+    causes.extend(start_limits::invalid_values(config));
     causes
 }
 

@@ -30,22 +30,22 @@ fn value() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn any_lines_are_read_or_refused(
+    fn random_properties_never_panic(
         release in proptest::sample::select(Release::ALL.to_vec()),
         picks in prop::collection::vec((any::<prop::sample::Index>(), value()), 0..8),
     ) {
         let keys: Vec<&str> = Definitions::of(release).iter().map(|definition| definition.key).collect();
-        let valid = [
+        let base_entries = [
             ("process.roles", "controller"),
             ("node.id", "1"),
             ("controller.listener.names", "CONTROLLER"),
             ("listeners", "CONTROLLER://:9093"),
             ("controller.quorum.voters", "1@h:9093"),
         ];
-        let valid = valid.map(|(key, value)| (key, value.to_owned()));
-        let drawn = picks.into_iter().map(|(pick, value)| (keys[pick.index(keys.len())], value));
+        let base_entries = base_entries.map(|(key, value)| (key, value.to_owned()));
+        let random_entries = picks.into_iter().map(|(pick, value)| (keys[pick.index(keys.len())], value));
         let rules = release.rules();
-        if let Ok(config) = ServerConfig::parse(&rules, valid.into_iter().chain(drawn)) {
+        if let Ok(config) = ServerConfig::parse(&rules, base_entries.into_iter().chain(random_entries)) {
             prop_assert_eq!(config.read_by(&rules), Ok(config.clone()));
             let _ = config.start_problem();
             prop_assert!(!config.all_directories().is_empty());

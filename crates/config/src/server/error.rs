@@ -3,7 +3,7 @@
 /// Why a configuration is invalid. Each message also suggests a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
-    /// A required line is missing.
+    /// A required property is missing.
     #[error("{key} is missing: it is required")]
     Missing { key: &'static str },
     /// The key does not accept the value.
@@ -43,24 +43,25 @@ pub enum ConfigError {
     /// A config provider cannot return a value.
     #[error("config provider: {problem}")]
     Provider { problem: String },
-    /// The input exceeds `most`, a limit of kraftsim. Kafka might accept it.
+    /// The input exceeds a size limit of kraftsim. Kafka might accept it.
     #[error("{what}, and at most {most} are read")]
     TooMuch {
         /// Description of the input that is too large.
         what: String,
+        /// The limit that was exceeded.
         most: usize,
     },
-    /// Several lines contradict each other.
+    /// Several properties contradict each other.
     #[error("{problem}: {remedy}")]
     Inconsistent { problem: String, remedy: String },
 }
 
 /// Maximum number of characters of a value in an error message.
-const MAX_SHOWN: usize = 200;
+const MAX_VALUE_CHARS: usize = 200;
 
 /// A value for an error message, possibly shortened.
 pub(super) fn abbreviate(value: &str) -> String {
-    match value.char_indices().nth(MAX_SHOWN) {
+    match value.char_indices().nth(MAX_VALUE_CHARS) {
         Some((end, _)) => format!("{}… ({} bytes)", &value[..end], value.len()),
         None => value.to_owned(),
     }
@@ -85,18 +86,23 @@ impl ConfigError {
     }
 }
 
-pub(super) fn inconsistent(problem: String, remedy: &str) -> Result<(), ConfigError> {
-    Err(inconsistency(problem, remedy))
+/// Returns a [`ConfigError::Inconsistent`] error.
+pub(super) fn reject<T>(problem: impl Into<String>, remedy: &str) -> Result<T, ConfigError> {
+    Err(ConfigError::Inconsistent {
+        problem: problem.into(),
+        remedy: remedy.to_owned(),
+    })
 }
 
-pub(super) fn inconsistency(problem: String, remedy: &str) -> ConfigError {
-    ConfigError::Inconsistent {
-        problem,
-        remedy: remedy.to_owned(),
+pub(super) fn invalid_value(key: &str, value: &str, expected: &str) -> ConfigError {
+    ConfigError::Value {
+        key: key.to_owned(),
+        found: value.to_owned(),
+        expected: expected.to_owned(),
     }
 }
 
 /// Refuses an entry of a list of listeners or voters.
-pub(super) fn bad_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
-    inconsistent(format!("{list} contains {entry}"), remedy)
+pub(super) fn reject_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
+    reject(format!("{list} contains {entry}"), remedy)
 }

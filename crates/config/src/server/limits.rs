@@ -1,14 +1,14 @@
-//! Cross-checks of numeric limits and inter-broker SASL settings. `validate` cites the Kafka source.
+//! Cross-checks of numeric limits and inter-broker SASL settings. See `validateValues` in `KafkaConfig.scala`.
 
-use super::error::inconsistent;
+use super::error::{invalid_value, reject};
 use super::listeners::inter_broker_listener;
 use super::values::{Values, items, trim};
 use super::{ConfigError, quorum};
 
 const CONNECTION_OVERRIDES: &str = "max.connections.per.ip.overrides";
 
-/// Retention times: milliseconds have priority over minutes and hours.
-pub(super) fn log_times(values: &Values) -> Result<(), ConfigError> {
+/// Checks the log roll and retention times. Milliseconds take precedence over minutes and hours.
+pub(super) fn check_log_times(values: &Values) -> Result<(), ConfigError> {
     let hours = |key| values.number(key).unwrap_or(0) * 3_600_000;
     let roll = values
         .number("log.roll.ms")
@@ -22,17 +22,17 @@ pub(super) fn log_times(values: &Values) -> Result<(), ConfigError> {
     let retention = values.number("log.retention.ms").or(minutes);
     let retention = retention.unwrap_or_else(|| hours("log.retention.hours"));
     if roll < 1 {
-        return inconsistent(format!("log.roll.ms is {roll}"), "it must be at least 1");
+        return reject(format!("log.roll.ms is {roll}"), "it must be at least 1");
     }
     if jitter < 0 {
-        return inconsistent(
+        return reject(
             format!("log.roll.jitter.ms is {jitter}"),
             "it must be at least 0",
         );
     }
     if retention == 0 {
-        return inconsistent(
-            "log.retention.ms is 0".to_owned(),
+        return reject(
+            "log.retention.ms is 0",
             "it must be at least 1, or negative for no limit",
         );
     }
@@ -40,12 +40,12 @@ pub(super) fn log_times(values: &Values) -> Result<(), ConfigError> {
 }
 
 /// Each thread of the log cleaner needs more than one mebibyte.
-pub(super) fn log_cleaner(values: &Values) -> Result<(), ConfigError> {
+pub(super) fn check_log_cleaner(values: &Values) -> Result<(), ConfigError> {
     let buffer = values.long("log.cleaner.dedupe.buffer.size");
     let threads = values.long("log.cleaner.threads");
     match buffer.checked_div(threads) {
         Some(per_thread) if per_thread > 1 << 20 => Ok(()),
-        _ => inconsistent(
+        _ => reject(
             format!("log.cleaner.dedupe.buffer.size={buffer} for log.cleaner.threads={threads}"),
             "there must be a thread, and more than 1048576 bytes for each",
         ),
@@ -53,36 +53,39 @@ pub(super) fn log_cleaner(values: &Values) -> Result<(), ConfigError> {
 }
 
 /// If brokers use SASL between each other, their mechanism must be enabled for this listener.
-pub(super) fn sasl(values: &Values) -> Result<(), ConfigError> {
+pub(super) fn check_sasl(values: &Values) -> Result<(), ConfigError> {
     let (name, protocol) = inter_broker_listener(values)?;
     if !protocol.starts_with("SASL") {
         return Ok(());
     }
-    let own = format!(
+    let listener_key = format!(
         "listener.name.{}.sasl.enabled.mechanisms",
         name.to_lowercase()
     );
-    let mechanisms = match values.entries.get(&own) {
-        Some(own) => items(trim(own)).map(str::to_owned).collect(),
+    let mechanisms = match values.entries.get(&listener_key) {
+        Some(list) => items(trim(list)).map(str::to_owned).collect(),
         None => values.list("sasl.enabled.mechanisms").unwrap_or_default(),
     };
-    let needed = values
+    let inter_broker_mechanism = values
         .text("sasl.mechanism.inter.broker.protocol")
         .unwrap_or("");
-    if mechanisms.iter().any(|mechanism| mechanism == needed) {
+    if mechanisms
+        .iter()
+        .any(|mechanism| mechanism == inter_broker_mechanism)
+    {
         return Ok(());
     }
-    inconsistent(
-        format!("sasl.mechanism.inter.broker.protocol={needed}"),
+    reject(
+        format!("sasl.mechanism.inter.broker.protocol={inter_broker_mechanism}"),
         "it must be in sasl.enabled.mechanisms",
     )
 }
 
-pub(super) fn connections(values: &Values) -> Result<(), ConfigError> {
+pub(super) fn check_connections(values: &Values) -> Result<(), ConfigError> {
     let queued = values.long("queued.max.request.bytes");
     let request = values.long("socket.request.max.bytes");
     if queued > 0 && queued < request {
-        return inconsistent(
+        return reject(
             format!("queued.max.request.bytes={queued}"),
             "it must be at least socket.request.max.bytes, or not positive",
         );
@@ -90,23 +93,23 @@ pub(super) fn connections(values: &Values) -> Result<(), ConfigError> {
     let overrides = values.map(CONNECTION_OVERRIDES)?;
     for (host, limit) in &overrides {
         if limit.parse::<i32>().is_err() || !host.chars().all(quorum::is_host_char) {
-            return Err(ConfigError::Value {
-                key: CONNECTION_OVERRIDES.to_owned(),
-                found: format!("{host}:{limit}"),
-                expected: "HOST:NUMBER, and more after commas".to_owned(),
-            });
+            return Err(invalid_value(
+                CONNECTION_OVERRIDES,
+                &format!("{host}:{limit}"),
+                "HOST:NUMBER, and more after commas",
+            ));
         }
     }
     if values.long("max.connections.per.ip") == 0 && overrides.is_empty() {
-        return inconsistent(
-            "max.connections.per.ip=0".to_owned(),
+        return reject(
+            "max.connections.per.ip=0",
             "it must be positive where there are no max.connections.per.ip.overrides",
         );
     }
     let idle = values.long("connections.max.idle.ms");
     let delay = values.long("connection.failed.authentication.delay.ms");
     if idle >= 0 && delay >= idle {
-        return inconsistent(
+        return reject(
             format!("connection.failed.authentication.delay.ms={delay}"),
             "it must be less than connections.max.idle.ms",
         );

@@ -6,7 +6,7 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use releases::config::ControllerListenerNames;
 use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
 
-use super::error::{abbreviate, inconsistency};
+use super::error::{abbreviate, invalid_value, reject};
 use super::quorum::unbracketed_host;
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole};
@@ -29,6 +29,7 @@ pub struct Listener {
 
 impl Listener {
     /// Whether the process listens on all addresses of its machine.
+    #[deprecated = "RENAME binds_all_interfaces"]
     pub fn binds_everywhere(&self) -> bool {
         self.host.as_deref().is_none_or(|host| host == "0.0.0.0")
     }
@@ -49,18 +50,20 @@ pub(super) fn security_protocol(
     key: &'static str,
     name: &str,
 ) -> Result<&'static str, ConfigError> {
-    let known = SECURITY_PROTOCOLS
+    let protocol = SECURITY_PROTOCOLS
         .into_iter()
-        .find(|known| known.eq_ignore_ascii_case(name));
-    known.ok_or_else(|| ConfigError::Value {
-        key: key.to_owned(),
-        found: abbreviate(name),
-        expected: format!("a protocol: {}", SECURITY_PROTOCOLS.join(", ")),
+        .find(|protocol| protocol.eq_ignore_ascii_case(name));
+    protocol.ok_or_else(|| {
+        invalid_value(
+            key,
+            &abbreviate(name),
+            &format!("a protocol: {}", SECURITY_PROTOCOLS.join(", ")),
+        )
     })
 }
 
 /// The name of a listener in upper case.
-pub(super) fn normalised(key: &'static str, name: &str) -> Result<String, ConfigError> {
+pub(super) fn normalize_name(key: &'static str, name: &str) -> Result<String, ConfigError> {
     if trim(name).is_empty() {
         return Err(listener_error(key, name, "a listener must have a name"));
     }
@@ -74,8 +77,8 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
     let mut protocols = Protocols::new();
     for (name, protocol) in values.map(PROTOCOL_MAP)? {
         let protocol = security_protocol(PROTOCOL_MAP, &protocol)?;
-        let earlier = protocols.insert(normalised(PROTOCOL_MAP, &name)?, protocol);
-        if earlier.is_some() && duplicates == ListenerMapDuplicates::Refused {
+        let previous = protocols.insert(normalize_name(PROTOCOL_MAP, &name)?, protocol);
+        if previous.is_some() && duplicates == ListenerMapDuplicates::Refused {
             return Err(listener_error(
                 PROTOCOL_MAP,
                 &name,
@@ -127,17 +130,17 @@ pub(super) fn parse(
         return Ok(None);
     };
     let mut listeners: Vec<Listener> = Vec::new();
-    for found in items {
-        let Some((name, host, port)) = split(&found) else {
-            return Err(listener_error(key, &found, "expected NAME://HOST:PORT"));
+    for item in items {
+        let Some((name, host, port)) = split(&item) else {
+            return Err(listener_error(key, &item, "expected NAME://HOST:PORT"));
         };
-        let name = normalised(key, name)?;
+        let name = normalize_name(key, name)?;
         let Some(security_protocol) = protocols.get(&name) else {
             let name = abbreviate(&name);
             let expected = format!(
                 "{PROTOCOL_MAP} gives no security protocol for {name}: add {name}:PLAINTEXT or another"
             );
-            return Err(listener_error(key, &found, &expected));
+            return Err(listener_error(key, &item, &expected));
         };
         listeners.push(Listener {
             name,
@@ -149,21 +152,25 @@ pub(super) fn parse(
     let mut names = BTreeSet::new();
     let mut by_port: BTreeMap<i32, Vec<&Listener>> = BTreeMap::new();
     for listener in &listeners {
-        let shown = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
-        let earlier = by_port.entry(listener.port).or_default();
+        let label = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
+        let on_same_port = by_port.entry(listener.port).or_default();
         if !names.insert(&listener.name) {
             return Err(listener_error(
                 key,
-                &shown,
+                &label,
                 "each listener must have a name of its own",
             ));
         }
-        if ports == Ports::Distinct && !earlier.iter().all(|other| can_coexist(other, listener)) {
+        if ports == Ports::Distinct
+            && !on_same_port
+                .iter()
+                .all(|other| can_coexist(other, listener))
+        {
             let expected =
                 "each listener must have a port of its own, but for one IPv4 and one IPv6 address";
-            return Err(listener_error(key, &shown, expected));
+            return Err(listener_error(key, &label, expected));
         }
-        earlier.push(listener);
+        on_same_port.push(listener);
     }
     Ok(Some(listeners))
 }
@@ -181,8 +188,8 @@ fn ip_version(listener: &Listener) -> Option<u8> {
     let host = listener.host.as_deref()?;
     let v4 = host.parse::<Ipv4Addr>().ok().map(|_| 4);
     // The zone after `%` can be any text.
-    let bare = host.split_once('%').map_or(host, |(address, _)| address);
-    v4.or_else(|| bare.parse::<Ipv6Addr>().ok().map(|_| 6))
+    let address = host.split_once('%').map_or(host, |(address, _)| address);
+    v4.or_else(|| address.parse::<Ipv6Addr>().ok().map(|_| 6))
 }
 
 /// Splits `NAME://HOST:PORT` into name, host and port, with Kafka's pattern. In this pattern, either of the two
@@ -218,7 +225,7 @@ pub(super) fn controller_names(values: &Values) -> Vec<String> {
     }
 }
 
-/// Checks the name and the protocol of the listener between brokers. The protocol must be known even if there is no
+/// Returns the name and the security protocol of the inter-broker listener. The protocol must be known even if there is no
 /// broker.
 pub(super) fn inter_broker_listener(
     values: &Values,
@@ -230,19 +237,19 @@ pub(super) fn inter_broker_listener(
         return Ok((protocol.to_owned(), protocol));
     };
     if values.is_set(PROTOCOL) {
-        return Err(inconsistency(
+        return reject(
             format!("{KEY} and {PROTOCOL} are both set"),
             "keep one of them",
-        ));
+        );
     }
-    let name = normalised(KEY, name)?;
+    let name = normalize_name(KEY, name)?;
     // `protocols` uses the roles only to detect `ZooKeeper` mode, which makes no difference for this lookup.
     let protocols = protocols(values, &[ProcessRole::Broker])?;
     match protocols.get(&name) {
         Some(protocol) => Ok((name, protocol)),
-        None => Err(inconsistency(
+        None => reject(
             format!("{KEY}={name}, but listener.security.protocol.map has no {name}"),
             "name a listener that the map has",
-        )),
+        ),
     }
 }

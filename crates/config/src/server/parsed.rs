@@ -15,7 +15,7 @@ use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};
 /// The part of a `server.properties` that concerns a controller quorum, as one release reads it.
 ///
 /// A configuration without `process.roles` belongs to a `ZooKeeper` cluster. Releases that support `ZooKeeper` accept
-/// it, so that a tool can report this. It has no roles.
+/// it, and `process_roles` is then empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServerConfig {
     /// The release that reads the configuration.
@@ -30,7 +30,7 @@ pub struct ServerConfig {
     pub metadata_log_dir: String,
     /// `listeners`, in the order of the file.
     pub listeners: Vec<Listener>,
-    /// `advertised.listeners`; `None` if the line is missing.
+    /// `advertised.listeners`; `None` if the property is not set.
     pub advertised_listeners: Option<Vec<Listener>>,
     /// `controller.listener.names`, in the order of the file. The first one is the default.
     pub controller_listener_names: Vec<String>,
@@ -47,11 +47,11 @@ pub struct ServerConfig {
     pub min_insync_replicas: i32,
     /// `unstable.feature.versions.enable`.
     pub unstable_feature_versions: UnstableFeatureVersions,
-    /// `inter.broker.protocol.version`; `None` if the line is missing. Only releases up to 3.9 use it.
+    /// `inter.broker.protocol.version`; `None` if the property is not set. Only releases up to 3.9 use it.
     pub inter_broker_protocol_version: Option<String>,
     /// `zookeeper.metadata.migration.enable`. Only releases up to 3.9 use it.
     pub zookeeper_migration: ZookeeperMigration,
-    /// All lines of the file. They include the default configuration of topics.
+    /// All properties of the file by key, including the default configuration of topics.
     pub lines: BTreeMap<String, String>,
 }
 
@@ -70,16 +70,17 @@ impl ServerConfig {
     }
 
     /// The reason why a process refuses to start, for settings that formatting does not check.
+    #[deprecated = "RENAME startup_error"]
     pub fn start_problem(&self) -> Option<String> {
         let log = &self.metadata_log;
         if log.segment_bytes < log.segment_min_bytes {
-            let (found, minimum) = (log.segment_bytes, log.segment_min_bytes);
+            let (size, minimum) = (log.segment_bytes, log.segment_min_bytes);
             return Some(format!(
-                "metadata.log.segment.bytes={found} is less than metadata.log.segment.min.bytes={minimum}"
+                "metadata.log.segment.bytes={size} is less than metadata.log.segment.min.bytes={minimum}"
             ));
         }
-        let mut times = self.quorum.times().into_iter();
-        if let Some((key, value)) = times.find(|(_, value)| *value < 0) {
+        let mut timing_settings = self.quorum.timing_settings().into_iter();
+        if let Some((key, value)) = timing_settings.find(|(_, value)| *value < 0) {
             return Some(format!("{key}={value} is negative"));
         }
         let mut ports = self.listeners.iter().map(|listener| listener.port);
@@ -103,9 +104,9 @@ impl ServerConfig {
         directories
     }
 
-    /// The listeners with which other nodes reach this controller, in the order of `controller.listener.names`. The
-    /// first existing value applies: the advertised listener; for a listener on all addresses, the result of
-    /// `unadvertised`; or the listener itself. A missing host means the host name of the machine.
+    /// The listeners at which other nodes reach this controller, in the order of `controller.listener.names`. An advertised
+    /// listener takes precedence over the bound one. `unadvertised` selects the address of a wildcard listener that is not
+    /// advertised. A missing host means the machine's host name.
     pub fn effective_advertised_controller_listeners(
         &self,
         unadvertised: UnadvertisedController,
@@ -116,15 +117,15 @@ impl ServerConfig {
             .filter(|listener| self.is_controller_listener(listener))
             .collect();
         for (index, name) in self.controller_listener_names.iter().enumerate() {
-            let named = |listener: &&Listener| listener.name.eq_ignore_ascii_case(name);
-            if let Some(listener) = advertised.iter().copied().find(named) {
+            let has_name = |listener: &&Listener| listener.name.eq_ignore_ascii_case(name);
+            if let Some(listener) = advertised.iter().copied().find(has_name) {
                 effective.push(listener.clone());
                 continue;
             }
-            let Some(listener) = self.controller_listeners().find(named) else {
+            let Some(listener) = self.controller_listeners().find(has_name) else {
                 continue;
             };
-            let own_voter = match unadvertised {
+            let voter_address = match unadvertised {
                 UnadvertisedController::AtItsVoterAddress
                     if index == 0 && listener.binds_everywhere() =>
                 {
@@ -134,7 +135,7 @@ impl ServerConfig {
                 | UnadvertisedController::AtMachineName
                 | UnadvertisedController::AsBound => None,
             };
-            effective.push(match own_voter {
+            effective.push(match voter_address {
                 Some(address) => Listener {
                     host: Some(address.host.clone()),
                     port: i32::from(address.port),
@@ -165,7 +166,7 @@ impl ServerConfig {
         self.controller_listener_names.contains(&listener.name)
     }
 
-    /// The name of the listener over which this broker replicates; `None` without that role.
+    /// The name of the listener over which this broker replicates; `None` if the node is not a broker.
     pub fn inter_broker_listener_name(&self) -> Option<String> {
         let keys = [
             "inter.broker.listener.name",
@@ -179,7 +180,7 @@ impl ServerConfig {
 
     /// The listener with this name, as the broker registers it.
     pub fn advertised_broker_listener(&self, name: &str) -> Option<&Listener> {
-        let mut all = self
+        let mut listeners = self
             .advertised_listeners
             .as_ref()
             .unwrap_or(&self.listeners)
@@ -189,15 +190,19 @@ impl ServerConfig {
                 .controller_listener_names
                 .iter()
                 .all(|other| other != name);
-        all.find(|listener| is_broker_listener && listener.name == name)
+        listeners.find(|listener| is_broker_listener && listener.name == name)
     }
 
     /// The settings with which a node connects to controllers. A broker has no listener of this name
     /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(crate) fn controller_channel(&self) -> Option<Listener> {
         let name = self.controller_listener_names.first()?;
-        if let Some(own) = self.listeners.iter().find(|own| own.name == *name) {
-            return Some(own.clone());
+        if let Some(listener) = self
+            .listeners
+            .iter()
+            .find(|listener| listener.name == *name)
+        {
+            return Some(listener.clone());
         }
         let map = self.lines.get(PROTOCOL_MAP).map_or("", String::as_str);
         let mut entries = map.split(',').filter_map(|entry| entry.split_once(':'));

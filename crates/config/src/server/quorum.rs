@@ -25,21 +25,23 @@ impl HostAndPort {
     /// Reads `host:port` or `[v6]:port`. `prefix` decides which text can precede it
     /// (4.4:clients/…/utils/Utils.java, `getHost`, `getPort`).
     fn parse(text: &str, prefix: HostPrefix) -> Option<Self> {
-        let (before, port) = text.rsplit_once(':')?;
+        let (host_part, port) = text.rsplit_once(':')?;
         if port.is_empty() || !port.bytes().all(|digit| digit.is_ascii_digit()) {
             return None;
         }
         let host = match prefix {
             HostPrefix::AnyText => {
-                let bare = before.strip_suffix(']').unwrap_or(before);
-                bare.rsplit(|character| !is_host_char(character)).next()?
+                let stripped = host_part.strip_suffix(']').unwrap_or(host_part);
+                stripped
+                    .rsplit(|character| !is_host_char(character))
+                    .next()?
             }
             HostPrefix::Protocol => {
                 let is_protocol = |name: &str| name.chars().all(|c| is_host_char(c) && c != ':');
-                let bare = before
+                let stripped = host_part
                     .split_once("://")
                     .filter(|(name, _)| is_protocol(name));
-                unbracketed_host(bare.map_or(before, |(_, address)| address))?
+                unbracketed_host(stripped.map_or(host_part, |(_, address)| address))?
             }
         };
         Some(HostAndPort {
@@ -72,7 +74,7 @@ pub(super) fn is_host_char(character: char) -> bool {
 }
 
 /// The static voters in the order of Kafka's map (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
-/// appears several times, its last address applies. An error contains the correct form of an entry.
+/// appears several times, its last address applies. The error describes the expected syntax.
 pub(super) fn voters(
     entries: Vec<String>,
     prefix: HostPrefix,
@@ -97,7 +99,7 @@ pub(super) fn voters(
         let id = NodeId(id);
         let index = *index_by_id.entry(id).or_insert(voters.len());
         match voters.get_mut(index) {
-            Some((_, earlier)) => *earlier = address,
+            Some((_, old_address)) => *old_address = address,
             None => voters.push((id, address)),
         }
     }
@@ -105,7 +107,7 @@ pub(super) fn voters(
     Ok(voters)
 }
 
-/// The bootstrap servers in the order of the file. An error contains the correct form of an entry.
+/// The bootstrap servers in the order of the file. The error describes the expected syntax.
 pub(super) fn bootstrap_servers(
     list: &[String],
     prefix: HostPrefix,

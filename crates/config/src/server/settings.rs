@@ -1,4 +1,4 @@
-//! Times, sizes and limits for the quorum and its log, with Kafka's defaults.
+//! Timeouts, sizes and limits for the quorum and its log, with Kafka's defaults.
 
 use super::values::Values;
 
@@ -10,7 +10,7 @@ pub enum AutoJoin {
     Enabled,
 }
 
-/// `controller.quorum.*` and other times of the quorum. Every field has the name of its key.
+/// `controller.quorum.*` and the broker heartbeat settings. Every field has the name of its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct QuorumSettings {
     /// `controller.quorum.election.timeout.ms`
@@ -45,7 +45,7 @@ impl QuorumSettings {
             append_linger_ms: int("controller.quorum.append.linger.ms"),
             request_timeout_ms: int("controller.quorum.request.timeout.ms"),
             retry_backoff_ms: int("controller.quorum.retry.backoff.ms"),
-            auto_join: values.either(
+            auto_join: values.select_by_flag(
                 "controller.quorum.auto.join.enable",
                 AutoJoin::Disabled,
                 AutoJoin::Enabled,
@@ -58,8 +58,8 @@ impl QuorumSettings {
         }
     }
 
-    /// The settings that a process checks at its start. It refuses negative values.
-    pub(super) fn times(&self) -> [(&'static str, i32); 6] {
+    /// The (key, value) pairs that must not be negative at startup.
+    pub(super) fn timing_settings(&self) -> [(&'static str, i32); 6] {
         [
             (
                 "controller.quorum.election.timeout.ms",
@@ -147,7 +147,7 @@ impl TopicSettings {
         TopicSettings {
             default_replication_factor: values.int("default.replication.factor", 1),
             num_partitions: values.int("num.partitions", 1),
-            auto_leader_rebalance: values.either(
+            auto_leader_rebalance: values.select_by_flag(
                 "auto.leader.rebalance.enable",
                 LeaderRebalance::Disabled,
                 LeaderRebalance::Enabled,

@@ -3,7 +3,7 @@ use releases::config::UnadvertisedController;
 
 use super::*;
 
-const STATIC: &str = "process.roles=controller
+const STATIC_CONFIG: &str = "process.roles=controller
 node.id=1
 controller.listener.names=CONTROLLER
 listeners=CONTROLLER://127.0.0.1:19093
@@ -19,14 +19,14 @@ fn read(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
     ServerConfig::parse(&release.rules(), lines)
 }
 
-/// [`STATIC`] with additional lines. A later line replaces an earlier one with the same key.
+/// [`STATIC_CONFIG`] with additional lines. A later line replaces an earlier one with the same key.
 fn parse_with(lines: &str) -> Result<ServerConfig, ConfigError> {
-    parse(&format!("{STATIC}\n{lines}"))
+    parse(&format!("{STATIC_CONFIG}\n{lines}"))
 }
 
 #[test]
-fn a_static_controller() {
-    let config = parse(STATIC).unwrap();
+fn parses_a_static_controller() {
+    let config = parse(STATIC_CONFIG).unwrap();
     assert_eq!(config.process_roles, [ProcessRole::Controller]);
     assert_eq!(config.node_id, NodeId(1));
     assert_eq!(config.metadata_log_dir, "/k/data");
@@ -76,8 +76,8 @@ fn a_wildcard_listener_is_advertised_at_its_voter_address() {
 }
 
 #[test]
-fn broker_id_stands_in_for_node_id() {
-    let lines = STATIC.replace("node.id", "broker.id");
+fn broker_id_is_a_synonym_of_node_id() {
+    let lines = STATIC_CONFIG.replace("node.id", "broker.id");
     assert_eq!(parse(&lines).unwrap().node_id, NodeId(1));
     assert_eq!(
         parse_with("broker.id=2").unwrap_err(),
@@ -101,7 +101,7 @@ fn a_configuration_for_zookeeper_has_no_roles() {
 }
 
 #[test]
-fn refusals_say_what_is_wrong() {
+fn errors_describe_the_invalid_setting() {
     for (lines, expected) in [
         ("process.roles=server", "a list of broker, controller"),
         ("node.id=-1", "node.id=-1: expected at least 0"),
@@ -182,14 +182,14 @@ fn refusals_say_what_is_wrong() {
             "log.roll.hours=0",
         ),
     ] {
-        let found = parse_with(lines).expect_err(lines).to_string();
-        assert!(found.contains(expected), "{lines}: {found}");
+        let message = parse_with(lines).expect_err(lines).to_string();
+        assert!(message.contains(expected), "{lines}: {message}");
     }
 }
 
 #[test]
 fn validation_differs_between_releases() {
-    let lines = |extra_lines: &str| format!("{STATIC}\n{extra_lines}");
+    let lines = |extra_lines: &str| format!("{STATIC_CONFIG}\n{extra_lines}");
     for (extra_lines, first, last) in [
         (
             "process.roles=controller,controller",
@@ -232,18 +232,22 @@ fn validation_differs_between_releases() {
 
 #[test]
 fn startup_checks_more_than_formatting() {
-    let old =
-        |extra_lines: &str| read(Release::V4_0_2, &format!("{STATIC}\n{extra_lines}")).unwrap();
-    assert_eq!(old("").start_problem(), None);
+    let parse_4_0 = |extra_lines: &str| {
+        read(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
+    };
+    assert_eq!(parse_4_0("").start_problem(), None);
     for extra_lines in [
         "metadata.log.segment.bytes=100",
         "controller.quorum.fetch.timeout.ms=-1",
         "listeners=CONTROLLER://:70000",
     ] {
-        assert!(old(extra_lines).start_problem().is_some(), "{extra_lines}");
+        assert!(
+            parse_4_0(extra_lines).start_problem().is_some(),
+            "{extra_lines}"
+        );
     }
     let small = "metadata.log.segment.bytes=100\nmetadata.log.segment.min.bytes=100";
-    assert_eq!(old(small).start_problem(), None);
+    assert_eq!(parse_4_0(small).start_problem(), None);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Relations between several lines of a configuration, in Kafka's order
+//! Validates the constraints between properties, in Kafka's order
 //! (4.4:core/src/main/scala/kafka/server/KafkaConfig.scala, `validateValues`, and the earlier checks of its
 //! constructor).
 
@@ -9,8 +9,8 @@ use releases::config::{
     WildcardControllerListener, ZooKeeperServer,
 };
 
-use super::error::{bad_entry, inconsistent};
-use super::listeners::{self, Listener, controller_names, inter_broker_listener, normalised};
+use super::error::{invalid_value, reject, reject_entry};
+use super::listeners::{self, Listener, controller_names, inter_broker_listener, normalize_name};
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
 
@@ -18,7 +18,7 @@ const VERSION: &str = "inter.broker.protocol.version";
 const CONTROL_PLANE: &str = "control.plane.listener.name";
 
 /// Early start listeners must be in `listeners`.
-pub(super) fn early_start_listeners(
+pub(super) fn check_early_start_listeners(
     values: &Values,
     listeners: &[Listener],
 ) -> Result<(), ConfigError> {
@@ -29,18 +29,14 @@ pub(super) fn early_start_listeners(
     let names = text.split(',').map(trim).filter(|name| !name.is_empty());
     for name in names {
         if !listeners.iter().any(|listener| listener.name == name) {
-            return Err(ConfigError::Value {
-                key: KEY.to_owned(),
-                found: name.to_owned(),
-                expected: "names of listeners".to_owned(),
-            });
+            return Err(invalid_value(KEY, name, "names of listeners"));
         }
     }
     Ok(())
 }
 
 /// The classic protocol cannot be disabled. The new protocol does not work in a `ZooKeeper` cluster.
-pub(super) fn rebalance_protocols(
+pub(super) fn check_rebalance_protocols(
     values: &Values,
     roles: &[ProcessRole],
 ) -> Result<(), ConfigError> {
@@ -55,11 +51,11 @@ pub(super) fn rebalance_protocols(
     };
     let is_zookeeper = roles.is_empty() && values.rules.zookeeper_server == ZooKeeperServer::Known;
     if !has("classic") || (is_zookeeper && has("consumer")) {
-        return Err(ConfigError::Value {
-            key: KEY.to_owned(),
-            found: protocols.join(","),
-            expected: "classic among them, and consumer only where process.roles is set".to_owned(),
-        });
+        return Err(invalid_value(
+            KEY,
+            &protocols.join(","),
+            "classic among them, and consumer only where process.roles is set",
+        ));
     }
     Ok(())
 }
@@ -71,22 +67,22 @@ pub(super) fn check_zookeeper_settings(
     roles: &[ProcessRole],
     id: i32,
 ) -> Result<(), ConfigError> {
-    let migrates = values.is_enabled("zookeeper.metadata.migration.enable");
+    let is_migrating = values.is_enabled("zookeeper.metadata.migration.enable");
     let has_zookeeper = values.text("zookeeper.connect").is_some();
     if !roles.is_empty() {
         if id < 0 {
             return Err(ConfigError::Missing { key: "node.id" });
         }
-        if let Some(found) = values.entries.get(VERSION)
-            && table.metadata_version_named(trim(found)).is_none()
+        if let Some(version) = values.entries.get(VERSION)
+            && table.metadata_version_named(trim(version)).is_none()
         {
-            return Err(ConfigError::Value {
-                key: VERSION.to_owned(),
-                found: found.clone(),
-                expected: "a version of KRaft, 3.0-IV1 or later".to_owned(),
-            });
+            return Err(invalid_value(
+                VERSION,
+                version,
+                "a version of KRaft, 3.0-IV1 or later",
+            ));
         }
-        if migrates && !has_zookeeper {
+        if is_migrating && !has_zookeeper {
             return Err(ConfigError::Missing {
                 key: "zookeeper.connect",
             });
@@ -98,15 +94,15 @@ pub(super) fn check_zookeeper_settings(
             key: "zookeeper.connect",
         });
     }
-    let generates = values.is_enabled("broker.id.generation.enable");
+    let generates_ids = values.is_enabled("broker.id.generation.enable");
     let max_id = values.int("reserved.broker.max.id", i32::MAX);
-    let range = match (generates, migrates) {
+    let range = match (generates_ids, is_migrating) {
         (true, false) => -1..=max_id,
         (true, true) => 0..=max_id,
         (false, _) => 0..=i32::MAX,
     };
     if !range.contains(&id) {
-        return inconsistent(
+        return reject(
             format!("broker.id={id}"),
             "it must be an id that broker.id.generation.enable and reserved.broker.max.id allow",
         );
@@ -122,7 +118,7 @@ pub(super) fn validate(
     let controller = config.has_role(ProcessRole::Controller);
     let broker = config.has_role(ProcessRole::Broker);
     let unadvertised = rules.config.unadvertised_controller;
-    tiered_storage(config, values)?;
+    check_tiered_storage(config, values)?;
     if (controller || broker) && rules.config.quorum_addresses == QuorumAddresses::StaticVoters {
         check_static_voters(config)?;
     }
@@ -133,17 +129,17 @@ pub(super) fn validate(
         return Err(ConfigError::NoQuorum);
     }
     if let (true, Some(name)) = (controller || broker, values.text(CONTROL_PLANE)) {
-        normalised(CONTROL_PLANE, name)?;
-        return inconsistent(
+        normalize_name(CONTROL_PLANE, name)?;
+        return reject(
             format!("{CONTROL_PLANE} is set"),
             "leave it out where process.roles is set",
         );
     }
     if controller {
         for name in &config.controller_listener_names {
-            normalised("controller.listener.names", name)?;
+            normalize_name("controller.listener.names", name)?;
         }
-        routable_voters(config, unadvertised)?;
+        check_routable_voters(config, unadvertised)?;
     }
     match (controller, broker) {
         (false, false) => check_zookeeper_listeners(config, values)?,
@@ -167,18 +163,18 @@ pub(super) fn validate(
     if broker || is_zookeeper {
         check_broker_listeners(config, values, &advertised)?;
     }
-    routable_listeners(config, rules, &advertised)?;
-    limits::sasl(values)?;
-    limits::connections(values)
+    check_routable_listeners(config, rules, &advertised)?;
+    limits::check_sasl(values)?;
+    limits::check_connections(values)
 }
 
-fn tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+fn check_tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     const KEY: &str = "remote.log.storage.system.enable";
     if values.rules.tiered_log_dirs == TieredLogDirs::One
         && values.is_enabled(KEY)
         && config.log_dirs.len() > 1
     {
-        return inconsistent(
+        return reject(
             format!("{KEY} is set with several log directories"),
             "keep one directory, or use Kafka 3.8 or later",
         );
@@ -190,7 +186,7 @@ fn tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigEr
 fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     let release = config.release;
     if config.quorum_voters.is_empty() {
-        return inconsistent(
+        return reject(
             format!(
                 "{} is not set, but Kafka {release} has no dynamic quorums",
                 quorum::VOTERS
@@ -202,7 +198,7 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
         return Ok(());
     };
     if !config.has_role(ProcessRole::Broker) {
-        return inconsistent(
+        return reject(
             format!(
                 "advertised.listeners is set for process.roles=controller, which Kafka {release} refuses"
             ),
@@ -214,7 +210,7 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
         .iter()
         .find(|listener| names.contains(&listener.name))
     {
-        Some(Listener { name, .. }) => bad_entry(
+        Some(Listener { name, .. }) => reject_entry(
             "advertised.listeners",
             &format!("the controller listener {name}, which Kafka {release} refuses"),
             "leave that listener out before Kafka 3.9",
@@ -224,7 +220,7 @@ fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
 }
 
 /// No listener may be advertised at 0.0.0.0.
-fn routable_listeners(
+fn check_routable_listeners(
     config: &ServerConfig,
     rules: &Rules,
     broker_listeners: &[&Listener],
@@ -238,8 +234,8 @@ fn routable_listeners(
         .chain(&advertised)
         .any(is_wildcard)
     {
-        return inconsistent(
-            "a listener would be advertised at 0.0.0.0, which no one can connect to".to_owned(),
+        return reject(
+            "a listener would be advertised at 0.0.0.0, which no one can connect to",
             "set advertised.listeners to an address that others reach",
         );
     }
@@ -249,7 +245,7 @@ fn routable_listeners(
             .into_iter()
             .find(is_wildcard)
     {
-        return inconsistent(
+        return reject(
             format!(
                 "the controller listener {name} is bound to 0.0.0.0 and is not in advertised.listeners (KAFKA-18281)"
             ),
@@ -274,8 +270,8 @@ fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(
         };
     }
     if !config.controller_listener_names.is_empty() && values.is_set("zookeeper.connect") {
-        return inconsistent(
-            "controller.listener.names is set without process.roles".to_owned(),
+        return reject(
+            "controller.listener.names is set without process.roles",
             "leave it out, or set process.roles",
         );
     }
@@ -288,11 +284,11 @@ fn check_controller(
 ) -> Result<(), ConfigError> {
     let (id, voters) = (config.node_id, &config.quorum_voters);
     if !voters.is_empty() && config.quorum_voter(id).is_none() {
-        return inconsistent(
+        return reject(
             format!(
                 "process.roles contains controller, but node {id} is not in {}={}",
                 quorum::VOTERS,
-                ids(config)
+                voter_ids(config)
             ),
             "add the node to controller.quorum.voters, or correct node.id",
         );
@@ -301,7 +297,7 @@ fn check_controller(
         .effective_advertised_controller_listeners(unadvertised)
         .is_empty()
     {
-        return bad_entry(
+        return reject_entry(
             "controller.listener.names",
             "no listener",
             "name at least one of listeners",
@@ -313,7 +309,7 @@ fn check_controller(
             .iter()
             .any(|listener| listener.name == *name)
         {
-            return bad_entry(
+            return reject_entry(
                 "controller.listener.names",
                 &format!("{name}, which is not among listeners"),
                 "name only listeners of this controller",
@@ -324,7 +320,7 @@ fn check_controller(
 }
 
 /// Checks the addresses of the voters, but only if one of them will be advertised.
-fn routable_voters(
+fn check_routable_voters(
     config: &ServerConfig,
     unadvertised: UnadvertisedController,
 ) -> Result<(), ConfigError> {
@@ -341,7 +337,7 @@ fn routable_voters(
         && listener.is_some_and(Listener::binds_everywhere);
     let mut voters = config.quorum_voters.iter();
     if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
-        return bad_entry(
+        return reject_entry(
             "controller.quorum.voters",
             "0.0.0.0",
             "name an address that others reach",
@@ -358,7 +354,7 @@ fn check_controller_only(
 ) -> Result<(), ConfigError> {
     let listeners = config.effective_advertised_controller_listeners(unadvertised);
     if listeners.len() != config.listeners.len() {
-        return bad_entry(
+        return reject_entry(
             "process.roles=controller, but listeners",
             "one that is not in controller.listener.names",
             "a controller has no listeners but those",
@@ -374,7 +370,7 @@ fn check_controller_only(
             if !config.controller_listener_names.contains(&name) {
                 return Ok(());
             }
-            inconsistent(
+            reject(
                 format!("inter.broker.listener.name={name} is in controller.listener.names"),
                 "leave it out where process.roles=controller",
             )
@@ -385,11 +381,11 @@ fn check_controller_only(
 fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     let id = config.node_id;
     if config.quorum_voter(id).is_some() {
-        return inconsistent(
+        return reject(
             format!(
                 "process.roles=broker, but node {id} is in {}={}",
                 quorum::VOTERS,
-                ids(config)
+                voter_ids(config)
             ),
             "give the broker an id of its own, or add the controller role",
         );
@@ -400,7 +396,7 @@ fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), Confi
         });
     }
     if config.controller_listeners().next().is_some() {
-        return bad_entry(
+        return reject_entry(
             "process.roles=broker, but listeners",
             "one of controller.listener.names",
             "a broker does not listen as a controller",
@@ -408,17 +404,17 @@ fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), Confi
     }
     let protocols = listeners::protocols(values, &config.process_roles)?;
     for name in controller_names(values) {
-        let name = normalised("controller.listener.names", &name)?;
+        let name = normalize_name("controller.listener.names", &name)?;
         if !protocols.contains_key(&name) {
-            return inconsistent(
+            return reject(
                 format!("listener.security.protocol.map has no {name}"),
                 "add the controllers' listeners to the map",
             );
         }
     }
     if values.is_enabled("controller.quorum.auto.join.enable") {
-        return inconsistent(
-            "controller.quorum.auto.join.enable is set for process.roles=broker".to_owned(),
+        return reject(
+            "controller.quorum.auto.join.enable is set for process.roles=broker",
             "a broker does not join the voters",
         );
     }
@@ -431,9 +427,8 @@ fn check_broker_listeners(
     advertised: &[&Listener],
 ) -> Result<(), ConfigError> {
     if advertised.is_empty() {
-        return inconsistent(
-            "process.roles contains broker, but every listener is in controller.listener.names"
-                .to_owned(),
+        return reject(
+            "process.roles contains broker, but every listener is in controller.listener.names",
             "a broker needs a listener for brokers and clients",
         );
     }
@@ -442,14 +437,14 @@ fn check_broker_listeners(
         .iter()
         .any(|listener| listener.name == inter_broker)
     {
-        return inconsistent(
+        return reject(
             format!("the listener between brokers is {inter_broker}, which is not advertised"),
             "set inter.broker.listener.name to a listener that is",
         );
     }
     let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
     if let Some(listener) = advertised.iter().find(|listener| !is_bound(&listener.name)) {
-        return bad_entry(
+        return reject_entry(
             "advertised.listeners",
             &format!("{}, which is not among listeners", listener.name),
             "advertise only what listens",
@@ -459,7 +454,7 @@ fn check_broker_listeners(
     let is_known = |dir: &String| config.log_dirs.contains(dir);
     let has_wildcard = cordoned.iter().any(|dir| dir == "*");
     if cordoned != ["*"] && (has_wildcard || !cordoned.iter().all(is_known)) {
-        return inconsistent(
+        return reject(
             format!("cordoned.log.dirs={}", cordoned.join(",")),
             "it must be `*` alone, or directories of log.dirs",
         );
@@ -467,11 +462,11 @@ fn check_broker_listeners(
     Ok(())
 }
 
-fn ids(config: &ServerConfig) -> String {
-    let ids: Vec<String> = config
+fn voter_ids(config: &ServerConfig) -> String {
+    let voter_ids: Vec<String> = config
         .quorum_voters
         .iter()
         .map(|(id, _)| id.to_string())
         .collect();
-    format!("{{{}}}", ids.join(", "))
+    format!("{{{}}}", voter_ids.join(", "))
 }

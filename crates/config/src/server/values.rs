@@ -7,7 +7,7 @@ use records::feature::{FeatureTable, Line};
 use releases::definitions::{Comparison, Default, Definition, Relation, Valid, ValueKind};
 use releases::{ConfigRules, Definitions};
 
-use super::error::abbreviate;
+use super::error::{abbreviate, invalid_value};
 use super::{ConfigError, quorum};
 use crate::whole_number;
 
@@ -17,14 +17,14 @@ pub const MAX_ITEMS: usize = 1000;
 /// The lines of a configuration by key. If a key appears several times, the last line applies.
 pub(crate) type Entries = BTreeMap<String, String>;
 
-/// The lines of the file, and the defaults for missing lines.
+/// Typed access to the configured properties, with the release's defaults for the missing ones.
 pub(super) struct Values<'a> {
     pub(super) definitions: &'static Definitions,
     pub(super) rules: &'a ConfigRules,
     pub(super) entries: &'a Entries,
 }
 
-/// Removes the characters that Java's `String.trim` removes: all up to and including the blank.
+/// Removes the characters that Java's `String.trim` removes: all code points up to U+0020.
 pub(super) fn trim(text: &str) -> &str {
     text.trim_matches(|character| character <= ' ')
 }
@@ -77,15 +77,10 @@ impl Values<'_> {
                 });
             }
         }
-        let given = self.entries.iter().filter_map(|(key, value)| {
+        let invalid = self.entries.iter().filter_map(|(key, value)| {
             let (position, definition) = self.definitions.get(key)?;
-            let expected = problem(definition, value, self)?;
-            let (key, found) = (key.clone(), shown(definition, value));
-            let error = ConfigError::Value {
-                key,
-                found,
-                expected,
-            };
+            let expected = value_error(definition, value, self)?;
+            let error = invalid_value(key, &display_value(definition, value), &expected);
             Some((position, error))
         });
         let missing = self
@@ -96,7 +91,7 @@ impl Values<'_> {
                 let is_missing = !self.entries.contains_key(key);
                 is_missing.then_some((position, ConfigError::Missing { key }))
             });
-        match given.chain(missing).min_by_key(|(position, _)| *position) {
+        match invalid.chain(missing).min_by_key(|(position, _)| *position) {
             Some((_, error)) => Err(error),
             None => Ok(()),
         }
@@ -104,8 +99,8 @@ impl Values<'_> {
 
     /// Checks the constraints between properties, for keys that start with one of `prefixes`.
     pub(super) fn check_relations(&self, prefixes: &[&str]) -> Result<(), ConfigError> {
-        let given = self.entries.keys().map(String::as_str);
-        for relation in self.definitions.relations(given) {
+        let keys = self.entries.keys().map(String::as_str);
+        for relation in self.definitions.relations(keys) {
             let mut prefixes = prefixes.iter();
             let applies = prefixes.any(|prefix| relation.left.starts_with(prefix));
             if applies && !self.relation_holds(relation) {
@@ -185,7 +180,7 @@ impl Values<'_> {
             .is_some_and(|text| text.eq_ignore_ascii_case("true"))
     }
 
-    pub(super) fn either<T>(&self, key: &str, off: T, on: T) -> T {
+    pub(super) fn select_by_flag<T>(&self, key: &str, off: T, on: T) -> T {
         if self.is_enabled(key) { on } else { off }
     }
 
@@ -214,17 +209,17 @@ impl Values<'_> {
         let text = self.text(key).unwrap_or("");
         let mut pairs: Vec<(String, String)> = Vec::new();
         // Java's `split` removes empty items only at the end.
-        let mut found: Vec<&str> = items(text).collect();
-        while found.last().is_some_and(|item| item.is_empty()) {
-            found.pop();
+        let mut entries: Vec<&str> = items(text).collect();
+        while entries.last().is_some_and(|item| item.is_empty()) {
+            entries.pop();
         }
-        for item in found {
+        for item in entries {
             let Some((name, value)) = item.rsplit_once(':') else {
-                return Err(ConfigError::Value {
-                    key: key.to_owned(),
-                    found: abbreviate(item),
-                    expected: "NAME:VALUE, and more after commas".to_owned(),
-                });
+                return Err(invalid_value(
+                    key,
+                    &abbreviate(item),
+                    "NAME:VALUE, and more after commas",
+                ));
             };
             pairs.push((trim(name).to_owned(), trim(value).to_owned()));
         }
@@ -237,7 +232,7 @@ impl Values<'_> {
 }
 
 /// The value for an error message. Secrets are hidden.
-fn shown(definition: &Definition, value: &str) -> String {
+fn display_value(definition: &Definition, value: &str) -> String {
     match definition.kind {
         ValueKind::Password => "(hidden)".to_owned(),
         _ => abbreviate(value),
@@ -245,7 +240,7 @@ fn shown(definition: &Definition, value: &str) -> String {
 }
 
 /// Describes what the key expects; `None` if `value` is valid.
-fn problem(definition: &Definition, value: &str, values: &Values) -> Option<String> {
+fn value_error(definition: &Definition, value: &str, values: &Values) -> Option<String> {
     let text = trim(value);
     let type_error = match definition.kind {
         ValueKind::Boolean => {
@@ -276,15 +271,15 @@ fn describe_integer(bits: u8) -> String {
 
 /// Reads a decimal number like `Double.parseDouble`.
 fn decimal(text: &str) -> Option<f64> {
-    let bare = text.strip_prefix(['+', '-']).unwrap_or(text);
-    let lower = bare.to_ascii_lowercase();
+    let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
+    let lower = unsigned.to_ascii_lowercase();
     if let Some(hexadecimal) = lower.strip_prefix("0x") {
         return hexadecimal_number(hexadecimal, text.starts_with('-'));
     }
-    if ["NaN", "Infinity"].contains(&bare) {
+    if ["NaN", "Infinity"].contains(&unsigned) {
         return text.parse().ok();
     }
-    if bare.starts_with(char::is_alphabetic) {
+    if unsigned.starts_with(char::is_alphabetic) {
         return None;
     }
     let text = text.strip_suffix(['f', 'F', 'd', 'D']).unwrap_or(text);
@@ -305,8 +300,8 @@ fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
     for digit in whole.chars().chain(fraction.chars()) {
         value = value * 16.0 + f64::from(digit.to_digit(16)?);
     }
-    let bare = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
-    if bare.is_empty() || !bare.bytes().all(|digit| digit.is_ascii_digit()) {
+    let unsigned = exponent.strip_prefix(['+', '-']).unwrap_or(exponent);
+    if unsigned.is_empty() || !unsigned.bytes().all(|digit| digit.is_ascii_digit()) {
         return None;
     }
     let saturated = if exponent.starts_with('-') {
@@ -326,51 +321,60 @@ fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
 }
 
 fn validator_error(definition: &Definition, text: &str, values: &Values) -> Option<String> {
-    let one_of = |words: &[&str]| format!("one of {}", words.join(", "));
+    let one_of = |allowed: &[&str]| format!("one of {}", allowed.join(", "));
     match &definition.valid {
         Valid::Any => None,
-        Valid::Whole { min, max, also } => {
+        Valid::Whole {
+            min,
+            max,
+            also: exception,
+        } => {
             let number: i64 = whole_number(text)?;
-            let is_valid = (*min..=*max).contains(&number) || *also == Some(number);
-            let also = also.map_or_else(String::new, |also| format!(", or {also}"));
-            let to = if *max == i64::MAX {
+            let is_valid = (*min..=*max).contains(&number) || *exception == Some(number);
+            let alternative = exception.map_or_else(String::new, |value| format!(", or {value}"));
+            let upper_bound = if *max == i64::MAX {
                 String::new()
             } else {
                 format!(", at most {max}")
             };
-            (!is_valid).then(|| format!("at least {min}{to}{also}"))
+            (!is_valid).then(|| format!("at least {min}{upper_bound}{alternative}"))
         }
         Valid::Decimal { min, max } => {
             let number = decimal(text)?;
-            // Kafka checks whether the number is outside the range. NaN is not.
+            // As in Kafka, NaN is accepted, because both comparisons are false.
             let is_outside = number < *min || number > *max;
             is_outside.then(|| format!("a number from {min} to {max}"))
         }
         Valid::NonEmpty => text
             .is_empty()
             .then(|| "a text that is not empty".to_owned()),
-        Valid::OneOf(words) => (!words.contains(&text)).then(|| one_of(words)),
-        Valid::OneOfAnyCase(words) => {
-            let is_word = words.iter().any(|word| word.eq_ignore_ascii_case(text));
-            (!is_word).then(|| one_of(words))
+        Valid::OneOf(allowed) => (!allowed.contains(&text)).then(|| one_of(allowed)),
+        Valid::OneOfAnyCase(allowed) => {
+            let is_allowed = allowed
+                .iter()
+                .any(|choice| choice.eq_ignore_ascii_case(text));
+            (!is_allowed).then(|| one_of(allowed))
         }
-        Valid::ListOf(words) => {
-            let is_known = |item: &str| words.contains(&item);
+        Valid::ListOf(allowed) => {
+            let is_known = |item: &str| allowed.contains(&item);
             let is_valid = text.is_empty() || items(text).all(is_known);
-            (!is_valid).then(|| format!("a list of {}", words.join(", ")))
+            (!is_valid).then(|| format!("a list of {}", allowed.join(", ")))
         }
-        Valid::Distinct { words, needs_item } => {
+        Valid::Distinct {
+            words: allowed,
+            needs_item,
+        } => {
             let is_known =
-                |item: &str| !item.is_empty() && (words.is_empty() || words.contains(&item));
+                |item: &str| !item.is_empty() && (allowed.is_empty() || allowed.contains(&item));
             let is_valid = if text.is_empty() {
                 !needs_item
             } else {
                 items(text).all(is_known)
             };
-            let choices = if words.is_empty() {
+            let choices = if allowed.is_empty() {
                 String::new()
             } else {
-                format!(" of {}", words.join(", "))
+                format!(" of {}", allowed.join(", "))
             };
             (!is_valid).then(|| format!("a list{choices} without empty items"))
         }

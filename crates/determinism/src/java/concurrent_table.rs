@@ -5,7 +5,7 @@ const DEFAULT_BUCKETS: usize = 16;
 const MAX_BUCKET_LEN: usize = 8;
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
-/// The iteration order of a `ConcurrentHashMap` that only one thread fills. It goes from bucket to bucket. The table
+/// Models the iteration order of a `ConcurrentHashMap` that only one thread fills. The table
 /// never shrinks.
 ///
 /// As in [`HashTable`](super::HashTable), buckets that Java converts to trees are not modelled.
@@ -27,7 +27,7 @@ impl<T> ConcurrentTable<T> {
     /// An empty table, like `new ConcurrentHashMap<>()`. `java.util.Properties` uses the same kind of table.
     pub fn new() -> Self {
         ConcurrentTable {
-            buckets: empty(DEFAULT_BUCKETS),
+            buckets: empty_buckets(DEFAULT_BUCKETS),
             entries: 0,
         }
     }
@@ -40,8 +40,8 @@ impl<T> ConcurrentTable<T> {
         let buckets = self.buckets.len();
         if self.buckets[slot].len() > MAX_BUCKET_LEN && buckets < MIN_BUCKETS_WITH_TREES {
             // `tryPresize(2n)` reserves space for 3n + 1 entries.
-            let wanted = (buckets * 3 + 1).next_power_of_two();
-            while self.buckets.len() * 3 / 4 < wanted {
+            let min_threshold = (buckets * 3 + 1).next_power_of_two();
+            while self.buckets.len() * 3 / 4 < min_threshold {
                 self.double();
             }
         }
@@ -73,18 +73,18 @@ impl<T> ConcurrentTable<T> {
     /// The entries before them are inserted at the front one by one, which reverses their order.
     fn double(&mut self) {
         let half = self.buckets.len();
-        let mut doubled = empty(half * 2);
+        let mut doubled = empty_buckets(half * 2);
         for entries in std::mem::take(&mut self.buckets) {
             let Some((last, _)) = entries.last() else {
                 continue;
             };
             let last = bucket(*last, half * 2);
-            let before = entries
+            let last_other_index = entries
                 .iter()
                 .rposition(|(hash, _)| bucket(*hash, half * 2) != last);
-            let run = before.map_or(0, |index| index + 1);
+            let last_run_start = last_other_index.map_or(0, |index| index + 1);
             let mut entries = entries.into_iter();
-            let front: Vec<(i32, T)> = entries.by_ref().take(run).collect();
+            let front: Vec<(i32, T)> = entries.by_ref().take(last_run_start).collect();
             for (hash, item) in front.into_iter().rev() {
                 doubled[bucket(hash, half * 2)].push((hash, item));
             }
@@ -94,6 +94,6 @@ impl<T> ConcurrentTable<T> {
     }
 }
 
-fn empty<T>(buckets: usize) -> Vec<Vec<(i32, T)>> {
+fn empty_buckets<T>(buckets: usize) -> Vec<Vec<(i32, T)>> {
     std::iter::repeat_with(Vec::new).take(buckets).collect()
 }

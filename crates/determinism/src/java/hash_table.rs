@@ -7,7 +7,7 @@ const MAX_BUCKET_LEN: usize = 8;
 /// In a table with at least this many buckets, a long bucket becomes a tree instead.
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
-/// The size of a `HashMap` or `HashSet`. It decides the iteration order. A table never shrinks.
+/// The bucket count of a Java `HashMap` or `HashSet`, which determines the iteration order. A table never shrinks.
 ///
 /// In tables with at least 64 buckets, Java converts buckets with nine or more entries to trees, which have another
 /// iteration order. This is not modelled: such buckets keep the order of insertion here.
@@ -55,6 +55,7 @@ impl HashTable {
 
     /// The table after it has grown to hold `entries` entries.
     #[must_use]
+    #[deprecated = "RENAME grown_to_fit"]
     pub fn holding(mut self, entries: usize) -> Self {
         while entries > self.buckets * 3 / 4 {
             self.buckets *= 2;
@@ -64,7 +65,7 @@ impl HashTable {
 
     /// Sorts items by the iteration order of the table. The input must be in the order of insertion.
     pub fn sort<T>(self, items: &mut [T], hash: impl Fn(&T) -> i32) {
-        let table = self.filled(items, &hash);
+        let table = self.after_inserting(items, &hash);
         let key = |item: &T| bucket(hash(item), table.buckets);
         // Most calls have a few items, for which the cache of keys would be the only allocation.
         if items.len() <= MAX_BUCKET_LEN {
@@ -76,7 +77,7 @@ impl HashTable {
 
     /// The table after the items were inserted. It grows when it is three quarters full, and when a bucket becomes
     /// too long.
-    fn filled<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
+    fn after_inserting<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
         if items.len() <= MAX_BUCKET_LEN {
             return self.holding(items.len());
         }

@@ -1,7 +1,7 @@
 /// Sorts items by the iteration order of `Set.of(…)`. The input must be in the order of insertion. The keys of
 /// `Map.of(…)` have the same order.
 ///
-/// In each process, Java begins at another position and iterates in another direction. This function uses the order
+/// Java randomizes the start position and the direction in each process. This function uses the order
 /// of a process that begins at the end of the table and goes backwards. One or two items keep their order.
 ///
 /// Source: `java.util.ImmutableCollections` of Java 17, `SetN` and `MapN`.
@@ -12,11 +12,11 @@ pub fn sort_as_immutable_set<T>(items: &mut Vec<T>, hash: impl Fn(&T) -> i32) {
     let mut table: Vec<Option<T>> = Vec::new();
     table.resize_with(items.len() * 2, || None);
     for item in items.drain(..) {
-        let mut at = hash(&item).rem_euclid(table.len() as i32) as usize;
-        while table[at].is_some() {
-            at = (at + 1) % table.len();
+        let mut slot = hash(&item).rem_euclid(table.len() as i32) as usize;
+        while table[slot].is_some() {
+            slot = (slot + 1) % table.len();
         }
-        table[at] = Some(item);
+        table[slot] = Some(item);
     }
     items.extend(table.into_iter().rev().flatten());
 }

@@ -9,8 +9,8 @@ fn put(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
 }
 
 fn read_all(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
-    let reading = read_tree(disk, root, &mut Budget::default(), &mut |_| Want::Whole).unwrap();
-    let (files, not_read) = reading.parts();
+    let contents = read_tree(disk, root, &mut Budget::default(), &mut |_| Want::Whole).unwrap();
+    let (files, not_read) = contents.parts();
     let names = files.into_iter().map(|file| file.path).collect();
     (names, not_read.iter().map(ToString::to_string).collect())
 }
@@ -21,22 +21,22 @@ fn selected_entries_are_read() {
     for path in ["r/a", "r/d/b", "r/d/c", "r/x/y"] {
         put(&mut disk, path, b"12");
     }
-    let mut want = |candidate: &Candidate| match candidate.path {
+    let mut policy = |candidate: &Candidate| match candidate.path {
         "x" => Want::Nothing,
         "d/c" => Want::Name,
         "a" => Want::File,
         _ => Want::Whole,
     };
-    let reading = read_tree(&mut disk, "r", &mut Budget::default(), &mut want).unwrap();
-    let files = reading.whole().unwrap();
-    let found: Vec<(&str, bool)> = files
+    let contents = read_tree(&mut disk, "r", &mut Budget::default(), &mut policy).unwrap();
+    let files = contents.whole().unwrap();
+    let actual: Vec<(&str, bool)> = files
         .iter()
         .map(|file| (file.path.as_str(), file.content.is_some()))
         .collect();
-    assert_eq!(found, [("a", true), ("d/b", true), ("d/c", false)]);
-    let mut want = |_: &Candidate| Want::File;
-    let reading = read_tree(&mut disk, "r", &mut Budget::default(), &mut want).unwrap();
-    assert_eq!(reading.whole().unwrap_err().len(), 2);
+    assert_eq!(actual, [("a", true), ("d/b", true), ("d/c", false)]);
+    let mut policy = |_: &Candidate| Want::File;
+    let contents = read_tree(&mut disk, "r", &mut Budget::default(), &mut policy).unwrap();
+    assert_eq!(contents.whole().unwrap_err().len(), 2);
 }
 
 #[test]
@@ -148,10 +148,10 @@ impl Disk for ChangingDisk {
 #[test]
 fn concurrent_changes_other_than_appends_are_reported() {
     let mut grows = ChangingDisk::new("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
-    let reading = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
+    let contents = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
         Want::Whole
     });
-    let files = reading.unwrap().whole().unwrap();
+    let files = contents.unwrap().whole().unwrap();
     assert_eq!(files[0].grew_by, 1);
     let mut shrinks = ChangingDisk::new("r/f", |disk| disk.truncate("r/f", 1));
     let (files, not_read) = read_all(&mut shrinks, "r");
@@ -188,25 +188,25 @@ fn special_files_are_reported_and_links_are_followed() {
     std::fs::write(root.join(std::ffi::OsStr::from_bytes(b"a\xff")), b"x").unwrap();
     symlink(".", root.join("loop")).unwrap();
     let mut disk = StdDisk::new();
-    let mut want = |candidate: &Candidate| match (candidate.kind, candidate.via) {
+    let mut policy = |candidate: &Candidate| match (candidate.kind, candidate.via) {
         (EntryKind::Directory, Via::Link) => Want::File,
         _ => Want::Whole,
     };
     let root = root.to_str().unwrap();
-    let reading = read_tree(&mut disk, root, &mut Budget::default(), &mut want).unwrap();
-    let (files, not_read) = reading.parts();
+    let contents = read_tree(&mut disk, root, &mut Budget::default(), &mut policy).unwrap();
+    let (files, not_read) = contents.parts();
     let files: Vec<String> = files.into_iter().map(|file| file.path).collect();
     assert_eq!(files, ["link", "plain"]);
     let not_read: Vec<String> = not_read.iter().map(ToString::to_string).collect();
     assert_eq!(not_read.len(), 5, "{not_read:?}");
-    for (found, reason) in not_read.iter().zip([
+    for (actual, reason) in not_read.iter().zip([
         "a\u{fffd}: a name that is not UTF-8",
         "broken: a symbolic link to nothing",
         "itself: a symbolic link that cannot be followed",
         "loop: a directory, not a regular file",
         "zero: a character device, not a regular file",
     ]) {
-        assert!(found.starts_with(reason), "{found}");
+        assert!(actual.starts_with(reason), "{actual}");
     }
     // A loop of links ends at a limit.
     let (_, not_read) = read_all(&mut StdDisk::new(), root);

@@ -1,12 +1,12 @@
-//! [`Schemas`]: the records that a reader knows.
+//! Decodes metadata records, including the types and versions that custom Kafka builds add.
 
-use super::declared::Build;
+use super::registry::Build;
 use crate::DecodeError;
 use crate::feature::FeatureTable;
 use crate::metadata::{RecordKind, VersionedRecord};
 use crate::wire::{Path, Reader};
 
-/// The records that a reader knows.
+/// The set of record schemas that a decoder uses.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Schemas {
@@ -39,33 +39,35 @@ impl Schemas {
 
     /// Reads the value of one data record. A new record that does not fit its declared shape is read as a published release would.
     pub fn decode(self, bytes: &[u8]) -> Result<VersionedRecord, DecodeError> {
-        let new = self.builds().find_map(|build| decode_new(build, bytes));
-        new.map_or_else(|| VersionedRecord::decode(bytes), Ok)
+        let record = self
+            .builds()
+            .find_map(|build| decode_added_record(build, bytes));
+        record.map_or_else(|| VersionedRecord::decode(bytes), Ok)
     }
 }
 
-fn decode_new(build: &Build, bytes: &[u8]) -> Option<VersionedRecord> {
+fn decode_added_record(build: &Build, bytes: &[u8]) -> Option<VersionedRecord> {
     let (mut reader, path) = (Reader::new(bytes), Path::Root("frame"));
     let [Ok(1), Ok(api_key), Ok(version)] = [(); 3].map(|()| reader.uvarint(&path)) else {
         return None;
     };
-    let new = build.record(api_key, version.try_into().ok()?)?;
+    let addition = build.record(api_key, version.try_into().ok()?)?;
     let (frame, mut body) = bytes.split_at(reader.position());
-    let Some(shape) = &new.shape else {
+    let Some(shape) = &addition.shape else {
         return Some(VersionedRecord::wrapping_unknown(
-            &new.type_name,
-            new.version,
+            &addition.type_name,
+            addition.version,
             bytes,
         ));
     };
-    let mut stripped = frame.to_vec();
+    let mut known_fields = frame.to_vec();
     shape.copy_known(
         RecordKind::from_api_key(api_key)?,
-        new.version,
+        addition.version,
         &mut body,
-        &mut stripped,
+        &mut known_fields,
     )?;
-    VersionedRecord::decode(&stripped)
+    VersionedRecord::decode(&known_fields)
         .ok()
         .filter(|_| body.is_empty())
 }

@@ -35,18 +35,18 @@ fn take_tagged<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
     Some(&start[..start.len() - input.len()])
 }
 
-fn untagged(schema: &StructSchema, version: i16) -> impl Iterator<Item = &FieldSchema> {
+fn untagged_fields(schema: &StructSchema, version: i16) -> impl Iterator<Item = &FieldSchema> {
     schema
         .fields
         .iter()
         .filter(move |field| field.tag.is_none() && (field.since..=field.until).contains(&version))
 }
 
-/// Kafka's classes name fields in snake case, and its JSON in camel case.
-fn field_index(fields: &[(String, Shape)], known: &FieldSchema) -> Option<usize> {
+/// Finds a field by name. Kafka's classes name fields in snake case, and its JSON in camel case.
+fn field_index(fields: &[(String, Shape)], expected: &FieldSchema) -> Option<usize> {
     fields
         .iter()
-        .position(|(name, _)| name.replace('_', "").eq_ignore_ascii_case(known.name))
+        .position(|(name, _)| name.replace('_', "").eq_ignore_ascii_case(expected.name))
 }
 
 impl Shape {
@@ -55,13 +55,18 @@ impl Shape {
         self.mismatch(kind.name(), FieldKind::Struct(kind.schema()), version)
     }
 
-    fn mismatch(&self, name: &'static str, known: FieldKind, version: i16) -> Option<&'static str> {
-        match (self, known) {
+    fn mismatch(
+        &self,
+        name: &'static str,
+        expected: FieldKind,
+        version: i16,
+    ) -> Option<&'static str> {
+        match (self, expected) {
             (_, FieldKind::Nullable(inner)) => self.mismatch(name, *inner, version),
             (Shape::Array(element), FieldKind::Array(inner)) => {
                 element.mismatch(name, *inner, version)
             }
-            (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged(schema, version)
+            (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged_fields(schema, version)
                 .find_map(|field| {
                     field_index(fields, field).map_or(Some(field.name), |index| {
                         fields[index].1.mismatch(field.name, field.kind, version)
@@ -119,12 +124,12 @@ impl Shape {
 
     fn copy(
         &self,
-        known: FieldKind,
+        expected: FieldKind,
         version: i16,
         input: &mut &[u8],
         out: &mut Vec<u8>,
     ) -> Option<()> {
-        match (self, known) {
+        match (self, expected) {
             (_, FieldKind::Nullable(inner)) => self.copy(*inner, version, input, out)?,
             (Shape::Array(element), FieldKind::Array(inner)) => {
                 let count_plus_one = uvarint(input)?;
@@ -136,7 +141,7 @@ impl Shape {
             (Shape::Struct(fields), FieldKind::Struct(schema)) => {
                 let values = fields.iter().map(|(_, field)| field.take(input));
                 let mut values: Vec<&[u8]> = values.collect::<Option<_>>()?;
-                for field in untagged(schema, version) {
+                for field in untagged_fields(schema, version) {
                     let index = field_index(fields, field)?;
                     fields[index]
                         .1

@@ -197,9 +197,9 @@ impl ControlRecord {
                 out.extend_from_slice(&type_id.to_be_bytes());
                 out.extend_from_slice(rest_of_key);
             }
-            known => {
+            record => {
                 out.extend_from_slice(&KEY_VERSION.to_be_bytes());
-                out.extend_from_slice(&known.type_id().to_be_bytes());
+                out.extend_from_slice(&record.type_id().to_be_bytes());
             }
         }
     }
@@ -210,7 +210,7 @@ impl ControlRecord {
         Self::decode_with(key, value, Reader::new(value))
     }
 
-    /// Like `decode`, and tells `trace` the position of each field of the value.
+    /// Like `decode`, and reports to `trace` the position of each field of the value.
     pub fn decode_traced(
         key: &[u8],
         value: &[u8],
@@ -239,8 +239,8 @@ impl ControlRecord {
             &Path::Root("key of a control record"),
             reader.remaining() as u64,
         )?;
-        let known = key_version == KEY_VERSION && rest.is_empty();
-        let Some(kind) = ControlKind::from_type_id(type_id).filter(|_| known) else {
+        let is_known_key = key_version == KEY_VERSION && rest.is_empty();
+        let Some(kind) = ControlKind::from_type_id(type_id).filter(|_| is_known_key) else {
             return Ok(ControlRecord::Unknown {
                 key_version,
                 type_id,

@@ -1,4 +1,4 @@
-//! The values of control records. The modifier `beside` hides a field from visitors.
+//! The values of control records. The modifier `hidden` hides a field from visitors.
 
 use crate::Uuid;
 use crate::wire::message;
@@ -7,7 +7,7 @@ message! {
     /// A leader begins its epoch.
     pub struct LeaderChangeMessage {
         /// Version of this message, 0 or 1; every release writes 0.
-        version: i16 = beside "version", since 0;
+        version: i16 = hidden "version", since 0;
         leader_id: i32 = "leaderId", since 0;
         voters: Vec<LeaderChangeVoter> = "voters", since 0;
         /// The voters that voted for the leader, including the leader itself.
@@ -23,26 +23,26 @@ message! {
 
     /// First record of a checkpoint.
     pub struct SnapshotHeaderRecord {
-        version: i16 = beside "version", since 0;
+        version: i16 = hidden "version", since 0;
         /// Append time of the last log record that the checkpoint covers, in ms; 0 in `bootstrap.checkpoint`.
         last_contained_log_timestamp: i64 = "lastContainedLogTimestamp", since 0;
     }
 
     /// Last record of a checkpoint.
     pub struct SnapshotFooterRecord {
-        version: i16 = beside "version", since 0;
+        version: i16 = hidden "version", since 0;
     }
 
     /// The finalized kraft.version.
     pub struct KRaftVersionRecord {
-        version: i16 = beside "version", since 0;
+        version: i16 = hidden "version", since 0;
         /// 0: the voters are static; 1: the voters are in the log.
         kraft_version: i16 = "kRaftVersion", since 0;
     }
 
     /// The voter set that applies from this record on.
     pub struct VotersRecord {
-        version: i16 = beside "version", since 0;
+        version: i16 = hidden "version", since 0;
         voters: Vec<Voter> = "voters", since 0;
     }
 

@@ -1,4 +1,4 @@
-//! [`Capability`]: an ability that depends on metadata.version.
+//! The capabilities that each metadata.version enables in each Kafka release line.
 
 use super::{Line, MetadataVersion};
 

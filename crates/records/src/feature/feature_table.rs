@@ -47,7 +47,7 @@ pub struct FeatureLevel {
     pub dependencies: &'static [(&'static str, i16)],
 }
 
-/// The setting `unstable.feature.versions.enable`: it decides whether a process supports levels beyond production.
+/// The setting `unstable.feature.versions.enable`: it decides whether a process supports unstable levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UnstableFeatureVersions {
     /// The process supports only production levels.
@@ -89,8 +89,8 @@ impl Feature {
     /// The level in a cluster that is formatted at `metadata_version` if no level is requested.
     pub fn default_level(&self, metadata_version: MetadataVersion) -> i16 {
         let mut levels = self.levels.iter().rev();
-        let found = levels.find(|level| level.bootstrap_metadata_version <= metadata_version);
-        found.map_or(0, |level| level.level)
+        let default = levels.find(|level| level.bootstrap_metadata_version <= metadata_version);
+        default.map_or(0, |level| level.level)
     }
 }
 
@@ -151,7 +151,7 @@ impl FeatureTable {
             .map(move |feature| (feature.name, feature.default_level(version)))
     }
 
-    /// The features that a controller of this line names when it registers: each feature with a supported level of at
+    /// The features that a controller of this line advertises when it registers: each feature with a supported level of at
     /// least 1. They are in the iteration order of a Java hash map that grew from one bucket.
     ///
     /// Source: `4.4:metadata/src/main/java/org/apache/kafka/controller/QuorumFeatures.java`, which is the same on all

@@ -35,6 +35,7 @@ impl Line {
     }
 
     /// Whether this line is `first` or a later one.
+    #[deprecated = "RENAME is_at_least"]
     pub const fn is_since(self, first: Line) -> bool {
         self as u8 >= first as u8
     }
@@ -55,7 +56,7 @@ impl FromStr for Line {
     type Err = ParseLineError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let found = Line::ALL.into_iter().find(|line| line.name() == text);
-        found.ok_or_else(|| ParseLineError(text.to_owned()))
+        let line = Line::ALL.into_iter().find(|line| line.name() == text);
+        line.ok_or_else(|| ParseLineError(text.to_owned()))
     }
 }

@@ -1,4 +1,4 @@
-//! [`MetadataVersion`]: a level of `metadata.version`, and its description in a line.
+//! The levels of `metadata.version`, and their descriptions in each release line (a minor release with its patches).
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The data of [`FeatureTable`], one table per line.
+//! The data of [`FeatureTable`], one table per Kafka release line.
 //!
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
 //! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
@@ -77,13 +77,13 @@ const LEVELS: [MetadataVersionInfo; 34] = [
 
 /// The `N` levels that begin with `first`.
 const fn levels<const N: usize>(first: i16) -> [MetadataVersionInfo; N] {
-    let mut taken = [LEVELS[0]; N];
+    let mut result = [LEVELS[0]; N];
     let mut index = 0;
     while index < N {
-        taken[index] = LEVELS[first as usize - 1 + index];
+        result[index] = LEVELS[first as usize - 1 + index];
         index += 1;
     }
-    taken
+    result
 }
 
 /// `levels` with one level replaced, for a line in which that level was still unstable.
@@ -91,9 +91,9 @@ const fn with_level<const N: usize>(
     levels: [MetadataVersionInfo; N],
     level: MetadataVersionInfo,
 ) -> [MetadataVersionInfo; N] {
-    let mut changed = levels;
-    changed[(level.version.0 - levels[0].version.0) as usize] = level;
-    changed
+    let mut result = levels;
+    result[(level.version.0 - levels[0].version.0) as usize] = level;
+    result
 }
 
 const fn level(level: i16, name: &'static str, bootstrap_metadata_version: i16) -> FeatureLevel {
@@ -156,41 +156,36 @@ const STREAMS: Feature = feature(STREAMS_VERSION, 1, &STREAMS_LEVELS);
 
 static V3_7: FeatureTable = FeatureTable {
     line: Line::V3_7,
-    metadata_versions: &METADATA_VERSIONS_3_7,
+    metadata_versions: &with_level(levels::<20>(1), mv(20, "3.8-IV0", Changed, 16, 8)),
     latest_production: MetadataVersion(19),
     latest_testing: MetadataVersion(20),
     minimum_supported: MetadataVersion(1),
     minimum_bootstrap: MetadataVersion(4),
     features: &[],
 };
-static METADATA_VERSIONS_3_7: [MetadataVersionInfo; 20] =
-    with_level(levels(1), mv(20, "3.8-IV0", Changed, 16, 8));
 
 static V3_8: FeatureTable = FeatureTable {
     line: Line::V3_8,
-    metadata_versions: &METADATA_VERSIONS_3_8,
+    metadata_versions: &with_level(levels::<21>(1), mv(21, "3.9-IV0", Changed, 16, 8)),
     latest_production: MetadataVersion(20),
     latest_testing: MetadataVersion(21),
     minimum_supported: MetadataVersion(1),
     minimum_bootstrap: MetadataVersion(4),
     features: &[],
 };
-static METADATA_VERSIONS_3_8: [MetadataVersionInfo; 21] =
-    with_level(levels(1), mv(21, "3.9-IV0", Changed, 16, 8));
 
 static V3_9: FeatureTable = FeatureTable {
     line: Line::V3_9,
-    metadata_versions: &METADATA_VERSIONS_3_9,
+    metadata_versions: &with_level(
+        with_level(levels::<23>(1), mv(22, "4.0-IV0", Changed, 17, 9)),
+        mv(23, "4.0-IV1", UNCHANGED, 17, 9),
+    ),
     latest_production: MetadataVersion(21),
     latest_testing: MetadataVersion(23),
     minimum_supported: MetadataVersion(1),
     minimum_bootstrap: MetadataVersion(4),
     features: &FEATURES_3_9,
 };
-static METADATA_VERSIONS_3_9: [MetadataVersionInfo; 23] = with_level(
-    with_level(levels(1), mv(22, "4.0-IV0", Changed, 17, 9)),
-    mv(23, "4.0-IV1", UNCHANGED, 17, 9),
-);
 static FEATURES_3_9: [Feature; 2] = [
     feature(
         KRAFT_VERSION,
@@ -213,75 +208,65 @@ static FEATURES_3_9: [Feature; 2] = [
 
 static V4_0: FeatureTable = FeatureTable {
     line: Line::V4_0,
-    metadata_versions: &METADATA_VERSIONS_4_0,
+    metadata_versions: &levels::<20>(7),
     latest_production: MetadataVersion(25),
     latest_testing: MetadataVersion(26),
     minimum_supported: MetadataVersion(7),
     minimum_bootstrap: MetadataVersion(7),
-    features: &FEATURES_4_0,
+    features: &[KRAFT, TRANSACTION, GROUP, ELR],
 };
-static METADATA_VERSIONS_4_0: [MetadataVersionInfo; 20] = levels(7);
-static FEATURES_4_0: [Feature; 4] = [KRAFT, TRANSACTION, GROUP, ELR];
 
 static V4_1: FeatureTable = FeatureTable {
     line: Line::V4_1,
-    metadata_versions: &METADATA_VERSIONS_4_1,
+    metadata_versions: &with_level(levels::<23>(7), mv(29, "4.2-IV1", UNCHANGED, 18, 10)),
     latest_production: MetadataVersion(27),
     latest_testing: MetadataVersion(29),
     minimum_supported: MetadataVersion(7),
     minimum_bootstrap: MetadataVersion(7),
-    features: &FEATURES_4_1,
+    features: &[
+        KRAFT,
+        TRANSACTION,
+        GROUP,
+        ELR,
+        SHARE,
+        feature(STREAMS_VERSION, 0, &STREAMS_LEVELS),
+    ],
 };
-static METADATA_VERSIONS_4_1: [MetadataVersionInfo; 23] =
-    with_level(levels(7), mv(29, "4.2-IV1", UNCHANGED, 18, 10));
-static FEATURES_4_1: [Feature; 6] = [
-    KRAFT,
-    TRANSACTION,
-    GROUP,
-    ELR,
-    SHARE,
-    feature(STREAMS_VERSION, 0, &STREAMS_LEVELS),
-];
 
 static V4_2: FeatureTable = FeatureTable {
     line: Line::V4_2,
-    metadata_versions: &METADATA_VERSIONS_4_2,
+    metadata_versions: &with_level(levels::<24>(7), mv(30, "4.3-IV0", UNCHANGED, 18, 11)),
     latest_production: MetadataVersion(29),
     latest_testing: MetadataVersion(30),
     minimum_supported: MetadataVersion(7),
     minimum_bootstrap: MetadataVersion(7),
     features: &FEATURES_4_2,
 };
-static METADATA_VERSIONS_4_2: [MetadataVersionInfo; 24] =
-    with_level(levels(7), mv(30, "4.3-IV0", UNCHANGED, 18, 11));
 static FEATURES_4_2: [Feature; 6] = [KRAFT, TRANSACTION, GROUP, ELR, SHARE, STREAMS];
 
 static V4_3: FeatureTable = FeatureTable {
     line: Line::V4_3,
-    metadata_versions: &METADATA_VERSIONS_4_3,
+    metadata_versions: &levels::<25>(7),
     latest_production: MetadataVersion(30),
     latest_testing: MetadataVersion(31),
     minimum_supported: MetadataVersion(7),
     minimum_bootstrap: MetadataVersion(7),
     features: &FEATURES_4_2,
 };
-static METADATA_VERSIONS_4_3: [MetadataVersionInfo; 25] = levels(7);
 
 static V4_4: FeatureTable = FeatureTable {
     line: Line::V4_4,
-    metadata_versions: &METADATA_VERSIONS_4_4,
+    metadata_versions: &levels::<28>(7),
     latest_production: MetadataVersion(33),
     latest_testing: MetadataVersion(34),
     minimum_supported: MetadataVersion(7),
     minimum_bootstrap: MetadataVersion(7),
-    features: &FEATURES_4_4,
+    features: &[
+        KRAFT,
+        TRANSACTION,
+        GROUP,
+        ELR,
+        feature(SHARE_VERSION, 2, &SHARE_LEVELS_4_4),
+        STREAMS,
+    ],
 };
-static METADATA_VERSIONS_4_4: [MetadataVersionInfo; 28] = levels(7);
-static FEATURES_4_4: [Feature; 6] = [
-    KRAFT,
-    TRANSACTION,
-    GROUP,
-    ELR,
-    feature(SHARE_VERSION, 2, &SHARE_LEVELS_4_4),
-    STREAMS,
-];

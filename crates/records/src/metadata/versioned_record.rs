@@ -8,6 +8,7 @@ use crate::{DecodeError, EncodeError};
 /// The frame version that every release since 3.0 writes before a record.
 const FRAME_VERSION: u32 = 1;
 /// An initial buffer capacity, in bytes, that fits nearly all records.
+#[deprecated = "RENAME RECORD_BUFFER_CAPACITY"]
 pub const USUAL_SIZE: usize = 384;
 
 /// The fields of one kind of metadata record.
@@ -79,11 +80,12 @@ impl VersionedRecord {
 
     /// Like `decode`, but strings may be longer than 32767 bytes. Such a record can be held in memory but not
     /// written.
+    #[deprecated = "RENAME decode_without_string_limit"]
     pub fn decode_unwritable(bytes: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_with(Reader::without_string_limit(bytes))
     }
 
-    /// Like `decode`, and tells `trace` the position of each field.
+    /// Like `decode`, and reports to `trace` the position of each field.
     pub fn decode_traced(bytes: &[u8], trace: &dyn FieldTrace) -> Result<Self, DecodeError> {
         Self::decode_with(Reader::traced(bytes, trace))
     }

@@ -3,7 +3,7 @@
 use super::RecordKind;
 use crate::feature::{Line, MetadataVersion};
 
-/// The highest version of a record in the schemas, beginning with a line. A record that is not in this table has
+/// (record, first release line, highest schema version). A record that is not in this table has
 /// version 0 in every line. If a record is in the table, the lines before its first row do not know it.
 ///
 /// Source: `…:metadata/src/main/resources/common/metadata/*.json` of each branch.
@@ -33,7 +33,7 @@ pub fn valid_versions(line: Line, kind: RecordKind) -> Option<(i16, i16)> {
 }
 
 /// The version of a record that a line writes at each metadata.version.
-struct Written {
+struct WriteRule {
     kind: RecordKind,
     /// The first line to which this row applies. The row applies until the line of the record's next row.
     line: Line,
@@ -44,8 +44,8 @@ struct Written {
     until: Option<i16>,
 }
 
-const fn written(kind: RecordKind, line: Line, since: &'static [(i16, i16)]) -> Written {
-    Written {
+const fn rule(kind: RecordKind, line: Line, since: &'static [(i16, i16)]) -> WriteRule {
+    WriteRule {
         kind,
         line,
         since,
@@ -53,50 +53,50 @@ const fn written(kind: RecordKind, line: Line, since: &'static [(i16, i16)]) -> 
     }
 }
 
-/// One row for each record and line at which something changes, in ascending order. Before its first row, a record is
+/// One row for each record and line at which the written versions change, in ascending order. Before its first row, a record is
 /// not written.
 #[rustfmt::skip]
-const WRITTEN: &[Written] = &[
-    written(RecordKind::RegisterBroker, Line::V3_7, &[(1, 0), (7, 1), (8, 2), (17, 3)]),
-    written(RecordKind::RegisterBroker, Line::V4_3, &[(1, 0), (7, 1), (8, 2), (17, 3), (30, 4)]),
-    written(RecordKind::UnregisterBroker, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::RegisterController, Line::V3_7, &[(15, 0)]),
-    written(RecordKind::UnregisterController, Line::V4_4, &[(33, 0)]),
-    written(RecordKind::Topic, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::RemoveTopic, Line::V3_7, &[(1, 0)]),
+const WRITE_RULES: &[WriteRule] = &[
+    rule(RecordKind::RegisterBroker, Line::V3_7, &[(1, 0), (7, 1), (8, 2), (17, 3)]),
+    rule(RecordKind::RegisterBroker, Line::V4_3, &[(1, 0), (7, 1), (8, 2), (17, 3), (30, 4)]),
+    rule(RecordKind::UnregisterBroker, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::RegisterController, Line::V3_7, &[(15, 0)]),
+    rule(RecordKind::UnregisterController, Line::V4_4, &[(33, 0)]),
+    rule(RecordKind::Topic, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::RemoveTopic, Line::V3_7, &[(1, 0)]),
     // Up to 3.9, version 2 begins with the first unstable level.
-    written(RecordKind::Partition, Line::V3_7, &[(1, 0), (17, 1), (20, 2)]),
-    written(RecordKind::Partition, Line::V3_8, &[(1, 0), (17, 1), (21, 2)]),
-    written(RecordKind::Partition, Line::V3_9, &[(1, 0), (17, 1), (22, 2)]),
-    written(RecordKind::Partition, Line::V4_0, &[(1, 0), (17, 1), (23, 2)]),
-    written(RecordKind::PartitionChange, Line::V3_7, &[(1, 0), (17, 1), (20, 2)]),
-    written(RecordKind::PartitionChange, Line::V3_8, &[(1, 0), (17, 1), (21, 2)]),
-    written(RecordKind::PartitionChange, Line::V3_9, &[(1, 0), (17, 1), (22, 2)]),
-    written(RecordKind::PartitionChange, Line::V4_0, &[(1, 0), (17, 1), (23, 2)]),
+    rule(RecordKind::Partition, Line::V3_7, &[(1, 0), (17, 1), (20, 2)]),
+    rule(RecordKind::Partition, Line::V3_8, &[(1, 0), (17, 1), (21, 2)]),
+    rule(RecordKind::Partition, Line::V3_9, &[(1, 0), (17, 1), (22, 2)]),
+    rule(RecordKind::Partition, Line::V4_0, &[(1, 0), (17, 1), (23, 2)]),
+    rule(RecordKind::PartitionChange, Line::V3_7, &[(1, 0), (17, 1), (20, 2)]),
+    rule(RecordKind::PartitionChange, Line::V3_8, &[(1, 0), (17, 1), (21, 2)]),
+    rule(RecordKind::PartitionChange, Line::V3_9, &[(1, 0), (17, 1), (22, 2)]),
+    rule(RecordKind::PartitionChange, Line::V4_0, &[(1, 0), (17, 1), (23, 2)]),
     // The version depends on the kind of change. This is the highest version that may be written.
-    written(RecordKind::BrokerRegistrationChange, Line::V3_7, &[(6, 0), (7, 1), (17, 2)]),
-    written(RecordKind::BrokerRegistrationChange, Line::V4_3, &[(6, 0), (7, 1), (17, 2), (30, 3)]),
-    Written { kind: RecordKind::FenceBroker, line: Line::V3_7, since: &[(1, 0)], until: Some(6) },
-    written(RecordKind::FenceBroker, Line::V4_0, &[]),
-    Written { kind: RecordKind::UnfenceBroker, line: Line::V3_7, since: &[(1, 0)], until: Some(6) },
-    written(RecordKind::UnfenceBroker, Line::V4_0, &[]),
-    written(RecordKind::FeatureLevel, Line::V3_7, &[(4, 0)]),
-    written(RecordKind::Config, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::ClientQuota, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::ProducerIds, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::AccessControlEntry, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::RemoveAccessControlEntry, Line::V3_7, &[(1, 0)]),
-    written(RecordKind::NoOp, Line::V3_7, &[(5, 0)]),
-    written(RecordKind::ZkMigrationState, Line::V3_7, &[(8, 0)]),
-    written(RecordKind::ZkMigrationState, Line::V4_0, &[]),
-    written(RecordKind::UserScramCredential, Line::V3_7, &[(11, 0)]),
-    written(RecordKind::RemoveUserScramCredential, Line::V3_7, &[(11, 0)]),
-    written(RecordKind::BeginTransaction, Line::V3_7, &[(13, 0)]),
-    written(RecordKind::EndTransaction, Line::V3_7, &[(13, 0)]),
-    written(RecordKind::AbortTransaction, Line::V3_7, &[(13, 0)]),
-    written(RecordKind::DelegationToken, Line::V3_7, &[(14, 0)]),
-    written(RecordKind::RemoveDelegationToken, Line::V3_7, &[(14, 0)]),
-    written(RecordKind::ClearElr, Line::V4_0, &[(23, 0)]),
+    rule(RecordKind::BrokerRegistrationChange, Line::V3_7, &[(6, 0), (7, 1), (17, 2)]),
+    rule(RecordKind::BrokerRegistrationChange, Line::V4_3, &[(6, 0), (7, 1), (17, 2), (30, 3)]),
+    WriteRule { kind: RecordKind::FenceBroker, line: Line::V3_7, since: &[(1, 0)], until: Some(6) },
+    rule(RecordKind::FenceBroker, Line::V4_0, &[]),
+    WriteRule { kind: RecordKind::UnfenceBroker, line: Line::V3_7, since: &[(1, 0)], until: Some(6) },
+    rule(RecordKind::UnfenceBroker, Line::V4_0, &[]),
+    rule(RecordKind::FeatureLevel, Line::V3_7, &[(4, 0)]),
+    rule(RecordKind::Config, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::ClientQuota, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::ProducerIds, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::AccessControlEntry, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::RemoveAccessControlEntry, Line::V3_7, &[(1, 0)]),
+    rule(RecordKind::NoOp, Line::V3_7, &[(5, 0)]),
+    rule(RecordKind::ZkMigrationState, Line::V3_7, &[(8, 0)]),
+    rule(RecordKind::ZkMigrationState, Line::V4_0, &[]),
+    rule(RecordKind::UserScramCredential, Line::V3_7, &[(11, 0)]),
+    rule(RecordKind::RemoveUserScramCredential, Line::V3_7, &[(11, 0)]),
+    rule(RecordKind::BeginTransaction, Line::V3_7, &[(13, 0)]),
+    rule(RecordKind::EndTransaction, Line::V3_7, &[(13, 0)]),
+    rule(RecordKind::AbortTransaction, Line::V3_7, &[(13, 0)]),
+    rule(RecordKind::DelegationToken, Line::V3_7, &[(14, 0)]),
+    rule(RecordKind::RemoveDelegationToken, Line::V3_7, &[(14, 0)]),
+    rule(RecordKind::ClearElr, Line::V4_0, &[(23, 0)]),
 ];
 
 /// The version of `kind` that a controller of `line` writes at `metadata_version`; `None` if it does not write this
@@ -109,7 +109,7 @@ pub fn record_version_for(
     kind: RecordKind,
     metadata_version: MetadataVersion,
 ) -> Option<i16> {
-    let row = WRITTEN
+    let row = WRITE_RULES
         .iter()
         .rfind(|row| row.kind == kind && row.line <= line)?;
     if row.until.is_some_and(|until| metadata_version.0 >= until) {

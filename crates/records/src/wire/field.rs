@@ -94,7 +94,7 @@ pub fn read_field<T: Wire>(
     Ok(())
 }
 
-/// This is a separate, rarely called function, so that `read_field` stays small.
+/// Reports a decoded field to the reader's trace. Kept out of line so that `read_field` stays small.
 #[cold]
 fn trace_field<T: Wire>(
     value: &T,
@@ -145,10 +145,10 @@ pub fn visit_field<T: Wire>(
     layout: Layout,
     visitor: &mut dyn Visitor,
 ) {
-    let left_out = schema.exposure == Exposure::Beside
+    let is_omitted = schema.exposure == Exposure::Beside
         || !schema.is_in(layout.version)
         || (schema.tag.is_some() && *value == default());
-    if left_out {
+    if is_omitted {
         return;
     }
     visitor.field(schema.name, schema.exposure.secrecy());

@@ -5,9 +5,9 @@
 ///
 /// ```text
 /// message! {
-///     /// What it means.
+///     /// A topic was created.
 ///     pub struct TopicRecord {
-///         /// What the field means.
+///         /// The name of the topic.
 ///         name: String = "name", since 0;
 ///         tags: Option<Vec<i32>> = "tags", since 2, default None, tag 0;
 ///         password: Bytes = secret "password", since 0;
@@ -19,7 +19,7 @@
 /// field that later versions do not have is declared with `since 0 until 12`. A modifier may precede the JSON
 /// name. `ignorable`: a version without the field silently drops its value. (For all other fields, such a version can
 /// represent the struct only if the field has its default value.) `secret`: the field may contain a credential.
-/// `beside`: visitors do not see the field.
+/// `hidden`: visitors do not see the field.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! __message {
@@ -212,7 +212,7 @@ macro_rules! __message {
     (@exposure) => { $crate::wire::Exposure::Public };
     (@exposure ignorable) => { $crate::wire::Exposure::Public };
     (@exposure secret) => { $crate::wire::Exposure::Secret };
-    (@exposure beside) => { $crate::wire::Exposure::Beside };
+    (@exposure hidden) => { $crate::wire::Exposure::Beside };
 }
 
 pub use __message as message;

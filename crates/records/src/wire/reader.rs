@@ -8,13 +8,13 @@ use crate::error::DecodeError;
 use crate::visit::{Secrecy, Visitor};
 
 /// Reads values from the front of a slice. `base` is the position of the slice in the caller's bytes, so that errors
-/// can name positions there.
+/// can report absolute positions.
 #[derive(Debug)]
 pub struct Reader<'a> {
     bytes: &'a [u8],
     position: usize,
     base: usize,
-    /// The caller's bytes. If they are given, byte strings share their memory.
+    /// The caller's buffer. If it is set, decoded byte strings share its memory instead of being copied.
     shared: Option<&'a Bytes>,
     max_string_len: usize,
     trace: Option<&'a dyn FieldTrace>,
@@ -33,7 +33,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A reader that tells `trace` the position of each field.
+    /// A reader that reports to `trace` the position of each field.
     pub(crate) fn traced(bytes: &'a [u8], trace: &'a dyn FieldTrace) -> Self {
         Self {
             trace: Some(trace),
@@ -45,16 +45,16 @@ impl<'a> Reader<'a> {
         self.trace.is_some()
     }
 
-    /// Tells the trace that a field began at `from` and ends here.
+    /// Reports to the trace a field that spans from `from` to the current position.
     pub(crate) fn trace_field(
         &self,
         path: &Path<'_>,
         from: usize,
         secrecy: Secrecy,
-        show: &dyn Fn(&mut dyn Visitor),
+        visit_value: &dyn Fn(&mut dyn Visitor),
     ) {
         if let Some(trace) = self.trace {
-            trace.field(path, from..self.position(), secrecy, show);
+            trace.field(path, from..self.position(), secrecy, visit_value);
         }
     }
 
@@ -96,7 +96,7 @@ impl<'a> Reader<'a> {
         Ok(())
     }
 
-    /// This is a separate, rarely called function, so that `ensure_remaining` stays small enough for inlining.
+    /// Builds the error for truncated input. Kept out of line so that `ensure_remaining` can be inlined.
     #[cold]
     fn unexpected_end(&self, path: &Path<'_>, len: u64) -> DecodeError {
         DecodeError::UnexpectedEnd {
@@ -118,18 +118,18 @@ impl<'a> Reader<'a> {
 
     /// The next `len` bytes. They share the caller's memory if possible.
     pub fn take_bytes(&mut self, path: &Path<'_>, len: u64) -> Result<Bytes, DecodeError> {
-        let taken = self.take(path, len)?;
+        let bytes = self.take(path, len)?;
         Ok(match self.shared {
-            Some(shared) => shared.slice_ref(taken),
-            None => Bytes::copy_from_slice(taken),
+            Some(shared) => shared.slice_ref(bytes),
+            None => Bytes::copy_from_slice(bytes),
         })
     }
 
     /// The next `N` bytes.
     #[inline]
     pub fn array<const N: usize>(&mut self, path: &Path<'_>) -> Result<[u8; N], DecodeError> {
-        let taken = self.take(path, N as u64)?;
-        Ok(taken
+        let bytes = self.take(path, N as u64)?;
+        Ok(bytes
             .try_into()
             .expect("take returns exactly as many bytes as were asked for"))
     }
@@ -210,12 +210,12 @@ impl<'a> Reader<'a> {
     }
 
     /// Checks that no bytes remain.
-    pub fn finish(&self, what: &Path<'_>) -> Result<(), DecodeError> {
+    pub fn finish(&self, path: &Path<'_>) -> Result<(), DecodeError> {
         match self.remaining() {
             0 => Ok(()),
             found => Err(DecodeError::TrailingBytes {
                 position: self.position(),
-                what: what.to_string(),
+                what: path.to_string(),
                 found,
             }),
         }

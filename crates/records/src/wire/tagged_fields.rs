@@ -33,8 +33,8 @@ impl TaggedFields {
 
     /// The first unknown field that cannot be written together with the fields of the schema, and the reason.
     pub fn problem(&self, schema: &StructSchema) -> Option<(u32, TagProblem)> {
-        let known = |field: &&TaggedField| schema.tagged(field.tag).is_some();
-        if let Some(field) = self.0.iter().find(known) {
+        let is_known = |field: &&TaggedField| schema.tagged(field.tag).is_some();
+        if let Some(field) = self.0.iter().find(is_known) {
             return Some((field.tag, TagProblem::Known));
         }
         let mut pairs = self.0.windows(2);
@@ -133,13 +133,13 @@ fn write_entry(out: &mut Vec<u8>, (tag, content): (u32, &[u8])) {
     out.extend_from_slice(content);
 }
 
-/// Reads the tagged fields of one struct, if the encoding has them. `known` reads the content of a tag that the
+/// Reads the tagged fields of one struct, if the encoding has them. `read_known` reads the content of a tag that the
 /// schema defines, and returns whether it did so.
 pub fn read_tagged(
     path: &Path<'_>,
     encoding: Encoding,
     reader: &mut Reader<'_>,
-    mut known: impl FnMut(u32, usize, &mut Reader<'_>) -> Result<bool, DecodeError>,
+    mut read_known: impl FnMut(u32, usize, &mut Reader<'_>) -> Result<bool, DecodeError>,
 ) -> Result<TaggedFields, DecodeError> {
     let mut unknown = TaggedFields::new();
     if encoding == Encoding::Plain {
@@ -152,7 +152,7 @@ pub fn read_tagged(
         let tag = reader.uvarint(path)?;
         let size = u64::from(reader.uvarint(path)?);
         let mut content = reader.slice(path, size)?;
-        if !known(tag, position, &mut content)? {
+        if !read_known(tag, position, &mut content)? {
             unknown.push(tag, content.take_bytes(path, size)?);
         }
     }

@@ -6,12 +6,13 @@ use crate::visit::{Secrecy, Visitor};
 
 /// Receives the position of each field while a record is read. Inner fields come before the field that contains them.
 pub trait FieldTrace: fmt::Debug {
-    /// `bytes` is the range of the field in the bytes of the record, including any length prefix. `show` shows the value to a visitor.
+    /// Reports one field. `bytes` is its range in the record, including any length prefix.
+    /// `visit_value` passes the decoded value to a visitor.
     fn field(
         &self,
         path: &Path<'_>,
         bytes: Range<usize>,
         secrecy: Secrecy,
-        show: &dyn Fn(&mut dyn Visitor),
+        visit_value: &dyn Fn(&mut dyn Visitor),
     );
 }

@@ -1,5 +1,6 @@
 //! The encoding of each Rust type.
 
+use std::convert::identity;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -18,7 +19,7 @@ const INITIAL_CAPACITY: usize = 4;
 /// Callback for each struct of a message, with its path, its schema and its unknown tagged fields.
 pub type EachStruct<'a> = dyn FnMut(&Path<'_>, &'static StructSchema, &mut TaggedFields) + 'a;
 
-/// The type of a field.
+/// A type that can be encoded as a field of a Kafka message.
 pub trait Wire: Sized + PartialEq {
     const KIND: FieldKind;
 
@@ -103,8 +104,13 @@ fn length_prefix_size(plain: usize, layout: Layout) -> usize {
     }
 }
 
+/// Implements [`Wire`] for a type whose encoding has as many bytes as the type. The short form is for integers.
 macro_rules! fixed_width {
-    ($($type:ty, $kind:ident;)*) => {$(
+    ($type:ty, $kind:ident) => {
+        fixed_width!($type, $kind, encode: Self::to_be_bytes, decode: Self::from_be_bytes, visit: integer(i64::from));
+        impl Element for $type {}
+    };
+    ($type:ty, $kind:ident, encode: $encode:expr, decode: $decode:expr, visit: $visit:ident($convert:expr)) => {
         impl Wire for $type {
             const KIND: FieldKind = FieldKind::$kind;
 
@@ -113,94 +119,34 @@ macro_rules! fixed_width {
             }
 
             fn write(&self, _: &'static str, _: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-                out.extend_from_slice(&self.to_be_bytes());
+                out.extend_from_slice(&$encode(*self));
                 Ok(())
             }
 
             fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-                Ok(Self::from_be_bytes(reader.array(path)?))
+                reader.array(path).map($decode)
             }
 
             fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
-                visitor.integer(i64::from(*self));
+                visitor.$visit($convert(*self));
             }
         }
-
-        impl Element for $type {}
-    )*};
+    };
 }
 
-fixed_width! {
-    i8, Int8;
-    i16, Int16;
-    u16, Uint16;
-    i32, Int32;
-    i64, Int64;
-}
-
-impl Wire for bool {
-    const KIND: FieldKind = FieldKind::Bool;
-
-    fn min_size(_: Layout) -> usize {
-        1
-    }
-
-    fn write(&self, _: &'static str, _: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        out.push(u8::from(*self));
-        Ok(())
-    }
-
-    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let [byte] = reader.array(path)?;
-        Ok(byte != 0)
-    }
-
-    fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
-        visitor.boolean(*self);
-    }
-}
-
-impl Wire for Float64 {
-    const KIND: FieldKind = FieldKind::Float64;
-
-    fn min_size(_: Layout) -> usize {
-        8
-    }
-
-    fn write(&self, _: &'static str, _: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        out.extend_from_slice(&self.to_bits().to_be_bytes());
-        Ok(())
-    }
-
-    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Ok(Self::from_bits(u64::from_be_bytes(reader.array(path)?)))
-    }
-
-    fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
-        visitor.float(self.get());
-    }
-}
-
-impl Wire for Uuid {
-    const KIND: FieldKind = FieldKind::Uuid;
-
-    fn min_size(_: Layout) -> usize {
-        16
-    }
-
-    fn write(&self, _: &'static str, _: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        out.extend_from_slice(self.as_bytes());
-        Ok(())
-    }
-
-    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Ok(Uuid::from_bytes(reader.array(path)?))
-    }
-
-    fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
-        visitor.uuid(*self);
-    }
-}
+fixed_width!(i8, Int8);
+fixed_width!(i16, Int16);
+fixed_width!(u16, Uint16);
+fixed_width!(i32, Int32);
+fixed_width!(i64, Int64);
+fixed_width!(bool, Bool, encode: |flag| [u8::from(flag)], decode: |[byte]| byte != 0, visit: boolean(identity));
+fixed_width!(Uuid, Uuid, encode: |id: Uuid| *id.as_bytes(), decode: Uuid::from_bytes, visit: uuid(identity));
+fixed_width!(
+    Float64, Float64,
+    encode: |value: Float64| value.to_bits().to_be_bytes(),
+    decode: |bytes| Float64::from_bits(u64::from_be_bytes(bytes)),
+    visit: float(Float64::get)
+);
 
 impl Element for Uuid {}
 

@@ -1,9 +1,9 @@
-//! Writing of lengths.
+//! Writes varints and length prefixes.
 
 use super::Encoding;
 use crate::error::EncodeError;
 
-/// An unsigned varint.
+/// Writes an unsigned varint.
 pub(crate) fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
@@ -12,7 +12,7 @@ pub(crate) fn write_uvarint(out: &mut Vec<u8>, mut value: u32) {
     out.push(value as u8);
 }
 
-/// The length of bytes or of an array.
+/// Writes the length of a byte string or of an array.
 pub(super) fn write_count(
     field: &'static str,
     len: usize,

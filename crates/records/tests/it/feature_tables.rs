@@ -1,6 +1,6 @@
 //! Compares the feature tables with every row of the tables in `tests/facts`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use records::feature::{
     Capability, FeatureTable, METADATA_VERSION, MetadataChange, MetadataVersion,
@@ -34,11 +34,11 @@ fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static Meta
 #[test]
 fn metadata_versions_match_every_row() {
     let rows = fact_table("metadata_versions.tsv");
-    let known: usize = records::feature::Line::ALL
+    let level_count: usize = records::feature::Line::ALL
         .map(|line| FeatureTable::of(line).metadata_versions.len())
         .iter()
         .sum();
-    assert_eq!(rows.len(), known);
+    assert_eq!(rows.len(), level_count);
     for row in &rows {
         let (table, info) = entry(row, "level");
         let label = format!("{} on {}", info.name, table.line);
@@ -187,7 +187,7 @@ fn limits_match_every_row() {
 #[test]
 fn features_match_every_row() {
     let rows = fact_table("features.tsv");
-    let mut order: Vec<(String, Vec<(String, i16)>)> = Vec::new();
+    let mut levels_by_branch: BTreeMap<String, Vec<(String, i16)>> = BTreeMap::new();
     for row in &rows {
         let table = FeatureTable::of(line(&row["branch"]));
         let feature = table
@@ -240,19 +240,12 @@ fn features_match_every_row() {
         );
         assert_eq!(feature.minimum(), number(row, "minimum"), "{label}");
         check_dependency_text(table, level.dependencies, row);
-        match order.last_mut() {
-            Some((branch, seen)) if *branch == row["branch"] => {
-                seen.push((row["feature"].clone(), level_id));
-            }
-            _ => order.push((
-                row["branch"].clone(),
-                vec![(row["feature"].clone(), level_id)],
-            )),
-        }
+        let levels = levels_by_branch.entry(row["branch"].clone()).or_default();
+        levels.push((row["feature"].clone(), level_id));
     }
-    for (branch, seen) in order {
+    for (branch, expected) in levels_by_branch {
         let features = FeatureTable::of(line(&branch)).features;
-        let ours: Vec<(String, i16)> = features
+        let actual: Vec<(String, i16)> = features
             .iter()
             .flat_map(|feature| {
                 feature
@@ -261,7 +254,7 @@ fn features_match_every_row() {
                     .map(|level| (feature.name.to_owned(), level.level))
             })
             .collect();
-        assert_eq!(ours, seen, "features of {branch}, in order");
+        assert_eq!(actual, expected, "features of {branch}, in order");
     }
 }
 
@@ -291,7 +284,7 @@ fn defaults_match_every_row() {
     for row in &rows {
         let (table, info) = entry(row, "mv_level");
         assert_eq!(info.name, row["metadata_version"]);
-        let mut named = BTreeSet::new();
+        let mut feature_names = BTreeSet::new();
         for (name, level) in table.default_levels(info.version) {
             assert_eq!(
                 level.to_string(),
@@ -300,10 +293,10 @@ fn defaults_match_every_row() {
                 info.name,
                 table.line
             );
-            named.insert(name);
+            feature_names.insert(name);
         }
         let columns = row.keys().filter(|name| name.ends_with(".version"));
-        for absent in columns.filter(|name| !named.contains(name.as_str())) {
+        for absent in columns.filter(|name| !feature_names.contains(name.as_str())) {
             assert_eq!(row[absent], "-", "{absent} on {}", table.line);
         }
         let kraft_version = table.default_levels(info.version);

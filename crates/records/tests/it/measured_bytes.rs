@@ -188,10 +188,10 @@ fn keys_that_kafka_refuses_are_refused() {
         error.to_string(),
         "byte 0: version of a control record's key: expected 0 or more, found -1"
     );
-    for cut in ["", "00", "000000"] {
+    for truncated_key in ["", "00", "000000"] {
         assert!(
-            ControlRecord::decode(&hex(cut), &hex("0000")).is_err(),
-            "{cut}"
+            ControlRecord::decode(&hex(truncated_key), &hex("0000")).is_err(),
+            "{truncated_key}"
         );
     }
 }

@@ -43,13 +43,13 @@ fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
 fn metadata_record_schemas_match_every_row() {
     let rows = fact_table("metadata_records.tsv");
     let mut fields: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
-    let mut described = 0;
+    let mut record_count = 0;
     for row in &rows {
         if row["row"] == "field" {
             fields.entry(&row["record"]).or_default().push(row);
             continue;
         }
-        described += 1;
+        record_count += 1;
         let kind = kind_named(&row["record"]);
         assert_eq!(kind.api_key().to_string(), row["api_key"]);
         assert_eq!(row["flexible"], "0+", "{}", kind.name());
@@ -68,22 +68,22 @@ fn metadata_record_schemas_match_every_row() {
             );
         }
     }
-    assert_eq!(described, RecordKind::ALL.len());
+    assert_eq!(record_count, RecordKind::ALL.len());
     for kind in RecordKind::ALL {
         let rows = fields.get(kind.name()).map_or(&[][..], Vec::as_slice);
-        let ours = flatten(kind.schema());
+        let schema_fields = flatten(kind.schema());
         assert_eq!(
-            ours.len(),
+            schema_fields.len(),
             rows.len(),
             "number of fields of {}",
             kind.name()
         );
-        for (index, (field, row)) in ours.iter().zip(rows).enumerate() {
+        for (index, (field, row)) in schema_fields.iter().zip(rows).enumerate() {
             check_field(kind.name(), field, row, "type");
             assert_eq!(row["order"], index.to_string());
             assert_eq!(
                 row["ignorable"], "-",
-                "a field that may be dropped needs a word of its own"
+                "no metadata record field is declared ignorable"
             );
             assert_eq!(row["api_key"], kind.api_key().to_string());
             let tag = field
@@ -118,7 +118,7 @@ fn metadata_record_schemas_match_every_row() {
 }
 
 #[test]
-fn type_names_are_the_names_in_capitals() {
+fn type_names_are_upper_snake_case() {
     for kind in RecordKind::ALL {
         let mut capitals = String::new();
         for character in kind.name().chars() {
@@ -164,9 +164,13 @@ fn control_record_schemas_match_every_row() {
     }
     assert_eq!(schemas.len(), ControlKind::ALL.len());
     for (name, schema) in schemas {
-        let ours = flatten(schema);
-        assert_eq!(ours.len(), fields[name].len(), "number of fields of {name}");
-        for (field, row) in ours.iter().zip(&fields[name]) {
+        let schema_fields = flatten(schema);
+        assert_eq!(
+            schema_fields.len(),
+            fields[name].len(),
+            "number of fields of {name}"
+        );
+        for (field, row) in schema_fields.iter().zip(&fields[name]) {
             check_field(name, field, row, "field_type");
         }
     }

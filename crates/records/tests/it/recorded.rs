@@ -9,9 +9,9 @@ use records::metadata::VersionedRecord;
 
 use crate::common::{JsonWriter, hex};
 
-const RECORDED: &str = include_str!("../fixtures/recorded.tsv");
+const FIXTURE: &str = include_str!("../fixtures/recorded.tsv");
 
-struct Recorded<'a> {
+struct FixtureRow<'a> {
     key: Option<Vec<u8>>,
     value: Vec<u8>,
     type_name: &'a str,
@@ -19,7 +19,7 @@ struct Recorded<'a> {
     json: &'a str,
 }
 
-fn recorded() -> Vec<Recorded<'static>> {
+fn fixture_rows() -> Vec<FixtureRow<'static>> {
     let parse = |line: &'static str| {
         let cells: Vec<&str> = line.split('\t').collect();
         let [_, key, value, type_name, version, json] = cells[..] else {
@@ -27,7 +27,7 @@ fn recorded() -> Vec<Recorded<'static>> {
         };
         let key = (key != "-").then(|| hex(key));
         let version = version.parse().expect("a version is a number");
-        Recorded {
+        FixtureRow {
             key,
             value: hex(value),
             type_name,
@@ -35,13 +35,13 @@ fn recorded() -> Vec<Recorded<'static>> {
             json,
         }
     };
-    RECORDED.lines().skip(1).map(parse).collect()
+    FIXTURE.lines().skip(1).map(parse).collect()
 }
 
 #[test]
 fn recorded_metadata_records_read_as_kafka_printed_them() {
     let mut count = 0;
-    for row in recorded().iter().filter(|row| row.key.is_none()) {
+    for row in fixture_rows().iter().filter(|row| row.key.is_none()) {
         let record = VersionedRecord::decode(&row.value).expect(row.json);
         assert_eq!(
             (record.record.type_name(), record.version),
@@ -50,9 +50,9 @@ fn recorded_metadata_records_read_as_kafka_printed_them() {
         let mut text = JsonWriter::default();
         record.accept(&mut text);
         assert_eq!(text.0, row.json, "{}", row.type_name);
-        let mut again = Vec::new();
-        record.encode(&mut again).expect(row.json);
-        assert_eq!(again, row.value, "{}", row.json);
+        let mut encoded = Vec::new();
+        record.encode(&mut encoded).expect(row.json);
+        assert_eq!(encoded, row.value, "{}", row.json);
         count += 1;
     }
     assert_eq!(count, 71);
@@ -61,7 +61,7 @@ fn recorded_metadata_records_read_as_kafka_printed_them() {
 #[test]
 fn recorded_control_records_read_as_kafka_printed_them() {
     let mut count = 0;
-    for row in recorded() {
+    for row in fixture_rows() {
         let Some(key) = row.key else { continue };
         let record = ControlRecord::decode(&key, &row.value).expect(row.json);
         assert_eq!(
@@ -71,10 +71,15 @@ fn recorded_control_records_read_as_kafka_printed_them() {
         let mut text = JsonWriter::default();
         record.accept(&mut text);
         assert_eq!(text.0, row.json, "{}", row.type_name);
-        let (mut key_again, mut value_again) = (Vec::new(), Vec::new());
-        record.encode_key(&mut key_again);
-        record.encode_value(&mut value_again).expect(row.json);
-        assert_eq!((key_again, value_again), (key, row.value), "{}", row.json);
+        let (mut encoded_key, mut encoded_value) = (Vec::new(), Vec::new());
+        record.encode_key(&mut encoded_key);
+        record.encode_value(&mut encoded_value).expect(row.json);
+        assert_eq!(
+            (encoded_key, encoded_value),
+            (key, row.value),
+            "{}",
+            row.json
+        );
         count += 1;
     }
     assert_eq!(count, 3);

@@ -163,7 +163,8 @@ fn kinds_and_versions() -> Vec<(RecordKind, i16)> {
     RecordKind::ALL
         .iter()
         .flat_map(|&kind| {
-            (0..=newest(kind).expect("some line knows it") + 1).map(move |version| (kind, version))
+            (0..=newest(kind).expect("a release line defines the record") + 1)
+                .map(move |version| (kind, version))
         })
         .collect()
 }
@@ -193,15 +194,12 @@ fn for_every_kind(check: impl Fn(&[u8]) -> Result<(), TestCaseError>) {
 #[test]
 fn every_record_round_trips_in_every_version() {
     for_every_kind(|bytes| {
-        let record = VersionedRecord::decode(bytes)
-            .map_err(|error| TestCaseError::fail(error.to_string()))?;
-        let mut again = Vec::new();
-        record
-            .encode(&mut again)
-            .map_err(|error| TestCaseError::fail(error.to_string()))?;
-        prop_assert_eq!(&again[..], bytes);
+        let record = VersionedRecord::decode(bytes)?;
+        let mut encoded = Vec::new();
+        record.encode(&mut encoded)?;
+        prop_assert_eq!(&encoded[..], bytes);
         prop_assert_eq!(record.encoded_len(), Ok(bytes.len()));
-        prop_assert_eq!(VersionedRecord::decode(&again), Ok(record));
+        prop_assert_eq!(VersionedRecord::decode(&encoded), Ok(record));
         Ok(())
     });
 }
@@ -210,15 +208,15 @@ fn every_record_round_trips_in_every_version() {
 fn truncated_records_are_rejected() {
     for_every_kind(|bytes| {
         for len in 0..bytes.len() {
-            let cut = VersionedRecord::decode(&bytes[..len]);
+            let result = VersionedRecord::decode(&bytes[..len]);
             prop_assert!(
-                cut.is_err(),
+                result.is_err(),
                 "{} of {} bytes read as {:?}",
                 len,
                 bytes.len(),
-                cut
+                result
             );
-            let position = cut.expect_err("just checked").position();
+            let position = result.expect_err("just checked").position();
             prop_assert!(position <= len, "an error at {} of {} bytes", position, len);
         }
         Ok(())
@@ -254,13 +252,10 @@ fn control_records_round_trip() {
                 value
             });
             let run = runner.run(&strategy, |value| {
-                let record = ControlRecord::decode(&key, &value)
-                    .map_err(|error| TestCaseError::fail(error.to_string()))?;
-                let mut again = Vec::new();
-                record
-                    .encode_value(&mut again)
-                    .map_err(|error| TestCaseError::fail(error.to_string()))?;
-                prop_assert_eq!(&again, &value);
+                let record = ControlRecord::decode(&key, &value)?;
+                let mut encoded = Vec::new();
+                record.encode_value(&mut encoded)?;
+                prop_assert_eq!(&encoded, &value);
                 prop_assert_eq!(record.version(), Some(version));
                 for len in 0..value.len() {
                     prop_assert!(ControlRecord::decode(&key, &value[..len]).is_err());
@@ -313,9 +308,9 @@ fn value_of<'a>(json: &'a str, name: &str) -> Option<&'a str> {
 proptest! {
     /// A record of a newer version can be written in an older version only if no value is lost.
     #[test]
-    fn lossy_downgrades_are_rejected(bytes in any_record(), down in 0..5_i16) {
-        let record = VersionedRecord::decode(&bytes).expect("made to be read");
-        let version = (record.version - down).max(0);
+    fn lossy_downgrades_are_rejected(bytes in any_record(), versions_back in 0..5_i16) {
+        let record = VersionedRecord::decode(&bytes).expect("the generated record is valid");
+        let version = (record.version - versions_back).max(0);
         let lost = lost_fields(&record.record, version);
         let older = VersionedRecord { version, record: record.record };
         let mut out = vec![7];
@@ -356,13 +351,13 @@ proptest! {
 
     /// Corrupting or inserting a byte must not cause a panic, and a trailing byte must be an error.
     #[test]
-    fn damaged_records_never_panic(bytes in any_record(), at in any::<prop::sample::Index>(), mask in 1..=u8::MAX) {
-        let at = at.index(bytes.len());
+    fn damaged_records_never_panic(bytes in any_record(), position in any::<prop::sample::Index>(), mask in 1..=u8::MAX) {
+        let position = position.index(bytes.len());
         let mut flipped = bytes.clone();
-        flipped[at] ^= mask;
+        flipped[position] ^= mask;
         let _ = VersionedRecord::decode(&flipped);
         let mut inserted = bytes.clone();
-        inserted.insert(at, mask);
+        inserted.insert(position, mask);
         let _ = VersionedRecord::decode(&inserted);
         let mut longer = bytes;
         longer.push(mask);

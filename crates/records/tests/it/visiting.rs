@@ -38,9 +38,9 @@ fn secrets(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
         fn bytes(&mut self, _: &[u8]) {}
         fn uuid(&mut self, _: Uuid) {}
     }
-    let mut seen = Secrets::default();
-    record.into().accept(0, &mut seen);
-    seen.0
+    let mut visitor = Secrets::default();
+    record.into().accept(0, &mut visitor);
+    visitor.0
 }
 
 #[test]
@@ -80,7 +80,7 @@ fn tagged_fields_are_visited_only_if_set() {
 }
 
 #[test]
-fn quotas_read_as_recorded() {
+fn quota_json_matches_kafka() {
     let entity = |entity_type: &str, entity_name: Option<&str>| EntityData {
         entity_type: entity_type.into(),
         entity_name: entity_name.map(Into::into),
@@ -110,7 +110,7 @@ fn credentials_are_secret() {
 }
 
 #[test]
-fn only_these_records_hold_secrets() {
+fn only_config_and_scram_records_hold_secrets() {
     let holders: Vec<&str> = RecordKind::ALL
         .iter()
         .filter(|kind| {
@@ -126,7 +126,7 @@ fn only_these_records_hold_secrets() {
 
 #[test]
 fn unknown_tags_must_ascend_and_stay_unknown() {
-    let written = |tags: &[u32]| {
+    let encode_with_tags = |tags: &[u32]| {
         let mut unknown_tagged_fields = TaggedFields::new();
         for tag in tags {
             unknown_tagged_fields.push(*tag, Bytes::from_static(b"?"));
@@ -140,7 +140,7 @@ fn unknown_tags_must_ascend_and_stay_unknown() {
             .encode(&mut out)
             .map(|()| out)
     };
-    let refused = |tag, problem| {
+    let tag_error = |tag, problem| {
         Err(EncodeError::UnknownTag {
             record: "RegisterBrokerRecord",
             tag,
@@ -148,24 +148,24 @@ fn unknown_tags_must_ascend_and_stay_unknown() {
         })
     };
     assert!(
-        written(&[2, 3, 900])
+        encode_with_tags(&[2, 3, 900])
             .is_ok_and(|bytes| bytes.ends_with(b"\x03\x02\x01?\x03\x01?\x84\x07\x01?"))
     );
-    assert_eq!(written(&[3, 2]), refused(2, TagProblem::Order));
-    assert_eq!(written(&[2, 2]), refused(2, TagProblem::Order));
+    assert_eq!(encode_with_tags(&[3, 2]), tag_error(2, TagProblem::Order));
+    assert_eq!(encode_with_tags(&[2, 2]), tag_error(2, TagProblem::Order));
     // A tag of a later version also counts as known, because the result could not be read again.
-    assert_eq!(written(&[1]), refused(1, TagProblem::Known));
+    assert_eq!(encode_with_tags(&[1]), tag_error(1, TagProblem::Known));
 }
 
 #[test]
 fn encoding_errors_name_their_cause() {
     let mut out = Vec::new();
-    let long = metadata::TopicRecord {
+    let topic = metadata::TopicRecord {
         name: "x".repeat(32_768),
         ..Default::default()
     };
     assert_eq!(
-        metadata::VersionedRecord::new(0, long).encode(&mut out),
+        metadata::VersionedRecord::new(0, topic).encode(&mut out),
         Err(EncodeError::StringTooLong {
             field: "name",
             len: 32_768
@@ -180,11 +180,11 @@ fn encoding_errors_name_their_cause() {
         })
     );
     let log_dirs = vec![Uuid::METADATA_TOPIC_ID];
-    let early = RegisterBrokerRecord {
+    let broker = RegisterBrokerRecord {
         log_dirs,
         ..Default::default()
     };
-    let error = metadata::VersionedRecord::new(2, early)
+    let error = metadata::VersionedRecord::new(2, broker)
         .encode(&mut out)
         .expect_err("no log dirs in version 2");
     assert_eq!(

@@ -19,7 +19,7 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../tests/facts")
         .join(file);
-    let text = std::fs::read_to_string(&path).expect("fact tables stand in tests/facts");
+    let text = std::fs::read_to_string(&path).expect("fact tables are in tests/facts");
     let mut lines = text.lines();
     let header: Vec<&str> = lines
         .next()
@@ -41,7 +41,7 @@ pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     rows
 }
 
-/// The line that a fact table names `branch`.
+/// Parses the `branch` column of a fact table as a release line.
 pub(crate) fn line(branch: &str) -> Line {
     branch.parse().expect("fact tables name known lines")
 }

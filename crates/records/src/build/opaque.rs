@@ -1,20 +1,20 @@
-//! [`Carried`]: a record of a type that kraftsim does not know.
+//! [`OpaqueRecord`]: a record of a type that kraftsim does not know.
 //!
-//! [`MetadataRecord`] is exhaustive, so such a record has the form of a no-op record with its name and bytes in tagged fields. It then
-//! keeps its offset, and has no effect on any image.
+//! [`MetadataRecord`] is exhaustive, so such a record is stored as a no-op record with its name and bytes in tagged fields. It then
+//! keeps its offset, and has no effect on the metadata image.
 
 use bytes::Bytes;
 
 use crate::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
 
-/// Kafka's tags are not negative as Java `int`s, so no schema has these.
+/// Kafka's tags are not negative as Java `int`s, so no schema uses these two tags.
 const NAME_TAG: u32 = u32::MAX - 1;
 const BYTES_TAG: u32 = u32::MAX;
 
 /// The content of a record whose meaning is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Carried<'a> {
+pub struct OpaqueRecord<'a> {
     /// Kafka's name of the type, such as `TOPIC_RECORD`.
     pub type_name: &'a str,
     /// The record as the log stores it.
@@ -34,12 +34,13 @@ impl VersionedRecord {
 
     /// The unknown record that this no-op record wraps; `None` for any other record.
     #[doc(hidden)]
-    pub fn carried(&self) -> Option<Carried<'_>> {
+    #[deprecated = "RENAME as_opaque"]
+    pub fn carried(&self) -> Option<OpaqueRecord<'_>> {
         let MetadataRecord::NoOp(record) = &self.record else {
             return None;
         };
         match record.unknown_tagged_fields.as_slice() {
-            [name, bytes] if (name.tag, bytes.tag) == (NAME_TAG, BYTES_TAG) => Some(Carried {
+            [name, bytes] if (name.tag, bytes.tag) == (NAME_TAG, BYTES_TAG) => Some(OpaqueRecord {
                 type_name: std::str::from_utf8(&name.data).ok()?,
                 bytes: &bytes.data,
             }),

@@ -1,4 +1,4 @@
-//! [`Build`], and the list of all builds.
+//! The process-wide registry of custom Kafka builds.
 
 use std::sync::OnceLock;
 
@@ -14,7 +14,7 @@ pub struct NewRecord {
     pub type_name: String,
     /// The fields of this version of a known type; `None` for a new type.
     pub shape: Option<Shape>,
-    /// The first metadata.version that selects this version; `None` if the build does not say.
+    /// The first metadata.version that selects this version; `None` if the build does not specify one.
     pub since: Option<MetadataVersion>,
 }
 
@@ -26,7 +26,7 @@ pub struct Build {
     next: OnceLock<&'static Build>,
 }
 
-/// The list only grows, so readers need no lock.
+/// The first registered build. The list only grows, so readers need no lock.
 static HEAD: OnceLock<&'static Build> = OnceLock::new();
 
 impl Build {
@@ -50,7 +50,7 @@ impl Build {
         std::iter::successors(HEAD.get().copied(), |build| build.next.get().copied())
     }
 
-    /// The build that owns this table; `None` for the table of a line.
+    /// The build that owns this table; `None` for the table of a published release.
     pub fn of(features: &FeatureTable) -> Option<&'static Build> {
         Build::all().find(|build| std::ptr::eq(&raw const build.features, features))
     }
