@@ -84,7 +84,7 @@ fn command_count(statement: &Statement) -> u64 {
 #[derive(Clone, Default)]
 pub struct Checker {
     members: Vec<NodeId>,
-    controllers: Option<Span>,
+    has_controllers: bool,
     begun: bool,
     needs_quantifiers: bool,
     copies: Vec<String>,
@@ -196,11 +196,11 @@ impl Checker {
     fn declaration(&mut self, declaration: &Declaration, span: &Span) -> Checked {
         match declaration {
             Declaration::Controllers(nodes) => {
-                if self.controllers.is_some() {
+                if self.has_controllers {
                     let what = "the controllers are named twice";
                     return Err(Problem::new(span.clone(), what));
                 }
-                self.controllers = Some(span.clone());
+                self.has_controllers = true;
                 self.add_members(nodes)?;
             }
             Declaration::Observers(nodes) => self.add_members(nodes)?,
@@ -244,18 +244,16 @@ impl Checker {
         }
         self.declared.push(kind);
         if is_header_only && self.begun {
-            return Err(Problem::new(
-                span.clone(),
-                "this describes the cluster, which exists already",
-            )
-            .suggesting("move it above the first command that does something"));
+            let message = "this describes the cluster, which exists already";
+            let hint = "move it above the first command that does something";
+            return Err(Problem::new(span.clone(), message).suggesting(hint));
         }
         Ok(())
     }
 
     /// Adds the brokers. A node that is also a controller is a combined node, not a duplicate.
     fn add_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> Checked {
-        if self.controllers.is_none() {
+        if !self.has_controllers {
             return Err(
                 Problem::new(span.clone(), "no controllers are named before this line")
                     .suggesting("move it below a line such as `controllers 1 2 3`"),

@@ -7,9 +7,10 @@ use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated};
 use winnow::prelude::*;
 
 use super::file_ref::file_ref;
+use super::furthest::CONDITION;
 use super::grammar::{
-    Input, Parsed, after, after_either, expect_condition, keyword, known, node_number, number,
-    one_of, quoted_text,
+    Input, Parsed, after, after_either, keyword, known, node_number, number, one_of, quoted_text,
+    record_expected,
 };
 use super::known as words;
 use super::nodes::{node, nodes};
@@ -33,7 +34,7 @@ fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
 }
 
 fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
-    expect_condition(input);
+    record_expected(input, CONDITION);
     let group = Group::default();
     let fact = alt((
         |input: &mut Input<'_>| roles(input, &group),

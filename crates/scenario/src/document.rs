@@ -38,13 +38,11 @@ impl Scenario {
     /// Makes a scenario from the commands of a run, with a comment at the top. It has version 1, because the commands of a run
     /// need not have an effect.
     pub fn made(comment: &str, script: &[Command]) -> Self {
-        let statement =
-            |command: &Command| ScenarioLine::Statement(Statement::made(command.clone()));
         let comment = comment
             .split('\n')
             .map(|line| ScenarioLine::Comment(format!(" {line}")));
         let version = Command::Declaration(Declaration::Version(1));
-        let lines = std::iter::once(&version).chain(script).map(statement);
+        let lines = [&version].into_iter().chain(script).cloned().map(line_for);
         Scenario {
             lines: comment.chain(lines).collect(),
         }
@@ -80,9 +78,7 @@ impl Scenario {
                 if matches!(statement.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
         };
         let new = [Declaration::Seed(seed), Declaration::RandomDelays];
-        let new = new.map(|declaration| {
-            ScenarioLine::Statement(Statement::made(Command::Declaration(declaration)))
-        });
+        let new = new.map(Command::Declaration).map(line_for);
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         Scenario {
             lines: new.into_iter().chain(rest).collect(),
@@ -98,7 +94,7 @@ impl Scenario {
             .iter()
             .chain(default)
             .map(|release| Command::Declaration(Declaration::Release(*release)));
-        let new = new.map(|command| ScenarioLine::Statement(Statement::made(command)));
+        let new = new.map(line_for);
         Scenario {
             lines: new.chain(self.lines.iter().cloned()).collect(),
         }
@@ -209,6 +205,10 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
     })
 }
 
+fn line_for(command: Command) -> ScenarioLine {
+    ScenarioLine::Statement(Statement::made(command))
+}
+
 fn starts_jars(command: &Command) -> bool {
     match command {
         Command::Declaration(Declaration::Release(release))
@@ -265,12 +265,8 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
             ScenarioLine::Blank => writeln!(f)?,
             ScenarioLine::Comment(comment) => writeln!(f, "{indent}#{comment}")?,
             ScenarioLine::Statement(statement) => {
-                write!(
-                    f,
-                    "{indent}{}{}",
-                    statement.demand.value.prefix(),
-                    statement.command
-                )?;
+                let prefix = statement.demand.value.prefix();
+                write!(f, "{indent}{prefix}{}", statement.command)?;
                 match &statement.comment {
                     Some(comment) => writeln!(f, "  #{comment}")?,
                     None => writeln!(f)?,

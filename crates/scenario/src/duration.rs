@@ -6,6 +6,7 @@ use super::Problem;
 
 /// Reads a duration. The caller must set the position in the error.
 pub fn parse(word: &str) -> Result<Time, Problem> {
+    let error = |message: String| Problem::new(0..0, message);
     let digits = word
         .find(|c: char| !c.is_ascii_digit() && c != '.')
         .unwrap_or(word.len());
@@ -17,29 +18,25 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
             }
             _ => format!("`{word}` is not a time"),
         };
-        return Err(Problem::new(0..0, what).suggesting("write a number and a unit, such as 2s"));
+        return Err(error(what).suggesting("write a number and a unit, such as 2s"));
     }
     if unit.is_empty() {
-        return Err(
-            Problem::new(0..0, format!("`{word}` is a time without a unit"))
-                .suggesting(format!("write `{word}s` or `{word}ms`")),
-        );
+        return Err(error(format!("`{word}` is a time without a unit"))
+            .suggesting(format!("write `{word}s` or `{word}ms`")));
     }
     let Some((_, micros)) = Time::UNITS.iter().find(|(name, _)| *name == unit) else {
-        return Err(
-            Problem::new(0..0, format!("`{unit}` is not a unit of time"))
-                .suggesting("units are us, ms, s, min, h"),
-        );
+        return Err(error(format!("`{unit}` is not a unit of time"))
+            .suggesting("units are us, ms, s, min, h"));
     };
     scaled(amount, *micros)
         .map(Time::from_micros)
         .ok_or_else(|| {
             if amount.contains('.') {
                 let what = format!("`{word}` is not a time in whole microseconds");
-                return Problem::new(0..0, what);
+                return error(what);
             }
             let max_hours = u64::MAX / Time::UNITS[0].1;
-            Problem::new(0..0, format!("`{word}` is too long"))
+            error(format!("`{word}` is too long"))
                 .suggesting(format!("the longest time is {max_hours}h"))
         })
 }

@@ -2,7 +2,7 @@ use std::fmt;
 
 use records::NodeId;
 
-use super::grammar::{Input, Parsed, text_of_kind};
+use super::grammar::{Input, Parsed, is_digits, text_of_kind};
 use super::token::word_or_quoted;
 use crate::Spanned;
 use crate::action::{FileRef, NodeSelector};
@@ -24,14 +24,10 @@ fn read(word: &str) -> Option<FileRef> {
         "leader" => NodeSelector::Leader,
         "old-leader" => NodeSelector::OldLeader,
         "active" => NodeSelector::Active,
-        number => {
-            let digits = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
-            NodeSelector::Number(NodeId(digits.then(|| number.parse().ok())??))
-        }
+        id if is_digits(id) => NodeSelector::Number(NodeId(id.parse().ok()?)),
+        _ => return None,
     };
-    let stays_in_directory = !path.is_empty()
-        && !path.starts_with('/')
-        && path.split('/').all(|part| !matches!(part, "" | "." | ".."));
+    let stays_in_directory = path.split('/').all(|part| !matches!(part, "" | "." | ".."));
     stays_in_directory.then(|| FileRef {
         node,
         path: path.to_owned(),

@@ -14,7 +14,7 @@ use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
-use super::furthest::{CONDITION, Expected, Furthest};
+use super::furthest::{Expected, Furthest};
 use super::known;
 use super::limits::MAX_DEPTH;
 use super::token::{Token, TokenKind};
@@ -42,14 +42,14 @@ fn peek_word<'t>(input: &Input<'t>) -> Option<(&'t str, &'t Span)> {
     matches!(token.kind, TokenKind::Word(_)).then(|| (token.kind.as_written(), &token.span))
 }
 
-/// Number of consumed words.
-pub(crate) fn position(input: &Input<'_>) -> usize {
-    input.previous_tokens().count()
+/// Records that `expected` would be accepted at the current position.
+pub(crate) fn record_expected(input: &mut Input<'_>, expected: Expected) {
+    let position = input.previous_tokens().count();
+    input.state.expect(position, expected);
 }
 
 fn fail<T>(input: &mut Input<'_>, expected: Expected) -> Parsed<T> {
-    let at = position(input);
-    input.state.expect(at, expected);
+    record_expected(input, expected);
     Err(ErrMode::Backtrack(EmptyError))
 }
 
@@ -158,9 +158,8 @@ pub(crate) fn one_of<'t, T: Copy + 't>(
         let find = |word: &str| list.iter().find(|(name, _)| *name == word);
         let found = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
         if found.is_err() {
-            let at = position(input);
             for (word, _) in list {
-                input.state.expect(at, Expected::Candidate(word));
+                record_expected(input, Expected::Candidate(word));
             }
         }
         found.map(|found| found.value)
@@ -175,9 +174,8 @@ pub(crate) fn known<'t, I: Iterator<Item = &'static str>>(
     move |input: &mut Input<'t>| {
         let found = text_of_kind(input, kind, |text| words().find(|word| *word == text));
         if found.is_err() {
-            let at = position(input);
             for word in words() {
-                input.state.expect(at, Expected::Candidate(word));
+                record_expected(input, Expected::Candidate(word));
             }
         }
         found.map(|found| found.value.to_owned())
@@ -193,12 +191,6 @@ pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
         }
         _ => fail(input, Expected::Word("|")),
     }
-}
-
-/// Records that a condition is possible here.
-pub(crate) fn expect_condition(input: &mut Input<'_>) {
-    let at = position(input);
-    input.state.expect(at, CONDITION);
 }
 
 /// Parses the end of the line.
@@ -251,28 +243,18 @@ pub(crate) trait Number: FromStr {
     const LARGEST: u64;
 }
 
-impl Number for u64 {
-    const LARGEST: u64 = u64::MAX;
+macro_rules! impl_number {
+    ($($integer:ty),*) => {$(
+        impl Number for $integer {
+            const LARGEST: u64 = <$integer>::MAX as u64;
+        }
+    )*};
 }
 
-impl Number for u16 {
-    const LARGEST: u64 = u16::MAX as u64;
-}
-
-impl Number for u32 {
-    const LARGEST: u64 = u32::MAX as u64;
-}
+impl_number!(u16, u32, u64, i32, i64);
 
 impl Number for NonZeroU32 {
-    const LARGEST: u64 = u32::MAX as u64;
-}
-
-impl Number for i32 {
-    const LARGEST: u64 = i32::MAX as u64;
-}
-
-impl Number for i64 {
-    const LARGEST: u64 = i64::MAX as u64;
+    const LARGEST: u64 = u32::LARGEST;
 }
 
 /// Parses a whole number. `kind` describes it in errors.
@@ -312,19 +294,16 @@ fn expect_at_most(input: &mut Input<'_>, max: u64) {
         && is_digits(word)
         && word.bytes().any(|b| b != b'0')
     {
-        let at = position(input);
-        input.state.expect(at, Expected::AtMost(max));
+        record_expected(input, Expected::AtMost(max));
     }
 }
 
 /// Parses a duration with its unit.
 pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
-    let Some((word, span)) = peek_word(input) else {
+    let next = peek_word(input).filter(|(word, _)| word.starts_with(|c: char| c.is_ascii_digit()));
+    let Some((word, span)) = next else {
         return fail(input, Expected::Kind("a time such as 300ms"));
     };
-    if !word.starts_with(|c: char| c.is_ascii_digit()) {
-        return fail(input, Expected::Kind("a time such as 300ms"));
-    }
     match duration::parse(word) {
         Ok(time) => {
             input.next_token();
@@ -353,14 +332,9 @@ pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
         return refuse(input, Problem::new(span.clone(), error.to_string()));
     }
     if crate::rule_file::is_rule_file(word) {
-        let problem = Problem::new(
-            span.clone(),
-            "only a scenario file can name a rule-set file",
-        );
-        return refuse(
-            input,
-            problem.suggesting("write its rules here, as in 4.4.0+both_files=LegacyFile"),
-        );
+        let message = "only a scenario file can name a rule-set file";
+        let hint = "write its rules here, as in 4.4.0+both_files=LegacyFile";
+        return refuse(input, Problem::new(span.clone(), message).suggesting(hint));
     }
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
     let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));

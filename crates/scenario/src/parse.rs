@@ -47,19 +47,17 @@ struct SourceLine<'a> {
     end: usize,
 }
 
+type Lines<'a> = Peekable<vec::IntoIter<SourceLine<'a>>>;
+
 fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
-    let mut at = 0;
-    text.split_inclusive('\n')
-        .map(|line| {
-            let start = at;
-            at += line.len();
-            SourceLine {
-                text: line.trim_end_matches(['\n', '\r']),
-                start,
-                end: at,
-            }
-        })
-        .collect()
+    let mut end = 0;
+    let lines = text.split_inclusive('\n').map(|line| {
+        let start = end;
+        end += line.len();
+        let text = line.trim_end_matches(['\n', '\r']);
+        SourceLine { text, start, end }
+    });
+    lines.collect()
 }
 
 #[expect(clippy::large_enum_variant, reason = "most lines are statements")]
@@ -78,10 +76,7 @@ struct Body {
 }
 
 /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`.
-fn body(
-    lines: &mut Peekable<vec::IntoIter<SourceLine<'_>>>,
-    repeats: &[Span],
-) -> Result<Body, Problem> {
+fn body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> {
     let repeat = repeats.last();
     let mut body = Vec::new();
     let mut end = 0;
@@ -91,13 +86,9 @@ fn body(
         match statement(&line)? {
             ParsedLine::Blank => body.push(ScenarioLine::Blank),
             ParsedLine::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
-            ParsedLine::Output(_) => {
-                return Err(error("there is no command above this output"));
-            }
+            ParsedLine::Output(_) => return Err(error("there is no command above this output")),
             ParsedLine::End if repeat.is_some() => return Ok(Body { lines: body, end }),
-            ParsedLine::End => {
-                return Err(error("this `end` has no `repeat`"));
-            }
+            ParsedLine::End => return Err(error("this `end` has no `repeat`")),
             ParsedLine::Statement(read) => {
                 body.push(ScenarioLine::Statement(complete(
                     read, lines, &line, repeats,
@@ -114,7 +105,7 @@ fn body(
 /// Adds the following lines to a statement: the body of a `repeat`, and the output.
 fn complete(
     mut statement: Statement,
-    lines: &mut Peekable<vec::IntoIter<SourceLine<'_>>>,
+    lines: &mut Lines<'_>,
     line: &SourceLine<'_>,
     repeats: &[Span],
 ) -> Result<Statement, Problem> {
@@ -142,9 +133,7 @@ fn complete(
 }
 
 /// Consumes the following `|` lines. Returns their text, and the span of the last line if there is one.
-fn output(
-    lines: &mut Peekable<vec::IntoIter<SourceLine<'_>>>,
-) -> Result<(Vec<String>, Option<Span>), Problem> {
+fn output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem> {
     let mut output = Vec::new();
     let mut last = None;
     while let Some(line) = lines.next_if(|line| line.text.trim_start().starts_with('|')) {
@@ -197,13 +186,9 @@ fn statement(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
 
 /// Refuses a newer version. This comes before parsing, because a newer file can have unknown commands anywhere.
 fn check_version(text: &str) -> Result<(), Problem> {
-    let mut start = 0;
-    for line in text.split_inclusive('\n') {
-        let mut words = line
-            .split('#')
-            .next()
-            .unwrap_or_default()
-            .split_whitespace();
+    for SourceLine { text, start, .. } in source_lines(text) {
+        let command = text.split('#').next().unwrap_or_default();
+        let mut words = command.split_whitespace();
         if words.next() == Some("version")
             && let Some(found) = words.next().and_then(|word| word.parse::<u128>().ok())
             && found > u128::from(VERSION)
@@ -211,10 +196,9 @@ fn check_version(text: &str) -> Result<(), Problem> {
             let what = format!(
                 "this scenario has version {found}, and this kraftsim reads up to version {VERSION}"
             );
-            return Err(Problem::new(start..start + line.trim_end().len(), what)
+            return Err(Problem::new(start..start + text.trim_end().len(), what)
                 .suggesting("use a newer kraftsim"));
         }
-        start += line.len();
     }
     Ok(())
 }

@@ -4,10 +4,14 @@ use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
 
 use crate::token::{TokenKind, tokenize};
-use crate::{Problem, Spanned};
+use crate::{Problem, Span, Spanned};
 
 const VERSION: &str = "1";
 const FORMAT_HINT: &str = "a rule set has `version = 1`, `base = \"4.4.0\"`, and `[rules]` with lines such as `both_files = \"LegacyFile\"`";
+
+fn format_error(span: Span, message: impl Into<String>) -> Problem {
+    Problem::new(span, message).suggesting(FORMAT_HINT)
+}
 
 /// Whether a word names a rule-set file, and not a release.
 pub fn is_rule_file(word: &str) -> bool {
@@ -21,38 +25,31 @@ pub fn is_rule_file(word: &str) -> bool {
 ///
 /// If a key, a rule or a behaviour is unknown, or if the model cannot run the combination.
 pub fn rule_set(text: &str) -> Result<Release, Problem> {
-    let table = DeTable::parse(text).map_err(|error| {
-        Problem::new(error.span().unwrap_or(0..0), error.message()).suggesting(FORMAT_HINT)
-    })?;
+    let table = DeTable::parse(text)
+        .map_err(|error| format_error(error.span().unwrap_or(0..0), error.message()))?;
     let table = table.get_ref();
     let required = |key: &str| {
-        table.get(key).ok_or_else(|| {
-            Problem::new(0..0, format!("`{key}` is missing")).suggesting(FORMAT_HINT)
-        })
+        table
+            .get(key)
+            .ok_or_else(|| format_error(0..0, format!("`{key}` is missing")))
     };
     let version = required("version")?;
     if !matches!(version.get_ref(), DeValue::Integer(number) if number.as_str() == VERSION) {
-        let problem = Problem::new(
-            version.span(),
-            format!("this kraftsim reads rule sets of version {VERSION}"),
-        );
-        return Err(
-            problem.suggesting("write `version = 1`, or use a newer kraftsim for a newer file")
-        );
+        let message = format!("this kraftsim reads rule sets of version {VERSION}");
+        let hint = "write `version = 1`, or use a newer kraftsim for a newer file";
+        return Err(Problem::new(version.span(), message).suggesting(hint));
     }
-    if let Some(key) = table
-        .keys()
-        .find(|key| !["version", "base", "rules"].contains(&&**key.get_ref()))
-    {
-        return Err(
-            Problem::new(key.span(), format!("there is no key `{}`", key.get_ref()))
-                .suggesting(FORMAT_HINT),
-        );
+    for key in table.keys() {
+        if !["version", "base", "rules"].contains(&&**key.get_ref()) {
+            let message = format!("there is no key `{}`", key.get_ref());
+            return Err(format_error(key.span(), message));
+        }
     }
     let (base, rules) = (required("base")?, required("rules")?);
-    let name = base.get_ref().as_str().ok_or_else(|| {
-        Problem::new(base.span(), "expected a release in quotes").suggesting(FORMAT_HINT)
-    })?;
+    let name = base
+        .get_ref()
+        .as_str()
+        .ok_or_else(|| format_error(base.span(), "expected a release in quotes"))?;
     let release: Release = name
         .trim()
         .parse()
@@ -60,9 +57,7 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
     let mut changes = Vec::new();
     read_changes("", rules, &mut changes)?;
     if changes.is_empty() {
-        return Err(
-            Problem::new(rules.span(), "this rule set changes no rule").suggesting(FORMAT_HINT)
-        );
+        return Err(format_error(rules.span(), "this rule set changes no rule"));
     }
     release
         .with_rules(&changes)

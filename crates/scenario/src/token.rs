@@ -143,6 +143,11 @@ pub(crate) fn quoted(text: &str) -> String {
     out
 }
 
+/// Formats an optional argument as ` KEYWORD VALUE`. Returns an empty string if `value` is `None`.
+pub(crate) fn optional(keyword: &str, value: Option<impl std::fmt::Display>) -> String {
+    value.map_or_else(String::new, |value| format!(" {keyword} {value}"))
+}
+
 /// `text` as one token, with quotes only if they are necessary.
 pub(crate) fn word_or_quoted(text: &str) -> String {
     let bare = !text.is_empty()

@@ -38,38 +38,26 @@ pub enum Action {
     Client(ClientAction),
 }
 
-impl From<DiskAction> for Action {
-    fn from(action: DiskAction) -> Self {
-        Action::Disk(action)
-    }
+macro_rules! impl_from {
+    ($($source:ty => $variant:ident,)*) => {$(
+        impl From<$source> for Action {
+            fn from(action: $source) -> Self {
+                Action::$variant(action)
+            }
+        }
+    )*};
 }
 
-impl From<ProcessAction> for Action {
-    fn from(action: ProcessAction) -> Self {
-        Action::Process(action)
-    }
-}
-
-impl From<NetworkAction> for Action {
-    fn from(action: NetworkAction) -> Self {
-        Action::Network(action)
-    }
-}
-
-impl From<MachineAction> for Action {
-    fn from(action: MachineAction) -> Self {
-        Action::Machine(action)
-    }
+impl_from! {
+    DiskAction => Disk,
+    ProcessAction => Process,
+    NetworkAction => Network,
+    MachineAction => Machine,
+    ClientAction => Client,
 }
 
 impl From<MetadataRequest> for Action {
     fn from(request: MetadataRequest) -> Self {
         Action::Client(ClientAction::Metadata(request))
-    }
-}
-
-impl From<ClientAction> for Action {
-    fn from(action: ClientAction) -> Self {
-        Action::Client(action)
     }
 }

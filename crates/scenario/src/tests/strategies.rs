@@ -294,6 +294,15 @@ fn simple() -> Gen<Command> {
     .boxed()
 }
 
+/// Whether the command declares nodes. After `when`, its keyword could be parsed as a node selector of the condition.
+fn declares_nodes(command: &Command) -> bool {
+    use Declaration::{Brokers, Controllers, Observers};
+    matches!(
+        command,
+        Command::Declaration(Controllers(_) | Observers(_) | Brokers(_))
+    )
+}
+
 fn timing() -> Gen<Timing> {
     let boxed = || simple().prop_map(Box::new);
     prop_oneof![
@@ -318,20 +327,10 @@ fn timing() -> Gen<Timing> {
             }),
         (time(), boxed()).prop_map(|(at, command)| Timing::At(at, command)),
         (0..1000_u32, boxed()).prop_map(|(step, command)| Timing::After(step, command)),
-        (condition(), boxed())
-            .prop_filter(
-                "these words would continue the condition",
-                |(_, command)| {
-                    !matches!(
-                        **command,
-                        Command::Declaration(
-                            Declaration::Controllers(_)
-                                | Declaration::Observers(_)
-                                | Declaration::Brokers(_)
-                        )
-                    )
-                }
-            )
+        (
+            condition(),
+            boxed().prop_filter("ambiguous", |command| !declares_nodes(command))
+        )
             .prop_map(|(when, command)| Timing::When(when, command)),
     ]
     .boxed()

@@ -11,11 +11,11 @@ use winnow::prelude::*;
 use super::metadata::{execution, request};
 use crate::action::{Change, ClientAction};
 use crate::grammar::{Input, Parsed, after, after_either, keyword, node_number, release, text};
+use crate::metadata_words::flag;
 use crate::nodes::node;
-use crate::token::word_or_quoted;
+use crate::token::{optional, word_or_quoted};
 
 pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
-    let level = || (text("a feature"), text("a level"));
     alt((
         after("add-voter", node).map(ClientAction::AddVoter),
         after(
@@ -35,31 +35,25 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
         topics_and_brokers,
-        after("upgrade-feature", (level(), execution)).map(|((feature, level), execution)| {
-            ClientAction::UpdateFeature {
-                feature,
-                level,
-                change: Change::Upgrade,
-                execution,
-            }
-        }),
-        after(
-            "downgrade-feature",
-            (level(), opt(keyword("unsafe")), execution),
-        )
-        .map(
-            |((feature, level), unsafe_flag, execution)| ClientAction::UpdateFeature {
-                feature,
-                level,
-                change: match unsafe_flag {
-                    Some(_) => Change::UnsafeDowngrade,
-                    None => Change::Downgrade,
-                },
-                execution,
-            },
-        ),
+        after("upgrade-feature", update_feature(Change::Upgrade)),
+        after("downgrade-feature", update_feature(Change::Downgrade)),
     ))
     .parse_next(input)
+}
+
+/// Parses the arguments of a feature update. Only a downgrade accepts the `unsafe` flag.
+fn update_feature(direction: Change) -> impl Fn(&mut Input<'_>) -> Parsed<ClientAction> {
+    move |input| {
+        Ok(ClientAction::UpdateFeature {
+            feature: text("a feature").parse_next(input)?,
+            level: text("a level").parse_next(input)?,
+            change: match direction {
+                Change::Downgrade if flag("unsafe")(input)? => Change::UnsafeDowngrade,
+                _ => direction,
+            },
+            execution: execution(input)?,
+        })
+    }
 }
 
 /// Parses a request of a broker or about topics.
@@ -86,22 +80,16 @@ impl fmt::Display for ClientAction {
         match self {
             ClientAction::AddVoter(node) => write!(f, "add-voter {node}"),
             ClientAction::RemoveVoter { node, directory } => {
-                write!(f, "remove-voter {node}")?;
-                match directory {
-                    Some(id) => write!(f, " directory {}", word_or_quoted(&id.value)),
-                    None => Ok(()),
-                }
+                let directory = directory.as_ref().map(|id| word_or_quoted(&id.value));
+                write!(f, "remove-voter {node}{}", optional("directory", directory))
             }
             ClientAction::UnregisterController(node) => write!(f, "unregister-controller {node}"),
             ClientAction::RegisterBrokers(release) => write!(f, "register-brokers on {release}"),
             ClientAction::AmendBrokers(release) => write!(f, "register-brokers on {release} amend"),
             ClientAction::DescribeQuorum => f.write_str("describe-quorum"),
             ClientAction::CreateTopic { name, partitions } => {
-                write!(f, "create-topic {}", word_or_quoted(&name.value))?;
-                match partitions {
-                    1 => Ok(()),
-                    count => write!(f, " partitions {count}"),
-                }
+                let count = optional("partitions", (*partitions != 1).then_some(partitions));
+                write!(f, "create-topic {}{count}", word_or_quoted(&name.value))
             }
             ClientAction::DeleteTopic(name) => {
                 write!(f, "delete-topic {}", word_or_quoted(&name.value))

@@ -11,6 +11,7 @@ use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
     Input, Parsed, after, keyword, node_number, number, one_of, release, text, word_of_kind,
 };
+use crate::metadata_words::word;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, moment};
@@ -29,9 +30,8 @@ pub(crate) fn declaration(input: &mut Input<'_>) -> Parsed<Declaration> {
 fn header(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("version", number("the version of the format")).map(Declaration::Version),
-        after("title", text("a title in quotes")).map(|title| Declaration::Title(title.value)),
-        after("shows", repeat(1.., text("a word")))
-            .map(|words: Vec<Spanned<String>>| Declaration::Shows(values(words))),
+        after("title", word("a title in quotes")).map(Declaration::Title),
+        after("shows", repeat(1.., word("a word"))).map(Declaration::Shows),
     ))
     .parse_next(input)
 }
@@ -62,13 +62,9 @@ fn settings(input: &mut Input<'_>) -> Parsed<Declaration> {
         after("release", release).map(Declaration::Release),
         after(
             "set",
-            (opt(node_number), text("a property name"), text("a value")),
+            (opt(node_number), text("a property name"), word("a value")),
         )
-        .map(|(node, key, value)| Declaration::Set {
-            node,
-            key,
-            value: value.value,
-        }),
+        .map(|(node, key, value)| Declaration::Set { node, key, value }),
         after("unset", (opt(node_number), text("a property name")))
             .map(|(node, key)| Declaration::Unset { node, key }),
         after("with", text("a known bug")).map(Declaration::With),
@@ -92,10 +88,6 @@ fn instant(input: &mut Input<'_>) -> Parsed<i64> {
     Ok(word_of_kind(input, moment::FORM, moment::parse)?.value)
 }
 
-fn values(words: Vec<Spanned<String>>) -> Vec<String> {
-    words.into_iter().map(|word| word.value).collect()
-}
-
 impl fmt::Display for Declaration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -112,26 +104,15 @@ impl fmt::Display for Declaration {
             Declaration::Observers(nodes) => write_ids(f, "observers", nodes),
             Declaration::Brokers(nodes) => write_ids(f, "brokers", nodes),
             Declaration::Release(release) => write!(f, "release {release}"),
-            Declaration::Quorum(QuorumKind::Static) => f.write_str("quorum static"),
-            Declaration::Quorum(QuorumKind::Dynamic) => f.write_str("quorum dynamic"),
+            Declaration::Quorum(kind) => write!(f, "quorum {}", kind.name()),
             Declaration::Set { node, key, value } => {
-                f.write_str("set ")?;
-                if let Some(node) = node {
-                    write!(f, "{node} ")?;
-                }
-                write!(
-                    f,
-                    "{} {}",
-                    word_or_quoted(&key.value),
-                    word_or_quoted(value)
-                )
+                write_ids(f, "set", node.as_slice())?;
+                let (key, value) = (word_or_quoted(&key.value), word_or_quoted(value));
+                write!(f, " {key} {value}")
             }
             Declaration::Unset { node, key } => {
-                f.write_str("unset ")?;
-                if let Some(node) = node {
-                    write!(f, "{node} ")?;
-                }
-                f.write_str(&word_or_quoted(&key.value))
+                write_ids(f, "unset", node.as_slice())?;
+                write!(f, " {}", word_or_quoted(&key.value))
             }
             Declaration::Clock(ms) => write!(f, "clock {}", moment::shown(*ms)),
             Declaration::With(bug) => write!(f, "with {}", word_or_quoted(&bug.value)),

@@ -12,8 +12,9 @@ use crate::grammar::{
     Input, Parsed, after, feature_level, keyword, node_number, number, refuse, release, spanned,
     text,
 };
+use crate::metadata_words::word;
 use crate::nodes::nodes;
-use crate::token::word_or_quoted;
+use crate::token::{optional, word_or_quoted};
 use crate::{Problem, Spanned};
 
 pub(crate) fn disk(input: &mut Input<'_>) -> Parsed<DiskAction> {
@@ -23,19 +24,7 @@ pub(crate) fn disk(input: &mut Input<'_>) -> Parsed<DiskAction> {
 fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
     alt((
         after("format", format).map(DiskAction::Format),
-        after(
-            "load",
-            (
-                node_number,
-                after("from", text("a path")),
-                opt(after("into", text("a directory"))),
-            ),
-        )
-        .map(|(node, path, into)| DiskAction::Load {
-            node,
-            path,
-            into: into.map(|directory| directory.value),
-        }),
+        after("load", load),
         after("wipe", nodes).map(DiskAction::Wipe),
         after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),
         after("back-up", (node_number, after("as", text("a name"))))
@@ -48,7 +37,14 @@ fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
     .parse_next(input)
 }
 
+fn load(input: &mut Input<'_>) -> Parsed<DiskAction> {
+    let (node, path) = (node_number, after("from", text("a path"))).parse_next(input)?;
+    let into = opt(after("into", word("a directory"))).parse_next(input)?;
+    Ok(DiskAction::Load { node, path, into })
+}
+
 fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
+    let position = preceded(keyword("at"), after("byte", number("a byte position")));
     alt((
         after("copy", (file_ref, after("as", text("a name"))))
             .map(|(file, name)| DiskAction::Copy { file, name }),
@@ -57,15 +53,8 @@ fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
         after("remove", file_ref).map(DiskAction::Remove),
         after("truncate", (file_ref, after("to", keep)))
             .map(|(file, keep)| DiskAction::Truncate { file, keep }),
-        after(
-            "corrupt",
-            (
-                file_ref,
-                keyword("at"),
-                after("byte", number("a byte position")),
-            ),
-        )
-        .map(|(file, _, byte)| DiskAction::Corrupt { file, byte }),
+        after("corrupt", (file_ref, position))
+            .map(|(file, byte)| DiskAction::Corrupt { file, byte }),
     ))
     .parse_next(input)
 }
@@ -157,11 +146,8 @@ impl fmt::Display for DiskAction {
         match self {
             DiskAction::Format(format) => format.fmt(f),
             DiskAction::Load { node, path, into } => {
-                write!(f, "load {node} from {}", word_or_quoted(&path.value))?;
-                match into {
-                    Some(directory) => write!(f, " into {}", word_or_quoted(directory)),
-                    None => Ok(()),
-                }
+                let into = optional("into", into.as_deref().map(word_or_quoted));
+                write!(f, "load {node} from {}{into}", word_or_quoted(&path.value))
             }
             DiskAction::Copy { file, name } => {
                 write!(f, "copy {file} as {}", word_or_quoted(&name.value))
@@ -200,10 +186,7 @@ impl fmt::Display for Keep {
 
 impl fmt::Display for Format {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "format {}", self.nodes)?;
-        if let Some(release) = &self.release {
-            write!(f, " with {release}")?;
-        }
+        write!(f, "format {}{}", self.nodes, optional("with", self.release))?;
         match self.voters {
             Some(FormatVoters::Standalone) => f.write_str(" standalone")?,
             Some(FormatVoters::InitialControllers) => f.write_str(" initial-controllers")?,

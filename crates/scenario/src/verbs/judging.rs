@@ -7,7 +7,7 @@ use winnow::prelude::*;
 
 use crate::condition_syntax::condition;
 use crate::grammar::{Input, Parsed, after, keyword, text};
-use crate::token::word_or_quoted;
+use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
 /// A command that can make the scenario fail.
@@ -44,7 +44,7 @@ impl fmt::Display for Judging {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Judging::Expect(condition, invariant) => {
-                write!(f, "expect {condition}{}", ElseClause(invariant))
+                write!(f, "expect {condition}{}", format_else(invariant))
             }
             Judging::Audit => f.write_str("audit"),
             Judging::Never(condition) => write!(f, "never {condition}"),
@@ -60,14 +60,8 @@ pub(super) fn else_clause(input: &mut Input<'_>) -> Parsed<Else> {
     opt(after("else", text("an invariant"))).parse_next(input)
 }
 
-/// Prints ` else ID` if an invariant is given.
-pub(super) struct ElseClause<'a>(pub(super) &'a Else);
-
-impl fmt::Display for ElseClause<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            Some(id) => write!(f, " else {}", word_or_quoted(&id.value)),
-            None => Ok(()),
-        }
-    }
+/// Formats ` else ID`, or returns an empty string if there is no invariant.
+pub(super) fn format_else(invariant: &Else) -> String {
+    let id = invariant.as_ref().map(|id| word_or_quoted(&id.value));
+    optional("else", id)
 }

@@ -5,7 +5,7 @@ use protocol::controller::{
     RequestedBrokerState,
 };
 use records::{Float64, NodeId};
-use winnow::combinator::{alt, opt, repeat};
+use winnow::combinator::{alt, cut_err, opt, repeat};
 use winnow::prelude::*;
 
 use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
@@ -83,14 +83,8 @@ fn new_topic(input: &mut Input<'_>) -> Parsed<ClientAction> {
 }
 
 fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
-    let (broker, fence, shutdown, is_behind, is_stale) = (
-        broker,
-        flag("fence"),
-        flag("shutdown"),
-        flag("behind"),
-        flag("stale"),
-    )
-        .parse_next(input)?;
+    let (broker, fence, shutdown) = (broker, flag("fence"), flag("shutdown")).parse_next(input)?;
+    let (is_behind, is_stale) = (flag("behind"), flag("stale")).parse_next(input)?;
     let offline = opt(after("offline", ordinal)).parse_next(input)?;
     let cordoned = opt(after("cordon", repeat(0.., ordinal))).parse_next(input)?;
     let wish = match (fence, shutdown) {
@@ -210,37 +204,30 @@ fn user_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     let user = || (word("a user"), mechanism);
     let iterations = opt(after("iterations", number("a number of iterations")))
         .map(|count| count.or(Some(DEFAULT_SCRAM_ITERATIONS)));
+    let quota = alt((
+        after("set-quota", (word("a quota"), value)),
+        after("delete-quota", word("a quota")).map(|key| (key, None)),
+    ));
+    let credential = alt((
+        after("set-credential", (user(), iterations)),
+        after("delete-credential", user()).map(|user| (user, None)),
+    ));
     alt((
-        after("set-quota", (word("a quota"), value, entity, execution)).map(
-            |(key, value, entity, execution)| MetadataRequest::AlterQuota {
+        (quota, cut_err(entity), execution).map(|((key, value), entity, execution)| {
+            MetadataRequest::AlterQuota {
                 key,
                 value,
                 entity,
                 execution,
-            },
-        ),
-        after("delete-quota", (word("a quota"), entity, execution)).map(
-            |(key, entity, execution)| MetadataRequest::AlterQuota {
-                key,
-                value: None,
-                entity,
-                execution,
-            },
-        ),
-        after("set-credential", (user(), iterations)).map(|((user, mechanism), iterations)| {
-            MetadataRequest::AlterCredential {
+            }
+        }),
+        credential.map(
+            |((user, mechanism), iterations)| MetadataRequest::AlterCredential {
                 user,
                 mechanism,
                 iterations,
-            }
-        }),
-        after("delete-credential", user()).map(|(user, mechanism)| {
-            MetadataRequest::AlterCredential {
-                user,
-                mechanism,
-                iterations: None,
-            }
-        }),
+            },
+        ),
     ))
     .parse_next(input)
 }
@@ -260,11 +247,8 @@ fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
     )));
     let parts: Vec<_> = after("for", repeat(1.., part)).parse_next(input)?;
     let mut entity = QuotaEntity::new();
-    for Spanned {
-        value: (kind, name),
-        span,
-    } in parts
-    {
+    for Spanned { value, span } in parts {
+        let (kind, name) = value;
         if entity.insert(kind.to_owned(), name).is_some() {
             let problem = Problem::new(span, format!("the quota is for a second `{kind}`"));
             return refuse(input, problem.suggesting("write one command for each"));

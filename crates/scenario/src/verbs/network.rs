@@ -150,13 +150,11 @@ fn message_rule<'i>(
     mut fate: impl FnMut(&mut Input<'i>) -> Parsed<MessageFate>,
 ) -> impl FnMut(&mut Input<'i>) -> Parsed<NetworkAction> {
     move |input| {
-        let (kind, link) = (message_kind, opt(link)).parse_next(input)?;
-        let (fate, which) = (fate(input)?, which.parse_next(input)?);
         Ok(NetworkAction::Single {
-            fate,
-            kind,
-            link,
-            which,
+            kind: one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)?,
+            link: opt(link).parse_next(input)?,
+            fate: fate(input)?,
+            which: message_range(input)?,
         })
     }
 }
@@ -168,28 +166,13 @@ fn resolve(input: &mut Input<'_>) -> Parsed<NetworkAction> {
         .parse_next(input)
 }
 
-fn message_kind(input: &mut Input<'_>) -> Parsed<MessageKind> {
-    one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)
-}
-
-fn which(input: &mut Input<'_>) -> Parsed<Which> {
-    let range = alt((
-        after(
-            "next",
-            (number("a number"), opt(after("after", number("a number")))),
-        )
-        .map(|(count, after): (u32, Option<u32>)| Which::Next {
-            count,
-            after: after.unwrap_or(0),
-        }),
-        after("number", ordinal).map(|number| Which::Next {
-            count: 1,
-            after: number - 1,
-        }),
-    ));
-    opt(range)
-        .map(|which| which.unwrap_or(Which::All))
-        .parse_next(input)
+/// Parses `next N [after K]` or `number K`. Without either, the rule applies to all messages.
+fn message_range(input: &mut Input<'_>) -> Parsed<Which> {
+    let skipped = opt(after("after", number("a number"))).map(Option::unwrap_or_default);
+    let next = after("next", (number("a number"), skipped));
+    let single = after("number", ordinal).map(|number| (1, number - 1));
+    let range = opt(alt((next, single))).parse_next(input)?;
+    Ok(range.map_or(Which::All, |(count, after)| Which::Next { count, after }))
 }
 
 impl MessageKind {
@@ -216,12 +199,8 @@ impl fmt::Display for NetworkAction {
             NetworkAction::Break(a, b) => write!(f, "break {a} {b}"),
             NetworkAction::Isolate(nodes) => write!(f, "isolate {nodes}"),
             NetworkAction::Split(sides) => {
-                f.write_str("split ")?;
-                for (i, side) in sides.iter().enumerate() {
-                    let bar = if i == 0 { "" } else { " | " };
-                    write!(f, "{bar}{side}")?;
-                }
-                Ok(())
+                let sides: Vec<String> = sides.iter().map(ToString::to_string).collect();
+                write!(f, "split {}", sides.join(" | "))
             }
             NetworkAction::Mend(a, b) => write!(f, "mend {a} {b}"),
             NetworkAction::MendOneWay(link) => write!(f, "mend {link}"),

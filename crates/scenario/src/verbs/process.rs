@@ -13,7 +13,7 @@ use crate::grammar::{
     Input, Parsed, after, after_either, number, one_of, ordinal, release, text, time,
 };
 use crate::nodes::nodes;
-use crate::token::word_or_quoted;
+use crate::token::{optional, word_or_quoted};
 
 /// The disk operations at which a crash can be planned.
 pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
@@ -36,7 +36,8 @@ pub(crate) fn process(input: &mut Input<'_>) -> Parsed<ProcessAction> {
 
 fn lifecycle(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     alt((
-        after("start", (nodes, on)).map(|(nodes, on)| ProcessAction::Start(nodes, on)),
+        after("start", (nodes, on_release))
+            .map(|(nodes, release)| ProcessAction::Start(nodes, release)),
         after("stop", (nodes, opt(after("within", time))))
             .map(|(nodes, limit)| ProcessAction::Stop(nodes, limit)),
         after_either(["crash", "kill"], (nodes, opt(after("at", disk_point)))).map(
@@ -66,7 +67,7 @@ fn faults(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     .parse_next(input)
 }
 
-pub(super) fn on(input: &mut Input<'_>) -> Parsed<Option<Release>> {
+pub(super) fn on_release(input: &mut Input<'_>) -> Parsed<Option<Release>> {
     opt(after("on", release)).parse_next(input)
 }
 
@@ -102,20 +103,11 @@ fn disk_point(input: &mut Input<'_>) -> Parsed<DiskPoint> {
     alt((any, on_file)).parse_next(input)
 }
 
-/// Prints ` on RELEASE` if a release is given.
-pub(super) fn on_release(f: &mut fmt::Formatter<'_>, release: Option<&Release>) -> fmt::Result {
-    match release {
-        Some(release) => write!(f, " on {release}"),
-        None => Ok(()),
-    }
-}
-
 impl fmt::Display for ProcessAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             ProcessAction::Start(nodes, release) => {
-                write!(f, "start {nodes}")?;
-                on_release(f, release.as_ref())
+                write!(f, "start {nodes}{}", optional("on", *release))
             }
             ProcessAction::Stop(nodes, None) => write!(f, "stop {nodes}"),
             ProcessAction::Stop(nodes, Some(limit)) => {
@@ -129,11 +121,8 @@ impl fmt::Display for ProcessAction {
             ProcessAction::Flip { nodes, at, bit } => write!(f, "flip {nodes} at {at} bit {bit}"),
             ProcessAction::Disarm(nodes) => write!(f, "disarm {nodes}"),
             ProcessAction::LoseUnsynced(nodes, PowerLoss { at, torn }) => {
-                write!(f, "lose-unsynced {nodes}")?;
-                if let Some(at) = at {
-                    write!(f, " at {at}")?;
-                }
-                torn.map_or(Ok(()), |draw| write!(f, " torn {draw}"))
+                let (at, torn) = (optional("at", at.as_ref()), optional("torn", *torn));
+                write!(f, "lose-unsynced {nodes}{at}{torn}")
             }
             ProcessAction::Pause(nodes, None) => write!(f, "pause {nodes}"),
             ProcessAction::Pause(nodes, Some(time)) => {

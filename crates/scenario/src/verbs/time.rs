@@ -9,15 +9,15 @@ use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
 pub use super::judging::Else;
-use super::judging::{ElseClause, else_clause};
-use super::process::{on, on_release};
+use super::judging::{else_clause, format_else};
+use super::process::on_release;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
 use crate::grammar::{
     Input, Parsed, after, after_either, keyword, nested, number, refuse, release, text, time,
 };
 use crate::nodes::nodes;
-use crate::token::word_or_quoted;
+use crate::token::{optional, word_or_quoted};
 use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
 use crate::{Problem, duration};
@@ -39,7 +39,8 @@ pub(crate) fn timing(
         after("when", (condition, nested(command)))
             .map(|(condition, command)| Timing::When(condition, Box::new(command))),
         after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
-        after("restart", (nodes, on)).map(|(nodes, on)| Timing::Restart(nodes, on)),
+        after("restart", (nodes, on_release))
+            .map(|(nodes, release)| Timing::Restart(nodes, release)),
         after("upgrade", (nodes, after("to", release)))
             .map(|(nodes, release)| Timing::Upgrade(nodes, release)),
         alt((
@@ -102,27 +103,20 @@ impl fmt::Display for Timing {
             Timing::RunFor(time) => write!(f, "run {}", duration::print(*time)),
             Timing::RunUntil(condition, within, invariant) => {
                 let within = duration::print(*within);
-                write!(
-                    f,
-                    "run until {condition} within {within}{}",
-                    ElseClause(invariant)
-                )
+                let suffix = format_else(invariant);
+                write!(f, "run until {condition} within {within}{suffix}")
             }
             Timing::RunWhile(condition, length, invariant) => {
                 let length = duration::print(*length);
-                write!(
-                    f,
-                    "run while {condition} for {length}{}",
-                    ElseClause(invariant)
-                )
+                let suffix = format_else(invariant);
+                write!(f, "run while {condition} for {length}{suffix}")
             }
             Timing::At(time, command) => write!(f, "at {} {command}", duration::print(*time)),
             Timing::After(step, command) => write!(f, "after step {step} {command}"),
             Timing::When(condition, command) => write!(f, "when {condition} {command}"),
             Timing::Repeat(times, _) => write!(f, "repeat {times}"),
             Timing::Restart(nodes, release) => {
-                write!(f, "restart {nodes}")?;
-                on_release(f, release.as_ref())
+                write!(f, "restart {nodes}{}", optional("on", *release))
             }
             Timing::Upgrade(nodes, release) => write!(f, "upgrade {nodes} to {release}"),
             Timing::Roll(nodes, None) => write!(f, "roll {nodes}"),
