@@ -26,11 +26,8 @@ impl World {
     /// Like [`Self::ask`], for a broker without a machine. Its requests do not count as [unanswered](Self::unanswered).
     pub fn ask_as_broker(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
         self.administrator.broker_requests += 1;
-        self.send_numbered(
-            to,
-            AdminRequest::Controller(request),
-            FIRST_BROKER_REQUEST + self.administrator.broker_requests,
-        )
+        let number = FIRST_BROKER_REQUEST + self.administrator.broker_requests;
+        self.send_numbered(to, AdminRequest::Controller(request), number)
     }
 
     fn send_numbered(&mut self, to: NodeId, admin_request: AdminRequest, number: u32) -> u32 {
@@ -93,11 +90,8 @@ impl World {
                 }
             }
         };
-        self.administrator.answered += u32::from(
-            answer
-                .as_ref()
-                .is_none_or(|(number, _)| *number < FIRST_BROKER_REQUEST),
-        );
+        let is_for_broker = matches!(answer, Some((FIRST_BROKER_REQUEST.., _)));
+        self.administrator.answered += u32::from(!is_for_broker);
         self.administrator.answers.extend(answer);
     }
 }

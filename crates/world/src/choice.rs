@@ -36,7 +36,7 @@ impl Choice {
     fn of(scheduled: &Scheduled) -> Self {
         match scheduled.event {
             Event::Arrive { .. } | Event::Answer { .. } => Choice::Deliver(scheduled.number),
-            Event::Halt { .. } | Event::StopLimit { .. } | Event::Resume { .. } => {
+            Event::Halt(..) | Event::StopLimit(..) | Event::Resume(..) => {
                 Choice::Timer(scheduled.number)
             }
         }

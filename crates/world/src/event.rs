@@ -2,35 +2,38 @@ use std::cmp::Ordering;
 
 use determinism::Time;
 
-/// An event of the scheduler. Events are small; the slab contains the messages.
+type MachineIndex = u16;
+type Generation = u32;
+
+/// A scheduler event. `message` is a key into `World::messages`, which keeps events small.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Event {
     /// A message reaches a machine.
-    Arrive { machine: u16, message: u32 },
-    /// A message reaches the administrator.
+    Arrive { machine: MachineIndex, message: u32 },
+    /// A message reaches the admin client.
     Answer { message: u32 },
-    /// A process with a fatal fault exits. Ignored unless `generation` still equals `Machine::starts`.
-    Halt { machine: u16, generation: u32 },
-    /// A clean shutdown times out. Ignored unless `generation` still equals `Machine::starts`.
-    StopLimit { machine: u16, generation: u32 },
-    /// A paused process resumes. Ignored unless `generation` still equals `Machine::pause_generation`.
-    Resume { machine: u16, generation: u32 },
+    /// A process with a fatal fault exits. Ignored unless the generation still equals `Machine::starts`.
+    Halt(MachineIndex, Generation),
+    /// A clean shutdown times out. Ignored unless the generation still equals `Machine::starts`.
+    StopLimit(MachineIndex, Generation),
+    /// A paused process resumes. Ignored unless the generation still equals `Machine::pause_generation`.
+    Resume(MachineIndex, Generation),
 }
 
 impl Event {
     /// The machine that the event concerns, if there is one.
-    pub(super) fn machine(self) -> Option<u16> {
+    pub(super) fn machine(self) -> Option<MachineIndex> {
         match self {
             Event::Arrive { machine, .. }
-            | Event::Halt { machine, .. }
-            | Event::StopLimit { machine, .. }
-            | Event::Resume { machine, .. } => Some(machine),
+            | Event::Halt(machine, _)
+            | Event::StopLimit(machine, _)
+            | Event::Resume(machine, _) => Some(machine),
             Event::Answer { .. } => None,
         }
     }
 }
 
-/// An event in the queue. Events are sorted by time, then by a number drawn from the seed, and then by age.
+/// An event in the queue. Events are sorted by time, then by a random tie-breaker, and then by sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Scheduled {
     pub(super) at: Time,

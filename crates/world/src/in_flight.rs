@@ -62,15 +62,10 @@ impl InFlight {
 
     /// Closes the connections of all requests in this direction. Returns the requests.
     pub(super) fn close_all(&mut self, direction: Direction) -> Vec<RequestId> {
-        let mut requests = Vec::new();
-        self.waiting.retain(|_, waiting| {
-            let stays = waiting.direction != direction;
-            if !stays {
-                requests.push(waiting.request);
-            }
-            stays
-        });
-        requests
+        self.waiting
+            .extract_if(.., |_, waiting| waiting.direction == direction)
+            .map(|(_, waiting)| waiting.request)
+            .collect()
     }
 
     /// The process of `node` has ended. Its own requests are removed. Returns the requests that it had received, with

@@ -130,17 +130,12 @@ impl LoadedNode {
     }
 
     fn record_error(&mut self, place: String, error: DiskError) {
-        match error {
-            DiskError::NotFound { .. } => self.missing.push(place),
-            DiskError::Failed { reason, .. } => self.not_read.push(NotRead {
-                path: place,
-                why: format!("it cannot be read: {reason}"),
-            }),
-            DiskError::Crash => self.not_read.push(NotRead {
-                path: place,
-                why: error.to_string(),
-            }),
-        }
+        let why = match error {
+            DiskError::NotFound { .. } => return self.missing.push(place),
+            DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
+            DiskError::Crash => error.to_string(),
+        };
+        self.not_read.push(NotRead { path: place, why });
     }
 }
 

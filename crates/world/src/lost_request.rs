@@ -1,11 +1,11 @@
 //! Gives the sender of a lost request the error of its network client.
 
-use node::{Connection, Payload, RequestId};
+use node::{Payload, RequestId};
 use raft::message::Errors;
 
 use super::World;
 use super::network_client::Timeouts;
-use super::pending_message::{Delivery, Envelope};
+use super::pending_message::Delivery;
 use crate::Direction;
 
 impl World {
@@ -28,25 +28,14 @@ impl World {
         else {
             return;
         };
-        let (timeouts, sender) = (
-            Timeouts::of(machine.started_config().server()),
-            machine.rules.clone(),
-        );
+        let timeouts = Timeouts::from_config(machine.started_config().server());
+        let sender = machine.rules.clone();
         let mut rng = self.root.fork(&format!("network client {}", self.sent));
         let at = self
             .clients
             .fails_at(direction, self.now, timeouts, &mut rng);
-        let connection: Connection = self.in_flight.open(direction, request);
-        let envelope = Envelope {
-            direction: Direction {
-                from: direction.to,
-                to: direction.from,
-            },
-            connection,
-            sender,
-            version: None,
-            content: Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE),
-        };
-        self.schedule_arrival(at, envelope);
+        let connection = self.in_flight.open(direction, request);
+        let content = Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE);
+        self.schedule_arrival(at, direction.reversed(), connection, sender, content);
     }
 }

@@ -97,19 +97,15 @@ impl World {
         if pending.payload.answers().is_some() && !self.is_awaited(&pending) {
             return false;
         }
-        self.enqueue_message(
-            at,
-            Envelope {
-                direction: Direction {
-                    from: pending.from,
-                    to,
-                },
-                connection: pending.connection,
-                sender: pending.sender,
-                version: pending.version,
-                content: Delivery::Message(pending.payload),
-            },
-        );
+        let from = pending.from;
+        let envelope = Envelope {
+            direction: Direction { from, to },
+            connection: pending.connection,
+            sender: pending.sender,
+            version: pending.version,
+            content: Delivery::Message(pending.payload),
+        };
+        self.enqueue_message(at, envelope);
         self.flush_machine(at);
         true
     }

@@ -15,6 +15,13 @@ pub struct Direction {
     pub to: NodeId,
 }
 
+impl Direction {
+    pub(crate) fn reversed(self) -> Self {
+        let Direction { from, to } = self;
+        Direction { from: to, to: from }
+    }
+}
+
 /// Whether a link transports messages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkState {
@@ -83,7 +90,7 @@ pub struct Traffic {
 }
 
 /// A link in one direction.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Link {
     delay: Time,
     state: LinkState,
@@ -171,11 +178,7 @@ impl Network {
         let delay = self.default_delay;
         self.links.entry(direction).or_insert_with(|| Link {
             delay,
-            state: LinkState::Open,
-            last_arrival: Time::ZERO,
-            bytes_per_second: None,
-            busy_until: Time::ZERO,
-            traffic: Statistics::default(),
+            ..Link::default()
         })
     }
 
@@ -235,8 +238,7 @@ impl Network {
 
     /// Whether the size of a message in this direction matters.
     pub fn is_limited(&self, direction: Direction) -> bool {
-        let link = self.links.get(&direction);
-        link.is_some_and(|link| link.bytes_per_second.is_some())
+        self.limit_of(direction).is_some()
     }
 
     /// The bytes per second of a direction, if it is limited.
@@ -397,10 +399,7 @@ mod tests {
     #[test]
     fn cuts_are_one_way_and_drops_count() {
         let mut network = Network::new(Time::from_millis(1));
-        let back = Direction {
-            from: NodeId(2),
-            to: NodeId(1),
-        };
+        let back = ONE_TO_TWO.reversed();
         network.set_state(ONE_TO_TWO, LinkState::Cut);
         assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
         assert_ne!(network.send(Time::ZERO, back, &["a"], 1), Fate::Lost);

@@ -12,7 +12,7 @@ use records::NodeId;
 use super::World;
 use super::event::Event;
 use super::machine::{Down, ProcessState};
-use super::pending_message::{Delivery, Envelope};
+use super::pending_message::Delivery;
 use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
@@ -131,10 +131,7 @@ impl World {
         if let Some(process) = machine.process.running() {
             process.begin_stop(now);
             let generation = machine.starts;
-            let kill = Event::StopLimit {
-                machine: at,
-                generation,
-            };
+            let kill = Event::StopLimit(at, generation);
             self.scheduler.schedule(now + limit, Order::Last, kill);
         }
         self.hash_event("stop", id);
@@ -163,10 +160,7 @@ impl World {
         self.scheduler.schedule(
             self.now + after,
             Order::Random,
-            Event::Resume {
-                machine: at,
-                generation,
-            },
+            Event::Resume(at, generation),
         );
     }
 
@@ -280,14 +274,7 @@ impl World {
             let sender = machine.rules.clone();
             let at = self.now + self.network.delay(direction);
             let content = Delivery::Failed(request, error);
-            let envelope = Envelope {
-                direction,
-                connection,
-                sender,
-                version: None,
-                content,
-            };
-            self.schedule_arrival(at, envelope);
+            self.schedule_arrival(at, direction, connection, sender, content);
         }
     }
 }

@@ -102,32 +102,21 @@ impl World {
         match event {
             Event::Arrive { machine, message } => self.arrive(machine, message),
             Event::Answer { message } => self.receive_admin_response(message),
-            Event::Halt {
-                machine,
-                generation,
-            } => {
-                let halting = &self.machines[usize::from(machine)];
-                if let Some(why) = halting
-                    .halting
-                    .clone()
-                    .filter(|_| halting.starts == generation)
+            Event::Halt(machine, generation) => {
+                let machine = &self.machines[usize::from(machine)];
+                if machine.starts == generation
+                    && let Some(why) = machine.halting.clone()
                 {
-                    self.end(halting.id, Down::Ended(why));
+                    self.end(machine.id, Down::Ended(why));
                 }
             }
-            Event::StopLimit {
-                machine,
-                generation,
-            } => {
+            Event::StopLimit(machine, generation) => {
                 let stopping = &self.machines[usize::from(machine)];
                 if stopping.starts == generation && stopping.process().is_some() {
                     self.crash(stopping.id);
                 }
             }
-            Event::Resume {
-                machine,
-                generation,
-            } => {
+            Event::Resume(machine, generation) => {
                 let paused = &self.machines[usize::from(machine)];
                 if paused.pause_generation == generation && paused.is_paused() {
                     self.resume(paused.id);
@@ -253,10 +242,7 @@ impl World {
             let stream = format!("node {} halt {generation}", machine.id);
             let halvings = self.root.fork(&stream).below(HALT_DELAYS);
             let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
-            let halt = Event::Halt {
-                machine: at,
-                generation,
-            };
+            let halt = Event::Halt(at, generation);
             let order = if delay == Time::ZERO {
                 Order::First
             } else {

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Destination, Payload, Process, Reach};
+use node::{Connection, Destination, Payload, Process, Reach};
 use protocol::transit;
 use raft::Address;
 use records::NodeId;
@@ -95,8 +95,7 @@ impl World {
                 self.clients.delivered(direction);
                 let connection = self.in_flight.open(direction, request);
                 if let Some(error) = self.rejection(direction, destination) {
-                    let back = Direction { from: to, to: from };
-                    self.notify_failed(back, request, connection, error);
+                    self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
                 if matches!(fate, Fate::Stranded(_)) {
@@ -108,29 +107,18 @@ impl World {
         };
         if let Fate::Arrives(at) | Fate::Stranded(at) = fate {
             let content = Delivery::Message(payload);
-            let envelope = Envelope {
-                direction,
-                connection,
-                sender,
-                version: None,
-                content,
-            };
-            self.schedule_arrival(at, envelope);
+            self.schedule_arrival(at, direction, connection, sender, content);
         }
     }
 
     fn fate(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
         let size = self.size_on(direction, sender, payload);
         let sent_at = self.now + self.lag;
-        match payload.narrower_kind() {
-            Some(narrower) => {
-                let kinds = [payload.kind(), narrower];
-                self.network.send(sent_at, direction, &kinds, size)
-            }
-            None => self
-                .network
-                .send(sent_at, direction, &[payload.kind()], size),
-        }
+        let kinds: &[_] = match payload.narrower_kind() {
+            Some(subtype) => &[payload.kind(), subtype],
+            None => &[payload.kind()],
+        };
+        self.network.send(sent_at, direction, kinds, size)
     }
 
     /// The size of a message, if its link has a bandwidth limit.
@@ -142,13 +130,26 @@ impl World {
         transit::size(payload, sender, receiver.unwrap_or(sender))
     }
 
-    pub(super) fn schedule_arrival(&mut self, at: Time, envelope: Envelope) {
-        let to = envelope.direction.to;
+    pub(super) fn schedule_arrival(
+        &mut self,
+        at: Time,
+        direction: Direction,
+        connection: Connection,
+        sender: Arc<Rules>,
+        content: Delivery,
+    ) {
+        let envelope = Envelope {
+            direction,
+            connection,
+            sender,
+            version: None,
+            content,
+        };
         let message = self.messages.insert(envelope);
-        let event = if to == ADMINISTRATOR {
+        let event = if direction.to == ADMINISTRATOR {
             Event::Answer { message }
         } else {
-            let machine = self.by_id[&to];
+            let machine = self.by_id[&direction.to];
             Event::Arrive { machine, message }
         };
         self.scheduler.schedule(at, Order::Random, event);
@@ -185,12 +186,8 @@ impl World {
                         && listener.port == i32::from(address.port)
                 })
             };
-            return Some(
-                exact
-                    .find(is_bound)
-                    .filter(|_| !is_bound(&first))
-                    .unwrap_or(first),
-            );
+            let bound = exact.find(is_bound).filter(|_| !is_bound(&first));
+            return bound.or(Some(first));
         }
         let intended = expected.and_then(|id| self.machine(id));
         if let Some(intended) =

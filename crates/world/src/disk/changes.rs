@@ -25,15 +25,11 @@ pub(super) struct Change {
 impl Changes {
     /// Records that the latest operation changed the current or the durable state of a path.
     pub(super) fn record(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
-        if self
-            .recent
-            .back()
-            .is_none_or(|last| !Arc::ptr_eq(&last.path, path))
-        {
+        let newest = self.recent.back();
+        if newest.is_none_or(|change| !Arc::ptr_eq(&change.path, path)) {
             if self.recent.len() == MAX_CHANGES {
-                self.from = self
-                    .from
-                    .max(self.recent.pop_front().map_or(0, |oldest| oldest.last));
+                let evicted = self.recent.pop_front().map_or(0, |oldest| oldest.last);
+                self.from = self.from.max(evicted);
             }
             self.recent.push_back(Change {
                 path: path.clone(),

@@ -150,13 +150,9 @@ mod tests {
         for size in 0..10_usize {
             let mut cut = content.clone();
             cut.truncate(size as u64);
-            assert_eq!(
-                (cut.size(), cut.read(&disk::SharedFiles::default())),
-                (
-                    size.min(8) as u64,
-                    Bytes::copy_from_slice(&plain[..size.min(8)])
-                )
-            );
+            let expected = &plain[..size.min(8)];
+            assert_eq!(cut.size(), expected.len() as u64);
+            assert_eq!(cut.read(&disk::SharedFiles::default()), expected);
         }
     }
 }

@@ -2,8 +2,7 @@
 
 use bytes::Bytes;
 use determinism::Rng;
-use disk::DiskState;
-use disk::{DiskError, Operation, Result};
+use disk::{DiskError, DiskState, Operation, Result};
 
 use super::fault::FaultEffect;
 use super::sim_disk::{Power, SimDisk, failed};

@@ -1,13 +1,12 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use disk::DiskState;
-use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
+use disk::{Disk, DiskState, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
 
 use super::file::{File, Mode};
 use super::injection::NO_SPACE;
 use super::names::{Name, below, children, is_root, key, prefix_of};
-use super::sim_disk::{SimDisk, failed};
+use super::sim_disk::{SimDisk, failed, not_found};
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
@@ -92,12 +91,7 @@ impl Disk for SimDisk {
         let (from, to) = (&*key(from), &*key(to));
         self.check_names(Operation::Rename, to, Some(from))?;
         match self.names.get(from).copied() {
-            None => {
-                return Err(DiskError::NotFound {
-                    operation: Operation::Rename,
-                    path: from.to_owned(),
-                });
-            }
+            None => return Err(not_found(Operation::Rename, from)),
             Some(Name::Directory) => return Err(failed(Operation::Rename, from, "is a directory")),
             Some(Name::File(id)) => {
                 if is_root(to) || self.names.get(to) == Some(&Name::Directory) {

@@ -2,8 +2,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use determinism::{Rng, Time};
-use disk::DiskState;
-use disk::{DiskError, Operation, Result, SharedFiles, path as paths};
+use disk::{DiskError, DiskState, Operation, Result, SharedFiles, path as paths};
 use imbl::OrdMap;
 
 use super::changes::Changes;
@@ -419,7 +418,7 @@ impl SimDisk {
     }
 }
 
-fn not_found(operation: Operation, path: &str) -> DiskError {
+pub(super) fn not_found(operation: Operation, path: &str) -> DiskError {
     let path = path.to_owned();
     DiskError::NotFound { operation, path }
 }

@@ -12,6 +12,15 @@ fn implements_the_disk_contract() {
     disk::suite::run(|_case| (SimDisk::new(), "root".to_owned()));
 }
 
+fn fault(operation: Operation, name: NamePattern, after: u64, effect: FaultEffect) -> DiskFault {
+    DiskFault {
+        operation: Some(operation),
+        name,
+        after,
+        effect,
+    }
+}
+
 fn disk() -> SimDisk {
     let mut disk = SimDisk::new();
     disk.create_dir_all("/d").unwrap();
@@ -32,10 +41,8 @@ fn a_machine_keeps_only_what_was_synced() {
     d.rename("/d/a", "/d/b").unwrap();
     assert_eq!(d.read("/d/b").unwrap(), "onetwo");
     d.power_loss();
-    assert_eq!(
-        (d.read("/d/a").unwrap(), d.size("/d/b").unwrap()),
-        (Bytes::from_static(b"one"), None)
-    );
+    assert_eq!(d.read("/d/a").unwrap(), "one");
+    assert_eq!(d.size("/d/b").unwrap(), None);
 }
 
 /// Over many draws, every number of unsynced bytes stays, and the file has its old name, or its new one.
@@ -67,12 +74,13 @@ fn a_torn_power_loss_keeps_any_part() {
 #[test]
 fn a_power_loss_at_an_operation() {
     let mut d = disk();
-    d.arm(DiskFault {
-        operation: Some(Operation::Sync),
-        name: NamePattern::any(),
-        after: 0,
-        effect: FaultEffect::PowerLoss(None),
-    });
+    let pattern = NamePattern::any();
+    d.arm(fault(
+        Operation::Sync,
+        pattern,
+        0,
+        FaultEffect::PowerLoss(None),
+    ));
     d.put("/d/a", Bytes::from_static(b"one"));
     d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
     assert_eq!(d.sync("/d/a"), Err(DiskError::Crash));
@@ -100,13 +108,8 @@ fn the_third_sync_crashes_and_everything_after_it() {
     let mut d = disk();
     d.create("/d/quorum-state.tmp").unwrap();
     d.create("/d/other").unwrap();
-    let name = NamePattern::new("quorum-state");
-    d.arm(DiskFault {
-        operation: Some(Operation::Sync),
-        name,
-        after: 2,
-        effect: FaultEffect::Crash,
-    });
+    let pattern = NamePattern::new("quorum-state");
+    d.arm(fault(Operation::Sync, pattern, 2, FaultEffect::Crash));
     d.sync("/d/quorum-state.tmp").unwrap();
     d.sync("/d/other").unwrap();
     d.sync("/d/quorum-state.tmp").unwrap();
@@ -172,12 +175,13 @@ fn a_slow_disk_takes_time_for_every_operation() {
 fn one_read_returns_a_wrong_bit() {
     let mut disk = disk();
     disk.put("/d/log", Bytes::from_static(b"aaaa"));
-    disk.arm(DiskFault {
-        operation: Some(Operation::Read),
-        name: NamePattern::new("log"),
-        after: 1,
-        effect: FaultEffect::FlipBit(32 + 8),
-    });
+    let pattern = NamePattern::new("log");
+    disk.arm(fault(
+        Operation::Read,
+        pattern,
+        1,
+        FaultEffect::FlipBit(32 + 8),
+    ));
     let reads = [(); 3].map(|()| disk.read("/d/log").unwrap());
     assert_eq!(reads, ["aaaa", "a`aa", "aaaa"]);
 }
@@ -187,12 +191,8 @@ fn a_fault_at_a_rename_can_use_either_name() {
     for (name, fires) in [("a.part", true), ("a", true), ("b", false)] {
         let mut d = disk();
         d.create("/d/a.part").unwrap();
-        d.arm(DiskFault {
-            operation: Some(Operation::Rename),
-            name: NamePattern::new(name),
-            after: 0,
-            effect: FaultEffect::Crash,
-        });
+        let pattern = NamePattern::new(name);
+        d.arm(fault(Operation::Rename, pattern, 0, FaultEffect::Crash));
         assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), fires, "{name}");
         assert_eq!(
             d.faults_that_happened() == [("crash", Operation::Rename)],

@@ -48,7 +48,12 @@ impl FileView<'_> {
 
     /// Whether the whole current content would survive a power loss.
     pub fn is_kept(&self) -> bool {
-        self.disk.is_file_durable(self.path, self.id)
+        let has_durable_name =
+            || self.disk.durable_names.get(self.path) == Some(&Name::File(self.id));
+        let file = self.disk.files.get(&self.id);
+        file.is_none_or(|file| {
+            file.written.size() == 0 || (file.is_durable() && has_durable_name())
+        })
     }
 }
 
@@ -82,19 +87,7 @@ impl SimDisk {
     /// Whether the whole current content of this file would survive a power loss. Also true if the file does not
     /// exist.
     pub fn keeps(&self, path: &str) -> bool {
-        let path = &*key(path);
-        match self.names.get(path) {
-            Some(Name::File(id)) => self.is_file_durable(path, *id),
-            Some(Name::Directory) | None => true,
-        }
-    }
-
-    fn is_file_durable(&self, path: &str, id: FileId) -> bool {
-        let file = self.files.get(&id);
-        file.is_none_or(|file| {
-            file.written.size() == 0
-                || (file.is_durable() && self.durable_names.get(path) == Some(&Name::File(id)))
-        })
+        self.file(path).is_none_or(|file| file.is_kept())
     }
 
     /// The content of a file from byte `at` on.
