@@ -1,4 +1,4 @@
-//! [`DecodedCheckpoint`]: a shared checkpoint, decoded once for all releases.
+//! Decodes a checkpoint file once, so that all simulated nodes and Kafka releases that load the file can share the result.
 
 use std::sync::Arc;
 
@@ -10,12 +10,12 @@ use records::{OffsetAndEpoch, Uuid};
 
 use crate::{Delta, Dialect, MetadataImage, metadata_records};
 
-/// A well-formed checkpoint: it names each topic, partition and ACL once, and never changes or removes them. These entries,
-/// called the bulk, are then independent of the other records and of the release.
+/// The content of a well-formed checkpoint, which adds each topic, partition and ACL once and never changes or removes one.
+/// Such entries depend neither on other records nor on the Kafka release, so they can be loaded in bulk.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct DecodedCheckpoint {
-    /// The topics with their partitions, and the access control entries.
+    /// An image of only the bulk-loaded entries: topics, partitions and ACLs.
     pub bulk: MetadataImage,
     /// The topic id and index of each partition, in file order.
     pub partitions: Vec<(Uuid, i32)>,
@@ -25,7 +25,7 @@ pub struct DecodedCheckpoint {
     bulk_delta: Delta,
 }
 
-/// The image of a checkpoint file; `None` if it is not a [`DecodedCheckpoint`], or if the release rejects a record. Images of the
+/// The image of a checkpoint file; `None` if the file is not well-formed, or if the release rejects a record. Images of the
 /// same shared file share their topics and ACLs.
 pub fn checkpoint_image(
     shared: &SharedFiles,
@@ -54,7 +54,7 @@ impl DecodedCheckpoint {
         batches.torn().is_none().then_some(decoded)
     }
 
-    /// Returns `None` if the record shows that the checkpoint is not well-formed.
+    /// Adds a record. Returns `None` if the record shows that the checkpoint is not well-formed.
     fn add(&mut self, record: VersionedRecord) -> Option<()> {
         let topics = self.bulk.topics();
         let is_well_formed = match &record.record {

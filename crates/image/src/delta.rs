@@ -1,4 +1,4 @@
-//! The parts of the image that some records changed.
+//! Tracks which parts of a metadata image were changed by a sequence of records.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use records::{NodeId, Uuid};
 /// A part of the image whose changes are not tracked entry by entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// Finalized features, and in 3.9 the state of the migration.
+    /// Finalized features, and in 3.9 the state of the `ZooKeeper` migration.
     Features,
     Configs,
     ClientQuotas,
@@ -19,7 +19,7 @@ pub enum Part {
 
 /// The parts, brokers, controllers and topics that the records between two images touched.
 ///
-/// An entry in this list may still be equal in both images. Kafka's deltas are not exact either.
+/// A touched entry may still be equal in both images. Kafka's deltas are not exact either.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Delta {
     pub parts: BTreeSet<Part>,

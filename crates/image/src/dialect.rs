@@ -1,4 +1,4 @@
-//! [`Dialect`]: the rules with which a release interprets records.
+//! The settings that describe how one Kafka release applies metadata records, together called its [`Dialect`].
 
 use records::feature::FeatureTable;
 use releases::controller::{KRaftVersionFeatureRecord, ZkMigration};
@@ -20,7 +20,7 @@ pub struct Dialect {
     pub zk_migration: ZkMigration,
     /// The configs whose records are replayed.
     pub supported_configs: SupportedConfigs,
-    /// The mutants that change an image, for tests of the invariants.
+    /// The enabled mutants: deliberate bugs that test the invariant checkers.
     pub mutants: Mutants,
 }
 

@@ -5,8 +5,8 @@ use determinism::Digest;
 use records::digest_text::Text;
 use records::metadata::{RecordBody, USUAL_SIZE};
 
-/// The hash of an entry that has the form of a record, computed from its bytes in this version.
-pub(crate) fn of_record(version: i16, record: &(impl RecordBody + Text)) -> u64 {
+/// The hash of an entry that is stored as a record, computed from the encoding of the record at `version`.
+pub(crate) fn hash_record(version: i16, record: &(impl RecordBody + Text)) -> u64 {
     let mut bytes = Vec::with_capacity(USUAL_SIZE);
     if record.encode_as(version, &mut bytes).is_err() {
         // Records read from a log always encode. Only a hand-built record can fail.
@@ -17,12 +17,12 @@ pub(crate) fn of_record(version: i16, record: &(impl RecordBody + Text)) -> u64 
     digest.value()
 }
 
-/// The hash of an entry that consists of several parts. `kind` distinguishes entries of different maps.
-pub(crate) fn of_parts(kind: &str, parts: &[&[u8]]) -> u64 {
+/// The hash of an entry that consists of several fields. `kind` distinguishes entries of different maps.
+pub(crate) fn hash_fields(kind: &str, fields: &[&[u8]]) -> u64 {
     let mut digest = Digest::new();
     digest.write_bytes(kind.as_bytes());
-    for part in parts {
-        digest.write_bytes(part);
+    for field in fields {
+        digest.write_bytes(field);
     }
     digest.value()
 }

@@ -2,7 +2,7 @@
 
 use records::{NodeId, Uuid};
 
-/// Why a record cannot be applied to an image. In a controller, each of these errors ends the process.
+/// Why a record cannot be applied to an image. In a controller, each of these errors is fatal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
     #[error(
@@ -25,6 +25,7 @@ pub enum ApplyError {
     OtherBrokerEpoch {
         action: &'static str,
         broker: NodeId,
+        /// The epoch in the record.
         given: i64,
         /// The epoch of the registration.
         current: i64,
@@ -54,12 +55,12 @@ pub enum ApplyError {
         field: &'static str,
         value: i64,
     },
-    /// The record visits a topic that the same delta has created and deleted (KAFKA-19497).
+    /// A `ClearElrRecord` covers a topic that the same delta has created and deleted (KAFKA-19497).
     #[error(
         "a ClearElrRecord visits the topic `{name}`, which the same delta has created and deleted"
     )]
     DeletedTopic { name: String },
-    /// The image received a transaction record. Only the metadata loader handles these.
+    /// The image received a transaction record. Only the metadata loader handles transactions.
     #[error("a {0} changes no image: the reader of the log handles transactions")]
     TransactionMarker(&'static str),
 }

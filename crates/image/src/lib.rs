@@ -1,7 +1,7 @@
 //! The metadata of a cluster, computed by applying records.
 //!
 //! [`MetadataImage`] is a persistent value. A standby, the active controller and a broker use the same type. A clone
-//! shares its data, a revert returns to an earlier value, and a snapshot is a written image. [`Loader`] is the
+//! shares its data, a revert returns to an earlier value, and a snapshot is a serialized image. [`Loader`] is the
 //! metadata loader of a process: it receives listener events and publishes images.
 //!
 //! This crate does not know which replica leads, which records a controller writes, or how disks work.

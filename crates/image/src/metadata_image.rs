@@ -94,8 +94,8 @@ impl MetadataImage {
             && self.delegation_tokens.is_empty()
     }
 
-    /// The image with which loading a snapshot begins. All entries are removed, except for the three values that
-    /// Kafka's `finishSnapshot` does not remove.
+    /// The image with which loading a snapshot begins. All entries are removed, except for the values that Kafka's
+    /// `finishSnapshot` keeps: the metadata.version, the `ZooKeeper` migration state and the next producer id.
     #[must_use]
     pub fn before_snapshot(&self) -> Self {
         let mut next = Self::empty();
@@ -118,7 +118,6 @@ impl MetadataImage {
         match record {
             MetadataRecord::Topic(r) => self.topics.add_topic(r, delta, hash),
             MetadataRecord::Partition(r) => self.topics.add_partition(r, delta, hash)?,
-
             MetadataRecord::AccessControlEntry(r) => self.acls.add(r, delta, hash),
             _ => return Ok(false),
         }
@@ -193,7 +192,8 @@ impl MetadataImage {
         Ok(())
     }
 
-    /// The whole content as changes from an empty image, for a new subscriber.
+    /// The whole content as changes from an empty image, for a new publisher.
+    #[deprecated = "RENAME delta_from_empty"]
     pub fn delta_from_nothing(&self) -> Delta {
         let mut delta = Delta {
             brokers: self.cluster.brokers.keys().copied().collect(),

@@ -1,16 +1,16 @@
-//! [`Provenance`]: the end of the records in an image.
+//! Identifies the log position up to which an image contains the records.
 
 use records::OffsetAndEpoch;
 
 /// The last record that was applied to an image (`4.4:metadata/…/image/MetadataProvenance.java`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Provenance {
-    /// Offset of the last record; −1 if there is none, and for the zero checkpoint.
+    /// Offset of the last record; −1 if there is none, and for the bootstrap checkpoint at offset 0.
     pub last_contained_offset: i64,
     pub last_contained_epoch: i32,
-    /// Time of its append, in ms since 1970.
+    /// Append time of the last record, in ms since 1970.
     pub last_contained_log_time_ms: i64,
-    /// Whether this is the last record of its batch.
+    /// Whether the last record ends its batch.
     pub alignment: Alignment,
 }
 

@@ -12,10 +12,10 @@ use releases::SafeguardRules;
 
 /// The metadata records of a batch; empty for a control batch.
 pub fn metadata_records(batch: &Batch) -> Result<Vec<VersionedRecord>, RecordError> {
-    records_in(batch, Schemas::Published)
+    decode_records(batch, Schemas::Published)
 }
 
-fn records_in(batch: &Batch, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
+fn decode_records(batch: &Batch, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
     if batch.is_control() {
         Ok(Vec::new())
     } else {
@@ -25,10 +25,10 @@ fn records_in(batch: &Batch, schemas: Schemas) -> Result<Vec<VersionedRecord>, R
 
 /// Like [`metadata_records`], decoded once for all listeners.
 pub fn shared_metadata_records(batch: &Batch) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
-    shared_records_in(batch, Schemas::Published)
+    decode_records_cached(batch, Schemas::Published)
 }
 
-pub(crate) fn shared_records_in(
+pub(crate) fn decode_records_cached(
     batch: &Batch,
     schemas: Schemas,
 ) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
@@ -63,7 +63,7 @@ impl SnapshotRecords {
     }
 
     /// Append time of the last record that the checkpoint covers; known after the first batch. A checkpoint without
-    /// batches does not have it, so Kafka cannot load such a checkpoint.
+    /// batches has no such timestamp, so Kafka cannot load such a checkpoint.
     pub fn last_contained_log_time_ms(&self) -> Option<i64> {
         self.batches
             .header()
@@ -77,7 +77,7 @@ impl Iterator for SnapshotRecords {
     fn next(&mut self) -> Option<Self::Item> {
         let next = self.batches.next()?;
         Some(next.and_then(|(position, batch)| {
-            let records = records_in(&batch, self.schemas)
+            let records = decode_records(&batch, self.schemas)
                 .map_err(|error| error.in_file(&self.file, position))?;
             Ok((batch, records))
         }))

@@ -1,4 +1,6 @@
-//! [`ReplayCache`]: listeners that replay the same shared bytes share the resulting state.
+//! Caches the results of replaying metadata, so that Raft listeners that read the same bytes compute their state only once.
+//!
+//! Only input from [`SharedFiles`] is cached. These are read-only files that many simulated nodes or runs start from.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -32,7 +34,7 @@ enum Position {
 #[derive(Debug, Default)]
 struct State {
     children: Memo,
-    /// The number of states that descend from the same first step.
+    /// The number of states that descend from the same child of the root.
     tree_size: Arc<AtomicUsize>,
 }
 
@@ -46,7 +48,7 @@ impl PartialEq for ByAddress {
 }
 
 impl ReplayCache {
-    /// The position of a listener that has not received anything.
+    /// Creates a cache handle for a listener that has not received anything.
     pub fn new(files: SharedFiles) -> Self {
         ReplayCache {
             files,
@@ -58,8 +60,8 @@ impl ReplayCache {
         &self.files
     }
 
-    /// Whether the listener is in its initial state, and `bytes` is shared.
-    pub fn begins_with(&self, bytes: &[u8]) -> bool {
+    /// Whether the listener is in its initial state, and `bytes` belongs to a shared file.
+    pub fn can_bulk_load(&self, bytes: &[u8]) -> bool {
         matches!(self.position, Position::Root) && self.files.find(bytes).is_some()
     }
 
@@ -77,7 +79,8 @@ impl ReplayCache {
         }
     }
 
-    /// The result of `replay`, a pure function of the listener's state, `bytes` and `key`.
+    /// Returns the cached result of `replay`, computing it if necessary, and advances to the resulting state.
+    /// `replay` must be a pure function of the listener's state, `bytes` and `key`.
     pub fn step<K, V>(&mut self, bytes: &Bytes, key: K, replay: impl FnOnce() -> V) -> V
     where
         K: PartialEq + Send + Sync + 'static,

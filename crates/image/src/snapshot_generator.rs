@@ -7,7 +7,7 @@ use releases::loader::{BatchAlignment, SnapshotCounters};
 
 use crate::{Alignment, Manifest, Publication};
 
-/// The configured limits.
+/// The thresholds that trigger a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotTriggers {
     /// `metadata.log.max.record.bytes.between.snapshots`.
@@ -111,14 +111,14 @@ impl SnapshotGenerator {
         SnapshotDecision::Schedule(reason)
     }
 
-    /// The generator's thread has started to write the scheduled snapshot.
+    /// Records that the generator's thread has started to write the scheduled snapshot.
     pub fn writing_started(&mut self, now: Time) {
         if self.rules.snapshot_counters == SnapshotCounters::ResetWhenStarted {
             self.reset(now);
         }
     }
 
-    /// The scheduled snapshot was written or cancelled.
+    /// Records that the scheduled snapshot was written or cancelled.
     pub fn writing_ended(&mut self) {
         self.writing = false;
     }
@@ -129,6 +129,7 @@ impl SnapshotGenerator {
     }
 
     /// Resets only the byte counter, to reproduce KAFKA-14300.
+    #[deprecated = "RENAME reset_byte_count"]
     pub fn forget_bytes(&mut self) {
         self.bytes_since_snapshot = 0;
     }

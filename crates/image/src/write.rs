@@ -2,7 +2,6 @@
 
 use records::feature::{Capability, MetadataVersion};
 use records::metadata::{VersionedRecord, ZkMigrationStateRecord};
-use releases::controller::ZkMigration;
 
 use crate::write_options::WriteOptions;
 use crate::{Dialect, MetadataImage};
@@ -27,15 +26,13 @@ impl MetadataImage {
             .features
             .metadata_version(version)
             .ok_or(UnknownMetadataVersion)?;
-        let options = WriteOptions::of(version, dialect, self.features.is_elr_enabled());
+        let options = WriteOptions::new(version, dialect, self.features.is_elr_enabled());
         let mut out = Vec::with_capacity(self.topics.record_count() + 64);
         // 3.9:metadata/…/image/FeaturesImage.java writes no feature levels below 3.3-IV0.
         if version >= dialect.features.minimum_bootstrap {
             self.features.write(version, &mut out);
         }
-        if dialect.zk_migration == ZkMigration::Supported
-            && options.supports(Capability::ZkMigration)
-        {
+        if dialect.keeps_zk_state() && options.supports(Capability::ZkMigration) {
             let zk_migration_state = self.features.zk_migration_state;
             let record = ZkMigrationStateRecord {
                 zk_migration_state,

@@ -1,3 +1,5 @@
+//! Decides which fields and record versions a snapshot uses.
+
 use records::feature::{Capability, FeatureTable, MetadataVersion};
 use records::metadata::{RecordKind, record_version_for};
 use releases::loader::ElrInSnapshot;
@@ -14,12 +16,12 @@ pub(crate) struct WriteOptions {
 
 impl WriteOptions {
     /// The options for `version`. `has_elr` says whether eligible leader replicas are enabled in the image.
-    pub(crate) fn of(version: MetadataVersion, dialect: &Dialect, has_elr: bool) -> Self {
+    pub(crate) fn new(version: MetadataVersion, dialect: &Dialect, has_elr: bool) -> Self {
         let enabled = match dialect.elr_in_snapshot {
             ElrInSnapshot::WithMetadataVersion => true,
             ElrInSnapshot::WithFeature => has_elr,
         };
-        // Older record versions do not have these fields, even if the feature is enabled.
+        // Older record versions do not have the ELR fields, even if the feature is enabled.
         let has_elr_fields = dialect.features.supports(version, Capability::ElrRecords);
         WriteOptions {
             features: dialect.features,

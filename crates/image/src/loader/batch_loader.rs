@@ -6,8 +6,8 @@ use records::metadata::{MetadataRecord, RemoveUserScramCredentialRecord, Version
 use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
+use super::delta_quirks::DeltaQuirks;
 use super::fault::{LoadingFault, RecordFault};
-use super::grouping::DeltaQuirks;
 use super::publication::{Manifest, Publication};
 use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
 
@@ -112,7 +112,7 @@ impl BatchLoader {
         self.transaction = TransactionState::None;
     }
 
-    /// Loads one batch. If a transaction begins after other records, `publish` receives the image before it. If a
+    /// Loads one batch. If a transaction begins after other records, `publish` receives the image before the transaction. If a
     /// record cannot be applied, `on_fault` decides whether loading continues.
     pub fn load_batch(
         &mut self,
@@ -157,9 +157,9 @@ impl BatchLoader {
     ) -> Result<(), LoadingFault> {
         match self.transaction {
             TransactionState::Continued if mutant!(self.mutants, LoaderShowsOpenTransaction) => {
-                let open = self.transaction;
+                let open_state = self.transaction;
                 self.publish_image(Alignment::BatchAligned, publish)?;
-                self.transaction = open;
+                self.transaction = open_state;
                 Ok(())
             }
             TransactionState::Started | TransactionState::Continued => Ok(()),
@@ -205,7 +205,9 @@ impl BatchLoader {
         Ok(())
     }
 
-    /// In Kafka, an abort changes only the state. The records of the transaction remain in the collected changes, and are
+    /// Applies one record, and updates the transaction state.
+    ///
+    /// In Kafka, an abort changes only that state. The records of the transaction remain in the collected changes, and are
     /// discarded by the next flush if no other record comes before it (`MetadataBatchLoader.replay` and
     /// `maybeFlushBatches`, 3.9 to 4.4).
     fn replay(&mut self, record: &VersionedRecord, dialect: &Dialect) -> Result<(), RecordFault> {
@@ -234,7 +236,7 @@ impl BatchLoader {
                 self.transaction = match self.transaction {
                     TransactionState::Started => TransactionState::Continued,
                     TransactionState::Ended | TransactionState::Aborted => TransactionState::None,
-                    same @ (TransactionState::Continued | TransactionState::None) => same,
+                    unchanged @ (TransactionState::Continued | TransactionState::None) => unchanged,
                 };
                 self.has_seen_record = true;
                 if mutant!(self.mutants, VersionChangeDropsUsers)
@@ -255,7 +257,7 @@ impl BatchLoader {
         }
     }
 
-    /// Removes all SCRAM credentials, for a mutant.
+    /// Removes all SCRAM credentials. Only the injected bug `VersionChangeDropsUsers` calls this method.
     fn drop_credentials(&mut self, dialect: &Dialect) -> Result<(), RecordFault> {
         for credential in self.accumulated.scram().clone().iter() {
             let removal = RemoveUserScramCredentialRecord {

@@ -5,9 +5,9 @@ use crate::ApplyError;
 /// The effect of a fault of the loader or the controller (`4.4:core/…/server/SharedServer.scala`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultPolicy {
-    /// The process ends, as for a controller.
+    /// The process exits. Controllers use this policy.
     EndsProcess,
-    /// The fault is logged and the thread continues, as for a broker's loader.
+    /// The fault is logged and the thread continues. The loader of a broker uses this policy.
     Logged,
 }
 
@@ -29,7 +29,7 @@ pub enum LoadingFault {
     },
     #[error("cannot read committed batches; the last image was at offset {image_offset}: {reason}")]
     UnreadableBatch {
-        /// The offset of the last published or collected image.
+        /// The offset of the loader's newest image.
         image_offset: i64,
         reason: String,
     },

@@ -11,15 +11,15 @@ use releases::loader::{MissingMetadataVersion, ZeroCheckpointLoad};
 use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
 use super::batch_loader::BatchLoader;
+use super::delta_quirks::DeltaQuirks;
 use super::fault::{FaultPolicy, LoadingFault};
-use super::grouping::DeltaQuirks;
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
 use crate::parts::topics::TopicImage;
-use crate::read::shared_records_in;
+use crate::read::decode_records_cached;
 use crate::{Alignment, Dialect, MetadataImage, Provenance, ReplayCache};
 
-/// How long the loader waits before it checks again whether it has caught up, if there are new subscribers.
+/// How long the loader waits before it checks again whether it has caught up, if there are new publishers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
 
 /// The configuration of a metadata loader.
@@ -29,21 +29,21 @@ pub struct LoaderConfig {
     pub fault_policy: FaultPolicy,
 }
 
-/// Whether the subscribers have received their first image.
+/// Whether the publishers have received their first image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Subscribers {
+enum PublisherState {
     Absent,
-    /// The subscribers wait. The loader checks again at this time.
+    /// The publishers wait. The loader checks again at this time.
     Waiting(Time),
-    /// The subscribers receive every image.
+    /// The publishers receive every image.
     Initialized,
 }
 
 /// The metadata loader of one process, a controller or a broker.
 ///
-/// * `handle_event` receives the events of the listener. `install_publishers` subscribes the process.
+/// * `handle_event` receives the events of the listener. `install_publishers` registers the consumers of images.
 /// * `poll_event` runs the next step of the loader's thread. `next_event_at` returns the time of this step.
-/// * `poll_publication` returns the publications for the subscribers.
+/// * `poll_publication` returns the publications for the publishers.
 #[derive(Clone, Debug)]
 pub struct Loader {
     config: LoaderConfig,
@@ -56,7 +56,7 @@ pub struct Loader {
     provenance: Provenance,
     leader_and_epoch: LeaderAndEpoch,
     catching_up: bool,
-    subscribers: Subscribers,
+    publishers: PublisherState,
     publications: VecDeque<Publication>,
     faults: Vec<LoadingFault>,
     closed: bool,
@@ -79,7 +79,7 @@ impl Loader {
             provenance: Provenance::EMPTY,
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
             catching_up: rules.safeguards.loader_catches_up.is_present(),
-            subscribers: Subscribers::Absent,
+            publishers: PublisherState::Absent,
             publications: VecDeque::new(),
             faults: Vec::new(),
             closed: false,
@@ -103,10 +103,10 @@ impl Loader {
         }
     }
 
-    /// Subscribes the process. It receives a full image when the loader has caught up, and every later image.
+    /// Registers the publishers. They receive a full image when the loader has caught up, and every later image.
     pub fn install_publishers(&mut self, now: Time) {
-        if self.subscribers == Subscribers::Absent {
-            self.subscribers = Subscribers::Waiting(now);
+        if self.publishers == PublisherState::Absent {
+            self.publishers = PublisherState::Waiting(now);
         }
     }
 
@@ -136,33 +136,33 @@ impl Loader {
 
     /// The time at which `poll_event` has work.
     pub fn next_event_at(&self) -> Option<Time> {
-        let queued = self.queue.front().map(|(at, _)| *at);
-        let waiting = match self.subscribers {
-            Subscribers::Waiting(at) if !self.closed => Some(at),
+        let queued_at = self.queue.front().map(|(at, _)| *at);
+        let retry_at = match self.publishers {
+            PublisherState::Waiting(at) if !self.closed => Some(at),
             _ => None,
         };
-        queued.into_iter().chain(waiting).min()
+        queued_at.into_iter().chain(retry_at).min()
     }
 
-    /// The next publication for the subscribers.
+    /// The next publication for the publishers.
     pub fn poll_publication(&mut self) -> Option<Publication> {
         self.publications.pop_front()
     }
 
-    /// Whether it has loaded a snapshot other than the zero checkpoint.
+    /// Whether the loader has loaded a snapshot other than the bootstrap checkpoint at offset 0.
     pub fn has_loaded_snapshot(&self) -> bool {
         self.snapshot.is_some_and(|id| id.offset > 0)
     }
 
-    /// Runs one event. An error ends the process.
+    /// Runs one event. An error is fatal for the process.
     pub fn poll_event(
         &mut self,
         now: Time,
         raft: &mut impl RaftClient,
     ) -> Result<(), LoadingFault> {
-        let outcome = match self.subscribers {
+        let outcome = match self.publishers {
             // A due deferred event runs before the waiting events (server-common/…/queue/KafkaEventQueue.java).
-            Subscribers::Waiting(at) if at <= now && !self.closed => {
+            PublisherState::Waiting(at) if at <= now && !self.closed => {
                 self.initialize_publishers(now, raft)
             }
             _ => match self.queue.pop_front() {
@@ -214,7 +214,7 @@ impl Loader {
         }
     }
 
-    /// Everything besides the input on which an image depends.
+    /// The settings that determine, together with the records, which image the loader builds.
     fn cache_key(&self) -> (Dialect, LoaderRules, SafeguardRules, FaultPolicy) {
         (
             self.dialect,
@@ -224,8 +224,8 @@ impl Loader {
         )
     }
 
-    /// Loads the first batches of a commit through the cache, and returns the others.
-    fn load_shared<'a>(
+    /// Loads the first batches of a commit through the cache, and returns the remaining batches.
+    fn load_cached_prefix<'a>(
         &mut self,
         now: Time,
         commit: &'a [Batch],
@@ -262,7 +262,7 @@ impl Loader {
         commit: &CommittedBatches,
         raft: &impl RaftClient,
     ) -> Result<(), LoadingFault> {
-        let unshared = self.load_shared(now, &commit.batches, raft)?;
+        let uncached_batches = self.load_cached_prefix(now, &commit.batches, raft)?;
         let policy = self.config.fault_policy;
         let mut logged_faults = Vec::new();
         let mut on_fault = |fault| match policy {
@@ -275,25 +275,21 @@ impl Loader {
         let mut batches = self.batches.clone();
         let dialect = self.dialect;
         let mut outcome = Ok(());
-        for batch in unshared {
-            outcome = match shared_records_in(batch, Schemas::of(dialect.features)) {
-                Ok(records) => batches.load_batch(
-                    batch,
-                    &records,
-                    &dialect,
-                    &mut on_fault,
-                    &mut |loader, update| {
-                        self.maybe_publish(now, loader.has_seen_record(), update, raft)
-                    },
-                ),
+        for batch in uncached_batches {
+            let records = match decode_records_cached(batch, Schemas::of(dialect.features)) {
+                Ok(records) => records,
                 Err(error) => {
-                    let image_offset = self.provenance.last_contained_offset;
-                    Err(LoadingFault::UnreadableBatch {
-                        image_offset,
+                    outcome = Err(LoadingFault::UnreadableBatch {
+                        image_offset: self.provenance.last_contained_offset,
                         reason: error.to_string(),
-                    })
+                    });
+                    break;
                 }
             };
+            let mut publish = |loader: &BatchLoader, update| {
+                self.maybe_publish(now, loader.has_seen_record(), update, raft)
+            };
+            outcome = batches.load_batch(batch, &records, &dialect, &mut on_fault, &mut publish);
             if outcome.is_err() {
                 break;
             }
@@ -344,21 +340,21 @@ impl Loader {
         };
         self.batches.reset_to(image.clone(), &provenance);
         self.snapshot = Some(reader.snapshot_id);
-        let seen = self.batches.has_seen_record();
+        let has_seen_record = self.batches.has_seen_record();
         let publication = Publication {
             image,
             provenance,
             delta,
             manifest: Manifest::Snapshot,
         };
-        self.maybe_publish(now, seen, publication, raft)
+        self.maybe_publish(now, has_seen_record, publication, raft)
     }
 
     fn read_snapshot(&mut self, reader: &SnapshotReader) -> LoadedSnapshot {
         let key = (self.cache_key(), reader.snapshot_id, reader.file.clone());
         let files = self
             .cache
-            .begins_with(&reader.bytes)
+            .can_bulk_load(&reader.bytes)
             .then(|| self.cache.files().clone());
         self.cache.step(&reader.bytes, key, || {
             let decoded =
@@ -388,30 +384,23 @@ impl Loader {
     ) -> Result<(), LoadingFault> {
         self.image = publication.image.clone();
         self.provenance = publication.provenance;
-        if self.still_catching_up(
-            has_seen_record,
-            publication.provenance.last_contained_offset,
-            raft,
-        ) {
+        let offset = self.provenance.last_contained_offset;
+        if self.still_catching_up(has_seen_record, offset, raft) {
             return Ok(());
         }
-        if self.subscribers == Subscribers::Initialized {
-            let last = publication.provenance;
-            tracing::debug!(
-                epoch = last.last_contained_epoch,
-                offset = last.last_contained_offset,
-                "publishes an image"
-            );
+        if self.publishers == PublisherState::Initialized {
+            let epoch = self.provenance.last_contained_epoch;
+            tracing::debug!(epoch, offset, "publishes an image");
             self.publications.push_back(publication);
         }
         self.require_metadata_version()?;
-        if let Subscribers::Waiting(_) = self.subscribers {
-            self.subscribers = Subscribers::Waiting(now);
+        if let PublisherState::Waiting(_) = self.publishers {
+            self.publishers = PublisherState::Waiting(now);
         }
         Ok(())
     }
 
-    /// 3.9 uses 3.0-IV1 if there is no metadata.version. Later releases require it, and fail without it.
+    /// Fails if the image has no metadata.version, except in Kafka 3.9, which assumes 3.0-IV1.
     fn require_metadata_version(&self) -> Result<(), LoadingFault> {
         match (
             self.rules.missing_metadata_version,
@@ -447,13 +436,13 @@ impl Loader {
     ) -> Result<(), LoadingFault> {
         let offset = self.provenance.last_contained_offset;
         if self.still_catching_up(self.batches.has_seen_record(), offset, raft) {
-            self.subscribers = Subscribers::Waiting(now + NEW_PUBLISHER_RETRY);
+            self.publishers = PublisherState::Waiting(now + NEW_PUBLISHER_RETRY);
             return Ok(());
         }
-        // Writing the image for the subscribers also requires the metadata.version.
-        self.subscribers = Subscribers::Absent;
+        // Writing the image for the publishers also requires the metadata.version.
+        self.publishers = PublisherState::Absent;
         self.require_metadata_version()?;
-        self.subscribers = Subscribers::Initialized;
+        self.publishers = PublisherState::Initialized;
         self.publications.push_back(Publication {
             image: self.image.clone(),
             provenance: self.provenance,

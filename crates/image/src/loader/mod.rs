@@ -1,11 +1,11 @@
 //! The metadata loader of a process: it receives listener events and publishes images.
 //!
 //! Reading order: [`Loader`] (queue, catching up, publishing), [`BatchLoader`] (applies batches and transactions),
-//! [`Publication`] (the data for subscribers), [`LoadingFault`] (the reasons why the process ends).
+//! [`Publication`] (the output for metadata publishers), [`LoadingFault`] (loading errors).
 
 mod batch_loader;
+mod delta_quirks;
 mod fault;
-mod grouping;
 mod metadata_loader;
 mod publication;
 mod replay;

@@ -1,4 +1,4 @@
-//! [`Publication`]: the data for the subscribers of a loader.
+//! The updates that the metadata loader passes to metadata publishers.
 
 use crate::{Delta, MetadataImage, Provenance};
 
@@ -20,6 +20,6 @@ pub enum Manifest {
         batches: usize,
         bytes: u64,
     },
-    /// The image was made from a snapshot, or contains the full state for a new subscriber.
+    /// The image was made from a snapshot, or contains the full state for a new publisher.
     Snapshot,
 }

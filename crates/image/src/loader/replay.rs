@@ -1,4 +1,4 @@
-//! The work of the loader that depends only on its state and its input, so that a [`crate::ReplayCache`] can share it.
+//! Loads snapshots and batches with pure functions, whose results a [`crate::ReplayCache`] can share between loaders.
 
 use listener::SnapshotReader;
 use raft_log::SharedFiles;
@@ -96,27 +96,27 @@ impl LoadedSnapshot {
 pub(super) struct LoadedBatches {
     pub(super) count: usize,
     pub(super) loader: BatchLoader,
-    /// The images before transactions, each with [`BatchLoader::has_seen_record`] at that point.
+    /// The images published when a transaction began, each with [`BatchLoader::has_seen_record`] at that point.
     pub(super) publications: Vec<(bool, Publication)>,
 }
 
 impl LoadedBatches {
-    pub(super) fn load(before: &BatchLoader, batches: &[Batch], dialect: &Dialect) -> Self {
-        let (mut loader, mut publications) = (before.clone(), Vec::new());
+    pub(super) fn load(initial_loader: &BatchLoader, batches: &[Batch], dialect: &Dialect) -> Self {
+        let (mut loader, mut publications) = (initial_loader.clone(), Vec::new());
         let mut publish = |loader: &BatchLoader, publication| {
             publications.push((loader.has_seen_record(), publication));
             Ok(())
         };
-        let faulty = batches.iter().position(|batch| {
+        let first_failure = batches.iter().position(|batch| {
             !metadata_records(batch).is_ok_and(|records| {
                 loader
                     .load_batch(batch, &records, dialect, &mut Err, &mut publish)
                     .is_ok()
             })
         });
-        match faulty {
+        match first_failure {
             // The faulty batch is partly applied, so start over and stop before it.
-            Some(count) => Self::load(before, &batches[..count], dialect),
+            Some(count) => Self::load(initial_loader, &batches[..count], dialect),
             None => LoadedBatches {
                 count: batches.len(),
                 loader,

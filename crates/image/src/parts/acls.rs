@@ -18,6 +18,7 @@ pub struct AclsImage {
     entries: OrdMap<Uuid, Arc<AccessControlEntryRecord>>,
 }
 
+/// The record version in which entries are encoded for hashing.
 const HASHED_VERSION: i16 = 0;
 
 impl AclsImage {

@@ -24,7 +24,7 @@ fn hash_entry(entity: &Entity, key: &str, value: Float64) -> u64 {
         bytes.extend_from_slice(name.as_deref().unwrap_or_default().as_bytes());
         bytes.push(0);
     }
-    entry_hash::of_parts(
+    entry_hash::hash_fields(
         "quota",
         &[&bytes, key.as_bytes(), &value.to_bits().to_be_bytes()],
     )

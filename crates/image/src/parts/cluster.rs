@@ -25,8 +25,8 @@ pub struct ClusterImage {
     pub(crate) controllers: OrdMap<NodeId, Arc<RegisterControllerRecord>>,
 }
 
+// The record versions in which registrations are encoded for hashing.
 const HASHED_BROKER_VERSION: i16 = 4;
-
 const HASHED_CONTROLLER_VERSION: i16 = 0;
 
 impl ClusterImage {
@@ -50,8 +50,7 @@ impl ClusterImage {
         self.controllers.values().map(AsRef::as_ref)
     }
 
-    /// Whether no broker is registered. As in Kafka, controllers do not count here. The loader uses this to decide
-    /// what it publishes.
+    /// Whether no broker is registered. Like Kafka, this method ignores controllers.
     pub fn is_empty(&self) -> bool {
         self.brokers.is_empty()
     }
@@ -141,7 +140,7 @@ impl ClusterImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         let id = NodeId(record.id);
-        self.change(id, record.epoch, "fence", delta, hash, |broker| {
+        self.update(id, record.epoch, "fence", delta, hash, |broker| {
             broker.fenced = true;
         })
     }
@@ -153,7 +152,7 @@ impl ClusterImage {
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
         let id = NodeId(record.id);
-        self.change(id, record.epoch, "unfence", delta, hash, |broker| {
+        self.update(id, record.epoch, "unfence", delta, hash, |broker| {
             broker.fenced = false;
         })
     }
@@ -170,19 +169,15 @@ impl ClusterImage {
             -1 => Some(false),
             other => return Err(unknown_value("fenced", other)),
         };
-        let in_controlled_shutdown = match record.in_controlled_shutdown {
-            0 => None,
-            1 => Some(true),
+        let begins_shutdown = match record.in_controlled_shutdown {
+            0 => false,
+            1 => true,
             other => return Err(unknown_value("inControlledShutdown", other)),
         };
         let id = NodeId(record.broker_id);
-        self.change(id, record.broker_epoch, "change", delta, hash, |broker| {
-            if let Some(fenced) = fenced {
-                broker.fenced = fenced;
-            }
-            if let Some(in_controlled_shutdown) = in_controlled_shutdown {
-                broker.in_controlled_shutdown = in_controlled_shutdown;
-            }
+        self.update(id, record.broker_epoch, "change", delta, hash, |broker| {
+            broker.fenced = fenced.unwrap_or(broker.fenced);
+            broker.in_controlled_shutdown |= begins_shutdown;
             if !record.log_dirs.is_empty() {
                 broker.log_dirs.clone_from(&record.log_dirs);
                 broker.log_dirs.sort_unstable();
@@ -195,7 +190,7 @@ impl ClusterImage {
         })
     }
 
-    fn change(
+    fn update(
         &mut self,
         id: NodeId,
         epoch: i64,
@@ -253,9 +248,8 @@ impl ClusterImage {
     }
 }
 
-/// Registrations keep their listeners and features in hash maps (`BrokerRegistration` and `ControllerRegistration`,
-/// 3.9 to 4.4), and a snapshot writes them in the iteration order of these maps. If a name appears twice, only its
-/// last value is kept.
+/// Sorts `items` into the iteration order of a Java hash map keyed by name, and keeps only the last item of each name. Snapshots
+/// list listeners and features in that order (`BrokerRegistration` and `ControllerRegistration`, 3.9 to 4.4).
 fn sort_like_java_map<T>(items: &mut Vec<T>, name: impl Fn(&T) -> &String, table: HashTable) {
     let mut names: Vec<&String> = items.iter().map(&name).collect();
     names.sort_unstable();
@@ -272,7 +266,7 @@ fn sort_like_java_map<T>(items: &mut Vec<T>, name: impl Fn(&T) -> &String, table
     table.sort(items, |item| hash_string(name(item)));
 }
 
-/// A listener must use one of four protocols (`4.4:clients/…/common/security/auth/SecurityProtocol.java`).
+/// Checks that each id denotes a security protocol (`4.4:clients/…/common/security/auth/SecurityProtocol.java`).
 pub fn check_protocols(
     record: &'static str,
     mut protocols: impl Iterator<Item = i16>,

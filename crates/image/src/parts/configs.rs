@@ -24,7 +24,7 @@ pub struct ConfigsImage {
 
 fn hash_entry(resource: &Resource, name: &str, value: &str) -> u64 {
     let (kind, resource_name) = resource;
-    entry_hash::of_parts(
+    entry_hash::hash_fields(
         "config",
         &[
             &kind.to_be_bytes(),
@@ -43,6 +43,7 @@ impl ConfigsImage {
     }
 
     /// All configs of a resource, by name.
+    #[deprecated = "RENAME for_resource"]
     pub fn of(&self, resource_type: i8, resource_name: &str) -> impl Iterator<Item = (&str, &str)> {
         let configs = self.resources.get(&(resource_type, resource_name.into()));
         let configs = configs.into_iter().flatten();
@@ -61,17 +62,20 @@ impl ConfigsImage {
     }
 
     /// The resources whose configs differ from those in another image.
+    #[deprecated = "RENAME changed_resources"]
     pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
         crate::parts::changed_entries(&self.resources, &other.resources)
             .map(|(resource, _)| resource)
     }
 
-    /// All resources except topics. It skips the topics without visiting them, since there can be very many.
+    /// All resources except topics. The iterator skips topics without visiting them, since there can be very many.
+    #[deprecated = "RENAME non_topic_resources"]
     pub fn other_resources(&self) -> impl Iterator<Item = &Resource> {
-        let [topics, after]: [Resource; 2] = [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
+        let [topics, after_topics]: [Resource; 2] =
+            [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
         self.resources
             .range(..topics)
-            .chain(self.resources.range(after..))
+            .chain(self.resources.range(after_topics..))
             .map(|(resource, _)| resource)
     }
 

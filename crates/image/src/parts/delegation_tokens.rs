@@ -17,6 +17,7 @@ pub struct DelegationTokensImage {
     tokens: OrdMap<String, Arc<DelegationTokenRecord>>,
 }
 
+/// The record version in which entries are encoded for hashing.
 const HASHED_VERSION: i16 = 0;
 
 impl DelegationTokensImage {
@@ -38,13 +39,8 @@ impl DelegationTokensImage {
         delta.touch(Part::DelegationTokens);
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        insert(
-            &mut self.tokens,
-            record.token_id.clone(),
-            entry,
-            hash,
-            HASHED_VERSION,
-        );
+        let id = record.token_id.clone();
+        insert(&mut self.tokens, id, entry, hash, HASHED_VERSION);
     }
 
     pub(crate) fn remove(

@@ -50,18 +50,10 @@ impl FeaturesImage {
     /// The contribution of the features to the hash of the image.
     pub(crate) fn hash(&self) -> u64 {
         let mut hash = 0;
-        rehash(
-            &mut hash,
-            METADATA_VERSION,
-            None,
-            self.metadata_version.map(|v| v.0),
-        );
-        rehash(
-            &mut hash,
-            ZK_STATE,
-            None,
-            nonzero_state(self.zk_migration_state),
-        );
+        let version = self.metadata_version.map(|v| v.0);
+        rehash(&mut hash, METADATA_VERSION, None, version);
+        let zk_state = nonzero_state(self.zk_migration_state);
+        rehash(&mut hash, ZK_STATE, None, zk_state);
         for (name, level) in self.levels() {
             rehash(&mut hash, name, None, Some(level));
         }
@@ -81,24 +73,18 @@ impl FeaturesImage {
     ) -> Result<(), ApplyError> {
         if record.name == METADATA_VERSION {
             let version = known_version(dialect.features, record.feature_level)?;
-            rehash(
-                hash,
-                METADATA_VERSION,
-                self.metadata_version.map(|v| v.0),
-                Some(version.0),
-            );
-            self.metadata_version = Some(version);
+            let old = self.metadata_version.replace(version).map(|v| v.0);
+            rehash(hash, METADATA_VERSION, old, Some(version.0));
             return Ok(());
         }
         match (record.name.as_str(), dialect.kraft_version_record) {
             (KRAFT_VERSION, KRaftVersionFeatureRecord::Skipped) => {}
-            (_, _)
-                if record.feature_level == 0 && mutant!(dialect.mutants, DisabledFeatureStays) => {}
-            (_, _) if record.feature_level == 0 => {
+            _ if record.feature_level == 0 && mutant!(dialect.mutants, DisabledFeatureStays) => {}
+            _ if record.feature_level == 0 => {
                 let old = self.levels.remove(&record.name);
                 rehash(hash, &record.name, old, None);
             }
-            (_, _) => {
+            _ => {
                 let old = self
                     .levels
                     .insert(record.name.clone(), record.feature_level);
@@ -127,12 +113,8 @@ impl FeaturesImage {
                         value: i64::from(state),
                     });
                 }
-                rehash(
-                    hash,
-                    ZK_STATE,
-                    nonzero_state(self.zk_migration_state),
-                    nonzero_state(state),
-                );
+                let old = nonzero_state(self.zk_migration_state);
+                rehash(hash, ZK_STATE, old, nonzero_state(state));
                 self.zk_migration_state = state;
                 Ok(())
             }
@@ -185,7 +167,7 @@ fn nonzero_state(state: i8) -> Option<i16> {
 
 fn rehash(hash: &mut u64, name: &str, old: Option<i16>, new: Option<i16>) {
     let level_hash =
-        |level: i16| entry_hash::of_parts("feature", &[name.as_bytes(), &level.to_be_bytes()]);
+        |level: i16| entry_hash::hash_fields("feature", &[name.as_bytes(), &level.to_be_bytes()]);
     if let Some(old) = old {
         *hash = hash.wrapping_sub(level_hash(old));
     }

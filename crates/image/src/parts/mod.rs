@@ -29,9 +29,9 @@ pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Text>(
     hash: &mut u64,
     version: i16,
 ) {
-    *hash = hash.wrapping_add(entry_hash::of_record(version, &value));
+    *hash = hash.wrapping_add(entry_hash::hash_record(version, &value));
     if let Some(old) = map.insert(key, Arc::new(value)) {
-        *hash = hash.wrapping_sub(entry_hash::of_record(version, &*old));
+        *hash = hash.wrapping_sub(entry_hash::hash_record(version, &*old));
     }
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
 ) -> Option<Arc<R>> {
     let old = map.remove(key)?;
 
-    *hash = hash.wrapping_sub(entry_hash::of_record(version, &*old));
+    *hash = hash.wrapping_sub(entry_hash::hash_record(version, &*old));
     Some(old)
 }
 

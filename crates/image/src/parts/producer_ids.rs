@@ -4,14 +4,14 @@ use records::metadata::{ProducerIdsRecord, VersionedRecord};
 
 use crate::{Delta, Part, entry_hash};
 
-/// The end of the producer ids that brokers have received.
+/// The first producer id that has not been allocated to a broker.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ProducerIdsImage {
     next: Option<i64>,
 }
 
 fn hash_entry(next: i64) -> u64 {
-    entry_hash::of_parts("producer ids", &[&next.to_be_bytes()])
+    entry_hash::hash_fields("producer ids", &[&next.to_be_bytes()])
 }
 
 impl ProducerIdsImage {

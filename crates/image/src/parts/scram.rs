@@ -19,11 +19,12 @@ pub struct ScramImage {
     credentials: OrdMap<(i8, String), Arc<UserScramCredentialRecord>>,
 }
 
+/// The record version in which entries are encoded for hashing.
 const HASHED_VERSION: i16 = 0;
 
-/// SCRAM-SHA-256 is 1, and SCRAM-SHA-512 is 2. Every other number is read as 0, "unknown"
+/// Maps every mechanism id except 1 (SCRAM-SHA-256) and 2 (SCRAM-SHA-512) to 0, "unknown"
 /// (`4.4:clients/…/clients/admin/ScramMechanism.java`).
-fn normalize(mechanism: i8) -> i8 {
+fn normalize_mechanism(mechanism: i8) -> i8 {
     match mechanism {
         1 | 2 => mechanism,
         _ => 0,
@@ -39,7 +40,7 @@ impl ScramImage {
     /// Whether the user has a credential for this mechanism.
     pub fn has(&self, mechanism: i8, user: &str) -> bool {
         self.credentials
-            .contains_key(&(normalize(mechanism), user.to_owned()))
+            .contains_key(&(normalize_mechanism(mechanism), user.to_owned()))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -55,7 +56,7 @@ impl ScramImage {
         delta.touch(Part::Scram);
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        entry.mechanism = normalize(record.mechanism);
+        entry.mechanism = normalize_mechanism(record.mechanism);
         let key = (entry.mechanism, record.name.clone());
         insert(&mut self.credentials, key, entry, hash, HASHED_VERSION);
     }
@@ -67,7 +68,7 @@ impl ScramImage {
         hash: &mut u64,
     ) {
         delta.touch(Part::Scram);
-        let key = (normalize(record.mechanism), record.name.clone());
+        let key = (normalize_mechanism(record.mechanism), record.name.clone());
         remove(&mut self.credentials, &key, hash, HASHED_VERSION);
     }
 

@@ -40,11 +40,11 @@ impl TopicImage {
     }
 
     /// A partition, as a snapshot would contain it.
-    pub fn partition(&self, number: i32) -> Option<&PartitionRecord> {
-        self.partitions.get(&number).map(AsRef::as_ref)
+    pub fn partition(&self, index: i32) -> Option<&PartitionRecord> {
+        self.partitions.get(&index).map(AsRef::as_ref)
     }
 
-    /// All partitions by number, as a snapshot would contain them.
+    /// All partitions by index, as a snapshot would contain them.
     pub fn partitions(&self) -> impl Iterator<Item = &PartitionRecord> {
         self.partitions.values().map(AsRef::as_ref)
     }
@@ -57,19 +57,22 @@ pub struct TopicsImage {
     by_name: OrdMap<Arc<str>, Uuid>,
 }
 
+/// The record version in which entries are encoded for hashing.
 const HASHED_VERSION: i16 = 2;
 
 fn topic_hash(name: &str, id: Uuid) -> u64 {
-    entry_hash::of_parts("topic", &[name.as_bytes(), id.as_bytes()])
+    entry_hash::hash_fields("topic", &[name.as_bytes(), id.as_bytes()])
 }
 
 impl TopicsImage {
     /// The topic with this name.
+    #[deprecated = "RENAME by_name"]
     pub fn named(&self, name: &str) -> Option<&TopicImage> {
         self.with_id(*self.by_name.get(name)?)
     }
 
     /// The topic with this id.
+    #[deprecated = "RENAME by_id"]
     pub fn with_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id.get(&id).map(AsRef::as_ref)
     }
@@ -80,6 +83,7 @@ impl TopicsImage {
     }
 
     /// The names of the topics that differ from those of another image. Shared subtrees are skipped.
+    #[deprecated = "RENAME changed_names"]
     pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
         crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
     }
@@ -90,9 +94,9 @@ impl TopicsImage {
 
     pub(crate) fn add_topic(&mut self, record: &TopicRecord, delta: &mut Delta, hash: &mut u64) {
         self.remove_by_id(record.topic_id, hash);
-        if let Some(older) = self.by_name.get(record.name.as_str()).copied() {
+        if let Some(old_id) = self.by_name.get(record.name.as_str()).copied() {
             // A new topic replaces an older one with the same name, which cannot be found by name any more.
-            self.remove_by_id(older, hash);
+            self.remove_by_id(old_id, hash);
         }
         *hash = hash.wrapping_add(topic_hash(&record.name, record.topic_id));
         let topic = TopicImage {
@@ -124,7 +128,7 @@ impl TopicsImage {
         let topic = self.by_id.remove(&id)?;
         *hash = hash.wrapping_sub(topic_hash(&topic.name, id));
         for partition in topic.partitions.values() {
-            *hash = hash.wrapping_sub(entry_hash::of_record(HASHED_VERSION, &**partition));
+            *hash = hash.wrapping_sub(entry_hash::hash_record(HASHED_VERSION, &**partition));
         }
         self.by_name.remove(&topic.name);
         Some(topic.name.to_string())
@@ -146,13 +150,8 @@ impl TopicsImage {
         check_recovery_state("PartitionRecord", record.leader_recovery_state)?;
         check_directories("PartitionRecord", &record.replicas, &record.directories)?;
         normalize(&mut entry);
-        insert(
-            &mut Arc::make_mut(topic).partitions,
-            record.partition_id,
-            entry,
-            hash,
-            HASHED_VERSION,
-        );
+        let partitions = &mut Arc::make_mut(topic).partitions;
+        insert(partitions, record.partition_id, entry, hash, HASHED_VERSION);
         delta.topics.insert(id);
         Ok(())
     }
@@ -182,13 +181,8 @@ impl TopicsImage {
         }
         let next = merge(current, record);
         check_directories("PartitionChangeRecord", &next.replicas, &next.directories)?;
-        insert(
-            &mut Arc::make_mut(topic).partitions,
-            record.partition_id,
-            next,
-            hash,
-            HASHED_VERSION,
-        );
+        let partitions = &mut Arc::make_mut(topic).partitions;
+        insert(partitions, record.partition_id, next, hash, HASHED_VERSION);
         delta.topics.insert(id);
         Ok(())
     }
@@ -203,15 +197,11 @@ impl TopicsImage {
             self.by_id.keys().copied().collect()
         } else {
             let name = record.topic_name.clone();
-            vec![
-                *self
-                    .by_name
-                    .get(name.as_str())
-                    .ok_or(ApplyError::UnknownTopic {
-                        name,
-                        record: "ClearElrRecord",
-                    })?,
-            ]
+            let Some(id) = self.by_name.get(name.as_str()) else {
+                let record = "ClearElrRecord";
+                return Err(ApplyError::UnknownTopic { name, record });
+            };
+            vec![*id]
         };
         for id in ids {
             self.clear_topic_elr(id, delta, hash)?;
@@ -287,7 +277,7 @@ impl TopicsImage {
     }
 }
 
-/// 0 means recovered, and 1 means recovering.
+/// Checks that a leader recovery state is 0 (recovered) or 1 (recovering).
 fn check_recovery_state(record: &'static str, state: i8) -> Result<(), ApplyError> {
     match state {
         0 | 1 => Ok(()),
@@ -299,7 +289,7 @@ fn check_recovery_state(record: &'static str, state: i8) -> Result<(), ApplyErro
     }
 }
 
-/// Either every replica has a log directory, or none has.
+/// Checks that either every replica has a log directory, or none has.
 fn check_directories(
     record: &'static str,
     replicas: &[i32],

@@ -1,17 +1,15 @@
-//! Tests the form in which an image stores a broker.
+//! Tests how an image normalizes broker registrations.
 
 use image::{Delta, Dialect, MetadataImage};
 use records::metadata::{BrokerRegistrationChangeRecord, RegisterBrokerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::Release;
 
-/// Real 4.4.0 nodes have shown this order.
+/// The expected order was observed on real Kafka 4.4.0 nodes.
 #[test]
 fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
-    let (mut image, dialect) = (
-        MetadataImage::empty(),
-        Dialect::of(&Release::V4_4_0.rules()),
-    );
+    let mut image = MetadataImage::empty();
+    let dialect = Dialect::of(&Release::V4_4_0.rules());
     let mut apply = |record| {
         image
             .apply(&record, &dialect, &mut Delta::default())

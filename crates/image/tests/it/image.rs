@@ -5,7 +5,7 @@ use proptest::prelude::*;
 use records::feature::MetadataVersion;
 use records::metadata::{
     AccessControlEntryRecord, BrokerRegistrationChangeRecord, ClearElrRecord, ClientQuotaRecord,
-    ConfigRecord, DelegationTokenRecord, EntityData, FenceBrokerRecord, NoOpRecord,
+    ConfigRecord, DelegationTokenRecord, EntityData, FenceBrokerRecord, MetadataRecord, NoOpRecord,
     PartitionChangeRecord, PartitionRecord, ProducerIdsRecord, RegisterBrokerRecord,
     RegisterControllerRecord, RemoveAccessControlEntryRecord, RemoveDelegationTokenRecord,
     RemoveTopicRecord, RemoveUserScramCredentialRecord, TopicRecord, UnfenceBrokerRecord,
@@ -16,6 +16,11 @@ use records::{Float64, NodeId, Uuid};
 use releases::Release;
 
 const IDS: std::ops::Range<u8> = 0..3;
+
+/// Wraps a record with record version 0.
+fn v0_record(record: impl Into<MetadataRecord>) -> VersionedRecord {
+    VersionedRecord::new(0, record)
+}
 
 fn uuid(n: u8) -> Uuid {
     Uuid::from_bytes([n.wrapping_add(1); 16])
@@ -45,29 +50,20 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        IDS.prop_map(|n| VersionedRecord::new(
-            0,
-            UnregisterBrokerRecord {
-                broker_id: i32::from(n),
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|n| VersionedRecord::new(
-            0,
-            FenceBrokerRecord {
-                id: i32::from(n),
-                epoch: 7,
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|n| VersionedRecord::new(
-            0,
-            UnfenceBrokerRecord {
-                id: i32::from(n),
-                epoch: 7,
-                ..Default::default()
-            }
-        )),
+        IDS.prop_map(|n| v0_record(UnregisterBrokerRecord {
+            broker_id: i32::from(n),
+            ..Default::default()
+        })),
+        IDS.prop_map(|n| v0_record(FenceBrokerRecord {
+            id: i32::from(n),
+            epoch: 7,
+            ..Default::default()
+        })),
+        IDS.prop_map(|n| v0_record(UnfenceBrokerRecord {
+            id: i32::from(n),
+            epoch: 7,
+            ..Default::default()
+        })),
         (IDS, -1..2i8, 0..2i8).prop_map(|(n, fenced, shutdown)| VersionedRecord::new(
             3,
             BrokerRegistrationChangeRecord {
@@ -79,41 +75,29 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (IDS, IDS).prop_map(|(n, i)| VersionedRecord::new(
-            0,
-            RegisterControllerRecord {
-                controller_id: i32::from(n),
-                incarnation_id: uuid(i),
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|n| VersionedRecord::new(
-            0,
-            UnregisterControllerRecord {
-                controller_id: i32::from(n),
-                ..Default::default()
-            }
-        )),
+        (IDS, IDS).prop_map(|(n, i)| v0_record(RegisterControllerRecord {
+            controller_id: i32::from(n),
+            incarnation_id: uuid(i),
+            ..Default::default()
+        })),
+        IDS.prop_map(|n| v0_record(UnregisterControllerRecord {
+            controller_id: i32::from(n),
+            ..Default::default()
+        })),
     ]
 }
 
 fn topic_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
-        (IDS, IDS).prop_map(|(n, id)| VersionedRecord::new(
-            0,
-            TopicRecord {
-                name: format!("topic-{n}"),
-                topic_id: uuid(id),
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|id| VersionedRecord::new(
-            0,
-            RemoveTopicRecord {
-                topic_id: uuid(id),
-                ..Default::default()
-            }
-        )),
+        (IDS, IDS).prop_map(|(n, id)| v0_record(TopicRecord {
+            name: format!("topic-{n}"),
+            topic_id: uuid(id),
+            ..Default::default()
+        })),
+        IDS.prop_map(|id| v0_record(RemoveTopicRecord {
+            topic_id: uuid(id),
+            ..Default::default()
+        })),
         (IDS, IDS).prop_map(|(id, p)| VersionedRecord::new(
             2,
             PartitionRecord {
@@ -142,104 +126,74 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
             } else {
                 format!("topic-{n}")
             };
-            VersionedRecord::new(
-                0,
-                ClearElrRecord {
-                    topic_name,
-                    ..Default::default()
-                },
-            )
+            v0_record(ClearElrRecord {
+                topic_name,
+                ..Default::default()
+            })
         }),
     ]
 }
 
 fn config_quota_or_producer_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
-        (IDS, proptest::option::of(0..3u8)).prop_map(|(n, value)| VersionedRecord::new(
-            0,
-            ConfigRecord {
-                resource_type: if n == 2 { 4 } else { 2 },
-                resource_name: format!("topic-{n}"),
-                name: "retention.ms".to_owned(),
-                value: value.map(|v| v.to_string()),
+        (IDS, proptest::option::of(0..3u8)).prop_map(|(n, value)| v0_record(ConfigRecord {
+            resource_type: if n == 2 { 4 } else { 2 },
+            resource_name: format!("topic-{n}"),
+            name: "retention.ms".to_owned(),
+            value: value.map(|v| v.to_string()),
+            ..Default::default()
+        })),
+        (IDS, any::<bool>(), 0..3u8).prop_map(|(n, remove, value)| v0_record(ClientQuotaRecord {
+            entity: vec![EntityData {
+                entity_type: "user".to_owned(),
+                entity_name: (n > 0).then(|| format!("user-{n}")),
                 ..Default::default()
-            }
-        )),
-        (IDS, any::<bool>(), 0..3u8).prop_map(|(n, remove, value)| VersionedRecord::new(
-            0,
-            ClientQuotaRecord {
-                entity: vec![EntityData {
-                    entity_type: "user".to_owned(),
-                    entity_name: (n > 0).then(|| format!("user-{n}")),
-                    ..Default::default()
-                }],
-                key: "consumer_byte_rate".to_owned(),
-                value: Float64::from(f64::from(value)),
-                remove,
-                ..Default::default()
-            }
-        )),
-        (-1..9i64).prop_map(|next| VersionedRecord::new(
-            0,
-            ProducerIdsRecord {
-                next_producer_id: next,
-                ..Default::default()
-            }
-        )),
+            }],
+            key: "consumer_byte_rate".to_owned(),
+            value: Float64::from(f64::from(value)),
+            remove,
+            ..Default::default()
+        })),
+        (-1..9i64).prop_map(|next| v0_record(ProducerIdsRecord {
+            next_producer_id: next,
+            ..Default::default()
+        })),
     ]
 }
 
 fn security_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
-        (IDS, IDS).prop_map(|(id, host)| VersionedRecord::new(
-            0,
-            AccessControlEntryRecord {
-                id: uuid(id),
-                host: host.to_string(),
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|id| VersionedRecord::new(
-            0,
-            RemoveAccessControlEntryRecord {
-                id: uuid(id),
-                ..Default::default()
-            }
-        )),
+        (IDS, IDS).prop_map(|(id, host)| v0_record(AccessControlEntryRecord {
+            id: uuid(id),
+            host: host.to_string(),
+            ..Default::default()
+        })),
+        IDS.prop_map(|id| v0_record(RemoveAccessControlEntryRecord {
+            id: uuid(id),
+            ..Default::default()
+        })),
         (IDS, 0..4i8, 1..3i32).prop_map(|(n, mechanism, iterations)| {
-            VersionedRecord::new(
-                0,
-                UserScramCredentialRecord {
-                    name: n.to_string(),
-                    mechanism,
-                    iterations,
-                    ..Default::default()
-                },
-            )
-        }),
-        (IDS, 0..4i8).prop_map(|(n, mechanism)| VersionedRecord::new(
-            0,
-            RemoveUserScramCredentialRecord {
+            v0_record(UserScramCredentialRecord {
                 name: n.to_string(),
                 mechanism,
+                iterations,
                 ..Default::default()
-            }
-        )),
-        (IDS, 0..3i64).prop_map(|(n, at)| VersionedRecord::new(
-            0,
-            DelegationTokenRecord {
-                token_id: n.to_string(),
-                issue_timestamp: at,
-                ..Default::default()
-            }
-        )),
-        IDS.prop_map(|n| VersionedRecord::new(
-            0,
-            RemoveDelegationTokenRecord {
-                token_id: n.to_string(),
-                ..Default::default()
-            }
-        )),
+            })
+        }),
+        (IDS, 0..4i8).prop_map(|(n, mechanism)| v0_record(RemoveUserScramCredentialRecord {
+            name: n.to_string(),
+            mechanism,
+            ..Default::default()
+        })),
+        (IDS, 0..3i64).prop_map(|(n, at)| v0_record(DelegationTokenRecord {
+            token_id: n.to_string(),
+            issue_timestamp: at,
+            ..Default::default()
+        })),
+        IDS.prop_map(|n| v0_record(RemoveDelegationTokenRecord {
+            token_id: n.to_string(),
+            ..Default::default()
+        })),
     ]
 }
 
@@ -248,14 +202,11 @@ fn feature_or_no_op_record() -> impl Strategy<Value = VersionedRecord> {
         (0..5i16).prop_map(|level| feature_record("transaction.version", level.min(2))),
         (0..2i16).prop_map(|level| feature_record("eligible.leader.replicas.version", level)),
         (0..2i16).prop_map(|level| feature_record("kraft.version", level)),
-        (0..6i8).prop_map(|state| VersionedRecord::new(
-            0,
-            ZkMigrationStateRecord {
-                zk_migration_state: state,
-                ..Default::default()
-            }
-        )),
-        Just(VersionedRecord::new(0, NoOpRecord::default())),
+        (0..6i8).prop_map(|state| v0_record(ZkMigrationStateRecord {
+            zk_migration_state: state,
+            ..Default::default()
+        })),
+        Just(v0_record(NoOpRecord::default())),
     ]
 }
 
@@ -280,24 +231,24 @@ proptest! {
     fn an_image_round_trips_through_its_snapshot(records in proptest::collection::vec(any_record(), 0..60)) {
         for (release, level) in [(Release::V3_9_2, 21), (Release::V4_0_2, 25), (Release::V4_4_0, 33)] {
             let dialect = Dialect::of(&release.rules());
-            let mut all = vec![feature_record("metadata.version", level)];
-            all.extend(records.iter().cloned());
-            let image = replay(&dialect, &all);
+            let mut log = vec![feature_record("metadata.version", level)];
+            log.extend(records.iter().cloned());
+            let image = replay(&dialect, &log);
             let version = image.features().metadata_version().unwrap();
-            let written = image.snapshot_records(version, &dialect).unwrap();
-            let mut read = MetadataImage::empty();
-            for record in &written {
+            let snapshot = image.snapshot_records(version, &dialect).unwrap();
+            let mut reloaded = MetadataImage::empty();
+            for record in &snapshot {
                 let mut bytes = Vec::new();
                 record.encode(&mut bytes).unwrap();
                 let record = VersionedRecord::decode(&bytes).unwrap();
-                read.apply(&record, &dialect, &mut Delta::default()).unwrap();
+                reloaded.apply(&record, &dialect, &mut Delta::default()).unwrap();
             }
-            let again = read.snapshot_records(version, &dialect).unwrap();
-            prop_assert_eq!(&written, &again, "{}", release);
+            let second_snapshot = reloaded.snapshot_records(version, &dialect).unwrap();
+            prop_assert_eq!(&snapshot, &second_snapshot, "{}", release);
             if release == Release::V4_4_0 && image.features().is_elr_enabled() {
                 // At the newest version with all features enabled, no data is left out.
-                prop_assert_eq!(&image, &read);
-                prop_assert_eq!(image.hash(), read.hash());
+                prop_assert_eq!(&image, &reloaded);
+                prop_assert_eq!(image.hash(), reloaded.hash());
             }
         }
     }
@@ -307,15 +258,15 @@ proptest! {
         records in proptest::collection::vec(any_record(), 0..60),
     ) {
         let dialect = Dialect::of(&Release::V4_4_0.rules());
-        let enable = [feature_record("metadata.version", 33), feature_record("eligible.leader.replicas.version", 1)];
-        let image = replay(&dialect, &[&records[..], &enable].concat());
+        let feature_records = [feature_record("metadata.version", 33), feature_record("eligible.leader.replicas.version", 1)];
+        let image = replay(&dialect, &[&records[..], &feature_records].concat());
         let version = image.features().metadata_version().unwrap();
-        let mut written = image.snapshot_records(version, &dialect).unwrap();
-        let replayed_hash = replay(&dialect, &written).hash();
+        let mut snapshot = image.snapshot_records(version, &dialect).unwrap();
+        let replayed_hash = replay(&dialect, &snapshot).hash();
         prop_assert_eq!(image.hash(), replayed_hash);
         // Entries of one kind can be in any order, but topics must come before their partitions.
-        written.sort_by_key(|record| (record.record.api_key(), format!("{record:?}")));
-        prop_assert_eq!(image.hash(), replay(&dialect, &written).hash());
+        snapshot.sort_by_key(|record| (record.record.api_key(), format!("{record:?}")));
+        prop_assert_eq!(image.hash(), replay(&dialect, &snapshot).hash());
     }
 }
 
@@ -342,57 +293,48 @@ fn different_entries_have_different_hashes() {
 #[test]
 fn invalid_records_are_rejected_as_in_kafka() {
     let dialect = Dialect::of(&Release::V4_4_0.rules());
-    let refused = |record: VersionedRecord| {
+    let apply_error = |record: VersionedRecord| {
         MetadataImage::empty()
             .apply(&record, &dialect, &mut Delta::default())
             .unwrap_err()
     };
-    let fence = VersionedRecord::new(
-        0,
-        FenceBrokerRecord {
-            id: 4,
-            ..Default::default()
-        },
-    );
+    let fence = v0_record(FenceBrokerRecord {
+        id: 4,
+        ..Default::default()
+    });
     assert_eq!(
-        refused(fence),
+        apply_error(fence),
         ApplyError::UnknownBroker {
             action: "fence",
             broker: NodeId(4)
         }
     );
-    let partition = VersionedRecord::new(
-        0,
-        PartitionRecord {
-            topic_id: uuid(1),
-            ..Default::default()
-        },
-    );
+    let partition = v0_record(PartitionRecord {
+        topic_id: uuid(1),
+        ..Default::default()
+    });
     assert_eq!(
-        refused(partition),
+        apply_error(partition),
         ApplyError::UnknownTopicId {
             id: uuid(1),
             record: "PartitionRecord"
         }
     );
-    let clear = VersionedRecord::new(
-        0,
-        ClearElrRecord {
-            topic_name: "t".to_owned(),
-            ..Default::default()
-        },
-    );
-    assert!(matches!(refused(clear), ApplyError::UnknownTopic { .. }));
-    let acl = VersionedRecord::new(
-        0,
-        RemoveAccessControlEntryRecord {
-            id: uuid(1),
-            ..Default::default()
-        },
-    );
-    assert_eq!(refused(acl), ApplyError::UnknownAcl { id: uuid(1) });
+    let clear = v0_record(ClearElrRecord {
+        topic_name: "t".to_owned(),
+        ..Default::default()
+    });
+    assert!(matches!(
+        apply_error(clear),
+        ApplyError::UnknownTopic { .. }
+    ));
+    let acl = v0_record(RemoveAccessControlEntryRecord {
+        id: uuid(1),
+        ..Default::default()
+    });
+    assert_eq!(apply_error(acl), ApplyError::UnknownAcl { id: uuid(1) });
     assert_eq!(
-        refused(feature_record("metadata.version", 6)),
+        apply_error(feature_record("metadata.version", 6)),
         ApplyError::UnknownMetadataVersion {
             level: 6,
             lowest: 7,
@@ -403,13 +345,10 @@ fn invalid_records_are_rejected_as_in_kafka() {
 
 #[test]
 fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
-    let state = VersionedRecord::new(
-        0,
-        ZkMigrationStateRecord {
-            zk_migration_state: 2,
-            ..Default::default()
-        },
-    );
+    let state = v0_record(ZkMigrationStateRecord {
+        zk_migration_state: 2,
+        ..Default::default()
+    });
     let records = [feature_record("kraft.version", 1), state];
     for (release, level, migration) in [
         (Release::V3_9_2, 1, 2),
@@ -443,7 +382,7 @@ fn snapshots_of_3_9_include_the_migration_state_if_supported() {
 }
 
 #[test]
-fn measured_order_of_features_in_a_snapshot() {
+fn snapshot_feature_order_matches_kafka() {
     let dialect = Dialect::of(&Release::V4_4_0.rules());
     let features = [
         ("metadata.version", 33),

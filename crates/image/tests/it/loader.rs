@@ -98,12 +98,12 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
         published[0].manifest,
         Manifest::LogDelta { batches: 1, .. }
     ));
-    assert_eq!(fixture.raft.closed, [1, 2, 3, 4]);
+    assert_eq!(fixture.raft.closed_offsets, [1, 2, 3, 4]);
 }
 
 #[test]
 fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
-    for (release, published) in [
+    for (release, expected_count) in [
         (Release::V3_9_2, 1),
         (Release::V4_0_2, 0),
         (Release::V4_4_0, 0),
@@ -112,9 +112,13 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
         fixture.raft.high_watermark = Some(1);
         // The flush resets the loader to an image, which counts as a record in 3.9. The subscribers check again every
         // 100 ms, and receive an empty image.
-        let found = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
-        assert_eq!(found.len(), published, "{release}");
-        assert_eq!(fixture.loader.is_catching_up(), published == 0, "{release}");
+        let published = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
+        assert_eq!(published.len(), expected_count, "{release}");
+        assert_eq!(
+            fixture.loader.is_catching_up(),
+            expected_count == 0,
+            "{release}"
+        );
     }
 }
 
@@ -157,7 +161,7 @@ fn aborted_records_are_published_if_the_commit_continues_after_the_abort() {
 }
 
 #[test]
-fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
+fn a_transaction_that_begins_mid_batch_flushes_the_preceding_records() {
     let mut fixture = Fixture::caught_up();
     let published = fixture
         .commit(1, &[feature(1), begin(), feature(2)])
@@ -168,12 +172,12 @@ fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
     assert_eq!(published[0].provenance.alignment, Alignment::WithinBatch);
     let batches = vec![batch(4, &[end()]), batch(5, &[begin(), feature(1), end()])];
     let published = fixture.deliver(commit(batches)).unwrap();
-    let aligned: Vec<_> = published
+    let positions: Vec<_> = published
         .iter()
         .map(|p| (p.provenance.last_contained_offset, p.provenance.alignment))
         .collect();
     assert_eq!(
-        aligned,
+        positions,
         [(4, Alignment::BatchAligned), (7, Alignment::BatchAligned)]
     );
 }
@@ -193,7 +197,7 @@ fn unbalanced_transaction_markers_are_fatal() {
 }
 
 #[test]
-fn a_broker_logs_a_fault_and_goes_on() {
+fn a_broker_logs_a_fault_and_continues() {
     let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
     fixture.raft.high_watermark = Some(3);
     let published = fixture
@@ -292,7 +296,7 @@ fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     assert_eq!(image.features().level("group.version"), 1);
     assert!(
         image.features().metadata_version().is_some(),
-        "finishSnapshot leaves it alone"
+        "finishSnapshot keeps the metadata.version"
     );
     assert_eq!(published.last().unwrap().provenance.snapshot_id(), id);
     // The transaction was discarded, so a new one can begin.
@@ -322,7 +326,7 @@ fn a_corrupt_snapshot_is_fatal() {
     );
 }
 
-fn decoded(records: &serde_json::Value) -> Vec<VersionedRecord> {
+fn decode_hex_records(records: &serde_json::Value) -> Vec<VersionedRecord> {
     let decode = |hex: &str| {
         let bytes = (0..hex.len())
             .step_by(2)
@@ -348,14 +352,19 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         ..Fixture::controller(rules.release)
     });
     let mut offset = 0;
-    for group in case["groups"].as_array().unwrap().iter().map(decoded) {
+    for group in case["groups"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(decode_hex_records)
+    {
         model.commit(offset, &group).unwrap();
         offset += group.len() as i64;
     }
     let load = |records| {
         Event::LoadSnapshot(snapshot(
             OffsetAndEpoch::new(offset + 1, 1),
-            &decoded(records),
+            &decode_hex_records(records),
         ))
     };
     if let Some(records) = case.get("snapshot") {
@@ -373,7 +382,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
 }
 
 #[test]
-fn grouped_records_give_the_images_of_kafkas_loader() {
+fn multi_record_deltas_produce_the_same_images_as_kafka() {
     for (release, lines, bug) in [
         (
             Release::V3_7_2,
@@ -396,15 +405,15 @@ fn grouped_records_give_the_images_of_kafkas_loader() {
             "CONFIG-OF-A-DELETED-TOPIC",
         ),
     ] {
-        let differing = |rules| {
-            let numbered = lines.lines().zip(1..);
-            let wrong =
-                numbered.filter(|(line, _)| !agrees_with_kafka(&rules, &line.parse().unwrap()));
-            wrong.map(|(_, number)| number).collect::<Vec<u32>>()
+        let mismatched_lines = |rules| {
+            let cases = lines.lines().zip(1..);
+            let mismatches =
+                cases.filter(|(line, _)| !agrees_with_kafka(&rules, &line.parse().unwrap()));
+            mismatches.map(|(_, number)| number).collect::<Vec<u32>>()
         };
-        assert_eq!(differing(release.rules()), [0_u32; 0], "{release}");
+        assert_eq!(mismatched_lines(release.rules()), [0_u32; 0], "{release}");
         assert!(
-            !differing(release.rules().without(bug).unwrap()).is_empty(),
+            !mismatched_lines(release.rules().without(bug).unwrap()).is_empty(),
             "{release} without {bug}"
         );
     }

@@ -32,16 +32,19 @@ fn aligned(bytes: u64) -> Publication {
     publication(bytes, Alignment::BatchAligned)
 }
 
-const DUE: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason::Bytes);
+const DUE_BY_BYTES: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason::Bytes);
 
 #[test]
-fn bytes_count_from_the_last_snapshot_on() {
+fn bytes_are_counted_since_the_last_snapshot() {
     let mut generator = generator(Release::V4_4_0);
     assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
-    assert_eq!(generator.on_publication(Time::ZERO, &aligned(1)), DUE);
-    let waiting = generator.on_publication(Time::ZERO, &aligned(100));
     assert_eq!(
-        waiting,
+        generator.on_publication(Time::ZERO, &aligned(1)),
+        DUE_BY_BYTES
+    );
+    let decision = generator.on_publication(Time::ZERO, &aligned(100));
+    assert_eq!(
+        decision,
         SnapshotDecision::StillWriting(SnapshotReason::Bytes)
     );
     generator.writing_started(Time::ZERO);
@@ -50,16 +53,16 @@ fn bytes_count_from_the_last_snapshot_on() {
 }
 
 #[test]
-fn the_interval_counts_only_when_something_is_published() {
+fn the_interval_is_checked_on_each_publication() {
     let mut generator = generator(Release::V4_4_0);
-    let due = SnapshotDecision::Schedule(SnapshotReason::Interval);
+    let due_by_interval = SnapshotDecision::Schedule(SnapshotReason::Interval);
     assert_eq!(
         generator.on_publication(Time::from_secs(59), &aligned(1)),
         NotDue
     );
     assert_eq!(
         generator.on_publication(Time::from_secs(90), &aligned(1)),
-        due
+        due_by_interval
     );
     generator.writing_started(Time::from_secs(91));
     generator.writing_ended();
@@ -69,7 +72,7 @@ fn the_interval_counts_only_when_something_is_published() {
     );
     assert_eq!(
         generator.on_publication(Time::from_secs(151), &aligned(1)),
-        due
+        due_by_interval
     );
 }
 
@@ -83,7 +86,10 @@ fn only_3_9_resets_counters_at_scheduling() {
         ),
     ] {
         let mut generator = generator(release);
-        assert_eq!(generator.on_publication(Time::ZERO, &aligned(100)), DUE);
+        assert_eq!(
+            generator.on_publication(Time::ZERO, &aligned(100)),
+            DUE_BY_BYTES
+        );
         assert_eq!(
             generator.on_publication(Time::ZERO, &aligned(1)),
             decision,
@@ -94,15 +100,15 @@ fn only_3_9_resets_counters_at_scheduling() {
 
 #[test]
 fn snapshots_require_batch_alignment_since_4_0() {
-    let inside = publication(100, Alignment::WithinBatch);
+    let unaligned = publication(100, Alignment::WithinBatch);
     assert_eq!(
-        generator(Release::V3_9_2).on_publication(Time::ZERO, &inside),
-        DUE
+        generator(Release::V3_9_2).on_publication(Time::ZERO, &unaligned),
+        DUE_BY_BYTES
     );
-    let refused = SnapshotDecision::NotBatchAligned(SnapshotReason::Bytes);
+    let expected = SnapshotDecision::NotBatchAligned(SnapshotReason::Bytes);
     assert_eq!(
-        generator(Release::V4_4_0).on_publication(Time::ZERO, &inside),
-        refused
+        generator(Release::V4_4_0).on_publication(Time::ZERO, &unaligned),
+        expected
     );
 }
 

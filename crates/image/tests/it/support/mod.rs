@@ -1,4 +1,4 @@
-//! A raft client that only has offsets, and functions that make batches.
+//! Test helpers: a stub Raft client, and builders for records, batches and snapshots.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use records::{NodeId, OffsetAndEpoch};
 #[derive(Default)]
 pub(crate) struct FakeRaft {
     pub high_watermark: Option<i64>,
-    pub closed: Vec<i64>,
+    pub closed_offsets: Vec<i64>,
 }
 
 impl RaftClient for FakeRaft {
@@ -68,7 +68,7 @@ impl RaftClient for FakeRaft {
         vec![NodeId(1)]
     }
     fn close_reader(&mut self, _listener: ListenerId, next_offset: i64) {
-        self.closed.push(next_offset);
+        self.closed_offsets.push(next_offset);
     }
 }
 
@@ -114,10 +114,8 @@ pub(crate) fn commit(batches: Vec<Batch>) -> Event {
 pub(crate) fn snapshot(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
     let mut writer = CheckpointWriter::new(id, 77, KRaftRecords::Absent, 5).unwrap();
     let mut bytes = BytesMut::new();
-    for batch in writer.append(records, 5).unwrap() {
-        bytes.extend_from_slice(batch.bytes());
-    }
-    for batch in writer.finish(5).unwrap() {
+    let data_batches = writer.append(records, 5).unwrap();
+    for batch in data_batches.into_iter().chain(writer.finish(5).unwrap()) {
         bytes.extend_from_slice(batch.bytes());
     }
     let file = Arc::from(raft_log::checkpoint::snapshot_file_name(id));

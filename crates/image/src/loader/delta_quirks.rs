@@ -12,7 +12,7 @@ use releases::{Safeguard, SafeguardRules};
 use crate::parts::configs::TOPIC;
 use crate::{ApplyError, Delta, Dialect, MetadataImage};
 
-/// What Kafka remembers about the records of the current delta. `base` is always the image before them.
+/// The per-delta state that is needed to reproduce the bugs. In all methods, `base` is the image before the delta.
 #[derive(Clone, Debug)]
 pub(super) struct DeltaQuirks {
     clears_new_configs: Safeguard,
@@ -23,7 +23,7 @@ pub(super) struct DeltaQuirks {
     /// The topics that were created and deleted, and whose names are still free.
     deleted_topics: BTreeSet<String>,
     /// Whether a failed record has corrupted the delta, so that none of its changes apply.
-    is_broken: bool,
+    is_corrupt: bool,
 }
 
 impl DeltaQuirks {
@@ -34,7 +34,7 @@ impl DeltaQuirks {
             forgets_deleted_topics: safeguards.deleted_topic_leaves_delta,
             users: Vec::new(),
             deleted_topics: BTreeSet::new(),
-            is_broken: false,
+            is_corrupt: false,
         }
     }
 
@@ -42,7 +42,7 @@ impl DeltaQuirks {
     pub(super) fn clear(&mut self) {
         self.users.clear();
         self.deleted_topics.clear();
-        self.is_broken = false;
+        self.is_corrupt = false;
     }
 
     /// Like [`MetadataImage::apply`], with the bugs of the release.
@@ -81,7 +81,7 @@ impl DeltaQuirks {
             }
             MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty() => {
                 if let Some(name) = self.deleted_topics.first() {
-                    self.is_broken = true;
+                    self.is_corrupt = true;
                     return Err(ApplyError::DeletedTopic { name: name.clone() });
                 }
             }
@@ -90,16 +90,16 @@ impl DeltaQuirks {
         image.apply(record, dialect, delta)
     }
 
-    /// Turns the result of the records into the image that Kafka publishes.
+    /// Completes the delta: changes `image` into the possibly wrong image that Kafka would publish.
     pub(super) fn finish(&self, base: &MetadataImage, image: &mut MetadataImage) {
-        if self.is_broken {
+        if self.is_corrupt {
             image.clone_from(base);
         } else if !self.keeps_other_users.is_present() && !self.users.is_empty() {
             drop_emptied_mechanisms(base, image, &self.users);
         }
     }
 
-    /// Like [`Self::finish`], for a snapshot. Its delta has the snapshot's users, and then a deletion of every remaining user.
+    /// Like [`Self::finish`], for a snapshot. The delta has the snapshot's users, and then a deletion of every remaining user.
     pub(super) fn finish_snapshot(mut self, base: &MetadataImage, image: &mut MetadataImage) {
         if !base.scram.is_empty() {
             let users = image.scram.iter().chain(base.scram.iter());
@@ -110,25 +110,26 @@ impl DeltaQuirks {
     }
 }
 
-/// Kafka applies the changes of a mechanism in hash order, and discards the mechanism for good once a deletion leaves it empty.
+/// Reproduces the loss of SCRAM credentials. Kafka applies the changes of a mechanism in hash order. If a deletion leaves the
+/// mechanism without users, Kafka also loses the credentials that the rest of the delta adds.
 fn drop_emptied_mechanisms(
     base: &MetadataImage,
     image: &mut MetadataImage,
-    changed: &[(i8, String)],
+    changed_users: &[(i8, String)],
 ) {
     let (mut by_mechanism, mut seen) = (BTreeMap::<i8, Vec<&str>>::new(), BTreeSet::new());
-    for (mechanism, name) in changed.iter().filter(|user| seen.insert(*user)) {
+    for (mechanism, name) in changed_users.iter().filter(|user| seen.insert(*user)) {
         by_mechanism.entry(*mechanism).or_default().push(name);
     }
     for (mechanism, mut names) in by_mechanism {
         HashTable::new().sort(&mut names, |name| hash_string(name));
-        let deleted_first: BTreeSet<&str> = names
+        let leading_deletions: BTreeSet<&str> = names
             .into_iter()
             .take_while(|name| !image.scram.has(mechanism, name))
             .collect();
         let mut old_users = base.scram.iter().filter(|user| user.mechanism == mechanism);
-        if !deleted_first.is_empty()
-            && old_users.all(|user| deleted_first.contains(user.name.as_str()))
+        if !leading_deletions.is_empty()
+            && old_users.all(|user| leading_deletions.contains(user.name.as_str()))
         {
             image.scram.remove_mechanism(mechanism, &mut image.hash);
         }
