@@ -15,7 +15,7 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
-use crate::result::{ControllerResult, WriteFailure, check_record_limit, refused};
+use crate::result::{ControllerResult, WriteFailure, api_failure, check_record_limit};
 use crate::rng::Ids;
 use crate::view::View;
 
@@ -33,7 +33,7 @@ pub(crate) fn create_acls(
     ids: &mut Ids,
     acls: &[AclBinding],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (mut records, mut results, mut created) = (Vec::new(), Vec::new(), BTreeSet::new());
+    let (mut records, mut results, mut new_acls) = (Vec::new(), Vec::new(), BTreeSet::new());
     for acl in acls {
         let outcome = check_new_acl(view, acl);
         let mut record = AccessControlEntryRecord {
@@ -47,7 +47,7 @@ pub(crate) fn create_acls(
             ..Default::default()
         };
         let content = acl_content(&record);
-        if outcome.is_ok() && !view.state.acls.contains(&content) && created.insert(content) {
+        if outcome.is_ok() && !view.state.acls.contains(&content) && new_acls.insert(content) {
             record.id = ids.next_id(view.rules.release);
             while view.image().acls().get(record.id).is_some() {
                 record.id = ids.next_id(view.rules.release);
@@ -121,7 +121,7 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     }
 }
 
-/// `4.4:…/server/authorizer/internals/CidrUtils.java`, which accepts leading zeros in an IPv4 address.
+/// Whether `address/prefix` is a CIDR block. IPv4 octets may have leading zeros (`4.4:…/server/authorizer/internals/CidrUtils.java`).
 fn is_cidr_block(address: &str, prefix: &str) -> bool {
     if address.contains(':') {
         let address = address.parse::<Ipv6Addr>();
@@ -161,7 +161,7 @@ pub(crate) fn delete_acls(
                 let text = format!(
                     "the filters match more than {limit} ACLs; delete them in several requests"
                 );
-                return Err(refused(ErrorCode::InvalidRequest, text));
+                return Err(api_failure(ErrorCode::InvalidRequest, text));
             }
             deleted.push(acl.clone());
             if seen.insert(*id) {
@@ -173,13 +173,11 @@ pub(crate) fn delete_acls(
     // Kafka collects the records in a hash set. The hash is that of the record and its version.
     HashTable::new().sort(&mut ids, |id| hash_all([id.hash_code(), 0]));
     let records = ids.into_iter().map(|id| {
-        VersionedRecord::new(
-            0,
-            RemoveAccessControlEntryRecord {
-                id,
-                ..Default::default()
-            },
-        )
+        let record = RemoveAccessControlEntryRecord {
+            id,
+            ..Default::default()
+        };
+        VersionedRecord::new(0, record)
     });
     Ok((
         ControllerResult::atomic(records.collect()),
@@ -210,21 +208,23 @@ fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
     .collect()
 }
 
-/// `matches` in `4.4:clients/…/common/resource/ResourcePatternFilter.java` and `acl/AccessControlEntryFilter.java`.
+/// Whether the filter selects the ACL.
+/// See `matches` in `4.4:clients/…/common/resource/ResourcePatternFilter.java` and `acl/AccessControlEntryFilter.java`.
 fn matches(filter: &AclFilter, acl: &AclBinding) -> bool {
-    let code_matches = |wanted: i8, found: i8| wanted == ANY || wanted == found;
-    let text_matches =
-        |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|wanted| wanted == found);
+    let code_matches = |expected: i8, actual: i8| expected == ANY || expected == actual;
+    let text_matches = |expected: &Option<String>, actual: &str| {
+        expected.as_ref().is_none_or(|expected| expected == actual)
+    };
     let name = acl.resource_name.as_str();
-    let has_pattern = match (filter.pattern_type, &filter.resource_name) {
+    let pattern_matches = match (filter.pattern_type, &filter.resource_name) {
         (MATCH, None) => true,
-        (MATCH, Some(wanted)) if acl.pattern_type == LITERAL => wanted == name || name == "*",
-        (MATCH, Some(wanted)) => acl.pattern_type == PREFIXED && wanted.starts_with(name),
-        (pattern_type, wanted) => {
-            code_matches(pattern_type, acl.pattern_type) && text_matches(wanted, name)
+        (MATCH, Some(expected)) if acl.pattern_type == LITERAL => expected == name || name == "*",
+        (MATCH, Some(expected)) => acl.pattern_type == PREFIXED && expected.starts_with(name),
+        (pattern_type, expected) => {
+            code_matches(pattern_type, acl.pattern_type) && text_matches(expected, name)
         }
     };
-    has_pattern
+    pattern_matches
         && code_matches(filter.resource_type, acl.resource_type)
         && text_matches(&filter.principal, &acl.principal)
         && text_matches(&filter.host, &acl.host)

@@ -29,7 +29,7 @@ pub enum LogContent {
     NotEmpty,
 }
 
-/// The decision of one activation.
+/// The records that a controller wrote when it became active, and the reasons for them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Activation {
     pub at: Time,
@@ -67,7 +67,7 @@ pub enum ActivationRefusal {
     /// The bootstrap records cannot be used.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapRefusal),
-    /// A migration from `ZooKeeper` cannot begin here (3.9).
+    /// A migration from `ZooKeeper` cannot begin in this cluster (3.9).
     #[error("the migration from ZooKeeper is enabled, but {0}")]
     ZkMigration(String),
 }
@@ -90,7 +90,7 @@ pub(crate) struct ActivationInput<'a> {
 }
 
 impl ActivationInput<'_> {
-    /// The bootstrap records, unless they are a default that the rules refuse.
+    /// The bootstrap records, or an error if no bootstrap file exists and the rules forbid the default records.
     fn allowed_bootstrap(&self) -> Result<&BootstrapMetadata, BootstrapRefusal> {
         match (self.missing_file, self.bootstrap.source()) {
             (MissingFile::Default, _)
@@ -122,24 +122,20 @@ impl Activation {
 
 fn abort_record() -> VersionedRecord {
     let reason = Some("Controller failover".to_owned());
-    VersionedRecord::new(
-        0,
-        AbortTransactionRecord {
-            reason,
-            ..Default::default()
-        },
-    )
+    let record = AbortTransactionRecord {
+        reason,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }
 
 fn begin_record() -> VersionedRecord {
     let name = Some("Bootstrap records".to_owned());
-    VersionedRecord::new(
-        0,
-        BeginTransactionRecord {
-            name,
-            ..Default::default()
-        },
-    )
+    let record = BeginTransactionRecord {
+        name,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record)
 }
 
 fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
@@ -247,7 +243,7 @@ fn push_zk_state(
     }
 }
 
-/// If eligible leader replicas are enabled, `min.insync.replicas` must have the same value in the whole cluster.
+/// Adds a cluster-wide `min.insync.replicas` if the bootstrap records enable eligible leader replicas, which require it.
 fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecord>) {
     let is_elr_enabled = input
         .bootstrap
@@ -311,23 +307,20 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
                 .cloned(),
         );
     }
-    match input.rules.zk_migration {
-        ZkMigration::Gone => {}
-        ZkMigration::Supported => {
-            let context = zk_migration::MigrationContext {
-                config: input.config.zk_migration,
-                features: input.features,
-                // In 3.9 there is always a current version.
-                version: input
-                    .current_version
-                    .unwrap_or(input.features.minimum_supported),
-                state: input.image.features().zk_migration_state(),
-            };
-            let (record, migration_message) = zk_migration::continue_migration(&context)
-                .map_err(ActivationRefusal::ZkMigration)?;
-            records.extend(record);
-            message.extend(migration_message);
-        }
+    if input.rules.zk_migration == ZkMigration::Supported {
+        let context = zk_migration::MigrationContext {
+            config: input.config.zk_migration,
+            features: input.features,
+            // In 3.9 there is always a current version.
+            version: input
+                .current_version
+                .unwrap_or(input.features.minimum_supported),
+            state: input.image.features().zk_migration_state(),
+        };
+        let (record, migration_message) =
+            zk_migration::continue_migration(&context).map_err(ActivationRefusal::ZkMigration)?;
+        records.extend(record);
+        message.extend(migration_message);
     }
     Ok(Activation {
         at: input.now,

@@ -1,4 +1,4 @@
-//! Leaders report their in-sync replicas, and brokers report the log directories of their replicas (`alterPartition`
+//! Handles ISR changes from partition leaders, and log directory assignments from brokers (`alterPartition`
 //! and `handleAssignReplicasToDirs` in `4.4:…/controller/ReplicationControlManager.java`).
 
 use determinism::java::HashTable;
@@ -41,7 +41,7 @@ pub(crate) fn alter_partition(
         for partition in &topic.partitions {
             outcomes.push(PartitionOutcome {
                 partition: partition.partition,
-                outcome: alter_one(view, request, topic, partition, &mut records)?,
+                outcome: alter_isr(view, request, topic, partition, &mut records)?,
             });
         }
         results.push((topic.id, outcomes));
@@ -52,52 +52,45 @@ pub(crate) fn alter_partition(
     ))
 }
 
-fn alter_one(
+fn alter_isr(
     view: View<'_>,
     request: &AlterPartition,
     topic: &AlteredTopic,
-    requested: &IsrChange,
+    isr_change: &IsrChange,
     records: &mut Vec<VersionedRecord>,
 ) -> PartitionResult<PartitionState> {
     let topics = view.image().topics();
-    let (found, unknown_topic_error) = match request.form {
+    let (topic_image, unknown_topic_error) = match request.form {
         AlterPartitionForm::ByName => (
             topics.named(&topic.name),
             ErrorCode::UnknownTopicOrPartition,
         ),
         AlterPartitionForm::ById => (topics.with_id(topic.id), ErrorCode::UnknownTopicId),
     };
-    let Some(topic) = found else {
+    let Some(topic) = topic_image else {
         return Ok(refuse(unknown_topic_error, "there is no such topic"));
     };
-    let Some(partition) = topic.partition(requested.partition) else {
+    let Some(partition) = topic.partition(isr_change.partition) else {
         let text = "the topic has no such partition";
         return Ok(refuse(ErrorCode::UnknownTopicOrPartition, text));
     };
-    if let Err(error) = validate_isr_change(view, request, partition, requested) {
+    if let Err(error) = validate_isr_change(view, request, partition, isr_change) {
         return Ok(Err(error));
     }
-    let tp = TopicPartition {
-        topic: topic.id(),
-        partition: requested.partition,
-    };
+    let tp = TopicPartition::new(topic.id(), isr_change.partition);
     let is_unclean = allows_unclean_elections(view, topic.name());
-    let record = change_partition(
-        view,
-        tp,
-        &|broker| view.is_broker_active(broker),
-        |change| {
-            if is_unclean {
-                change.election = Election::Unclean;
-            }
-            change.isr = requested.isr.iter().map(|(broker, _)| *broker).collect();
-            change.recovery_state = requested.recovery_state;
-        },
-    )?;
-    let mut after = partition.clone();
+    let may_lead = |broker| view.is_broker_active(broker);
+    let record = change_partition(view, tp, &may_lead, |change| {
+        if is_unclean {
+            change.election = Election::Unclean;
+        }
+        change.isr = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
+        change.recovery_state = isr_change.recovery_state;
+    })?;
+    let mut new_state = partition.clone();
     if let Some(record) = record {
         if let MetadataRecord::PartitionChange(change) = &record.record {
-            after = merge(partition, change);
+            new_state = merge(partition, change);
             if change.leader != request.broker && change.leader != NO_LEADER_CHANGE {
                 let error = match request.form {
                     AlterPartitionForm::ByName => ErrorCode::FencedLeaderEpoch,
@@ -113,11 +106,11 @@ fn alter_one(
         records.push(record);
     }
     Ok(Ok(PartitionState {
-        leader: after.leader,
-        leader_epoch: after.leader_epoch,
-        isr: after.isr,
-        recovery_state: after.leader_recovery_state,
-        partition_epoch: after.partition_epoch,
+        leader: new_state.leader,
+        leader_epoch: new_state.leader_epoch,
+        isr: new_state.isr,
+        recovery_state: new_state.leader_recovery_state,
+        partition_epoch: new_state.partition_epoch,
     }))
 }
 
@@ -125,29 +118,29 @@ fn validate_isr_change(
     view: View<'_>,
     request: &AlterPartition,
     partition: &PartitionRecord,
-    requested: &IsrChange,
+    isr_change: &IsrChange,
 ) -> Result<(), ApiError> {
-    let isr: Vec<i32> = requested.isr.iter().map(|(broker, _)| *broker).collect();
+    let isr: Vec<i32> = isr_change.isr.iter().map(|(broker, _)| *broker).collect();
     let mut distinct = isr.clone();
     distinct.sort_unstable();
     distinct.dedup();
     let is_valid_isr = !isr.is_empty()
         && distinct.len() == isr.len()
         && isr.iter().all(|broker| partition.replicas.contains(broker));
-    let is_recovering = requested.recovery_state == RECOVERING;
-    if requested.leader_epoch > partition.leader_epoch
-        || requested.partition_epoch > partition.partition_epoch
+    let is_recovering = isr_change.recovery_state == RECOVERING;
+    if isr_change.leader_epoch > partition.leader_epoch
+        || isr_change.partition_epoch > partition.partition_epoch
     {
         let text = "the leader knows more than this controller";
         return refuse(ErrorCode::NotController, text);
     }
-    if requested.leader_epoch < partition.leader_epoch {
+    if isr_change.leader_epoch < partition.leader_epoch {
         return refuse(ErrorCode::FencedLeaderEpoch, "the leader epoch is over");
     }
     if request.broker != partition.leader {
         return refuse(ErrorCode::InvalidRequest, "another broker leads");
     }
-    if requested.partition_epoch < partition.partition_epoch {
+    if isr_change.partition_epoch < partition.partition_epoch {
         let text = "the partition has changed since";
         return refuse(ErrorCode::InvalidUpdateVersion, text);
     }
@@ -159,7 +152,7 @@ fn validate_isr_change(
         let text = "a leader that recovers is alone, and has begun with it before";
         return refuse(ErrorCode::InvalidRequest, text);
     }
-    if requested
+    if isr_change
         .isr
         .iter()
         .any(|member| !is_eligible_for_isr(view, *member))
@@ -176,9 +169,9 @@ fn validate_isr_change(
     Ok(())
 }
 
-/// An `epoch` of -1 means that the leader did not send the broker epoch.
+/// Whether the broker may be in the ISR. An `epoch` of -1 means that the leader did not send the broker epoch.
 fn is_eligible_for_isr(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
-    let registration = view.image().cluster().broker(NodeId(broker));
+    let registration = view.broker(broker);
     view.is_broker_active(broker)
         && registration
             .is_some_and(|registration| epoch == -1 || registration.broker_epoch == epoch)
@@ -206,11 +199,8 @@ pub(crate) fn assign_replicas(
         for (topic, partitions) in topics {
             let mut outcomes = Vec::new();
             for partition in partitions {
-                let tp = TopicPartition {
-                    topic: *topic,
-                    partition: *partition,
-                };
-                let outcome = assign_one(view, request.broker, tp, *directory, &mut records)?;
+                let tp = TopicPartition::new(*topic, *partition);
+                let outcome = assign_replica(view, request.broker, tp, *directory, &mut records)?;
                 if outcome.is_ok() && !is_online && !offline.contains(&tp) {
                     offline.push(tp);
                 }
@@ -223,20 +213,16 @@ pub(crate) fn assign_replicas(
         }
         results.push((*directory, topic_results));
     }
-    HashTable::new().sort(&mut offline, |tp| view.state.hash_of(tp));
-    apply_broker_transition(
-        view,
-        BrokerTransition::Leaves(broker),
-        &offline,
-        &mut records,
-    )?;
+    HashTable::new().sort(&mut offline, |tp| view.state.hash_code_of(tp));
+    let transition = BrokerTransition::LeaveIsr(broker);
+    apply_broker_transition(view, transition, &offline, &mut records)?;
     Ok((
         ControllerResult::splittable(records),
         ControllerResponse::ReplicasAssigned(results),
     ))
 }
 
-fn assign_one(
+fn assign_replica(
     view: View<'_>,
     broker: i32,
     tp: TopicPartition,

@@ -14,7 +14,7 @@ use releases::bootstrap::{DefaultSource, LegacyFileLevel};
 pub enum BootstrapSource {
     /// `bootstrap.checkpoint` at this path.
     LegacyFile(String),
-    /// The zero checkpoint, which raft passed to the controller.
+    /// The zero checkpoint (the snapshot at offset 0 and epoch 0), which Raft passed to the controller.
     ZeroCheckpoint,
     /// No file exists. The records contain the newest production metadata.version of the release.
     Default,
@@ -26,6 +26,7 @@ pub enum BootstrapSource {
 
 impl BootstrapSource {
     /// Describes the source for log messages.
+    #[deprecated = "RENAME description"]
     pub fn described(&self) -> String {
         match self {
             BootstrapSource::LegacyFile(path) => {

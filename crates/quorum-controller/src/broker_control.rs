@@ -23,7 +23,7 @@ use crate::request::{
     BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,
     RequestedBrokerState,
 };
-use crate::result::{ControllerResult, MoreWork, WriteFailure, check_record_limit, refused};
+use crate::result::{ControllerResult, MoreWork, WriteFailure, api_failure, check_record_limit};
 use crate::sessions::BrokerIdAndEpoch;
 use crate::view::View;
 
@@ -92,7 +92,7 @@ pub(crate) fn register_broker(
     ))
 }
 
-/// As long as a broker sends heartbeats, another process cannot register with its id.
+/// Rejects a new incarnation of a broker while the session of the registered incarnation is valid.
 fn check_duplicate_registration(
     heartbeats: &Heartbeats,
     now: Time,
@@ -109,7 +109,7 @@ fn check_duplicate_registration(
             "another process is registered as broker {}",
             registered.broker_id
         );
-        return Err(refused(ErrorCode::DuplicateBrokerRegistration, text));
+        return Err(api_failure(ErrorCode::DuplicateBrokerRegistration, text));
     }
     Ok(())
 }
@@ -129,15 +129,16 @@ fn check_directories(
     if directories.iter().collect::<BTreeSet<_>>().len() != directories.len() {
         return invalid("it names a directory twice".to_owned());
     }
-    let others = view.image().cluster().brokers();
-    let mut others = others.filter(|other| other.broker_id != registration.broker_id.0);
-    match others.find(|other| other.log_dirs.iter().any(|id| directories.contains(id))) {
+    let other_brokers = view.image().cluster().brokers();
+    let mut other_brokers =
+        other_brokers.filter(|other| other.broker_id != registration.broker_id.0);
+    match other_brokers.find(|other| other.log_dirs.iter().any(|id| directories.contains(id))) {
         Some(other) => invalid(format!("broker {} has such a directory", other.broker_id)),
         None => Ok(()),
     }
 }
 
-/// A broker must support all finalized features.
+/// Checks that the broker supports all finalized features.
 fn check_features(
     view: View<'_>,
     registration: &BrokerRegistration,
@@ -159,10 +160,10 @@ fn check_features(
         let reason = format!("the feature {name} is not known");
         return Err(RequestError::InvalidRegistration { reason });
     }
-    let unfinalized = feature_names
+    let declared_features = feature_names
         .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
         .map(|name| (name, view.image().features().level(name)));
-    for (name, level) in levels.chain(core_features).chain(unfinalized) {
+    for (name, level) in levels.chain(core_features).chain(declared_features) {
         let supported = registration
             .features
             .iter()
@@ -193,19 +194,19 @@ pub(crate) fn unregister_broker(
 ) -> Result<ControllerResult, WriteFailure> {
     let Some(registered) = view.image().cluster().broker(broker) else {
         let text = format!("broker {broker} is not registered");
-        return Err(refused(ErrorCode::BrokerIdNotRegistered, text));
+        return Err(api_failure(ErrorCode::BrokerIdNotRegistered, text));
     };
     let records = unregistration_records(view, broker, registered.broker_epoch)?;
     Ok(ControllerResult::splittable(check_record_limit(records)?))
 }
 
-/// The registration to which a request of a broker refers.
+/// Returns the registration of a broker, or `STALE_BROKER_EPOCH` if there is none with this epoch.
 pub(crate) fn current_registration(
     view: View<'_>,
     broker: NodeId,
     epoch: i64,
 ) -> Result<&RegisterBrokerRecord, WriteFailure> {
-    let stale = |text| refused(ErrorCode::StaleBrokerEpoch, text);
+    let stale = |text| api_failure(ErrorCode::StaleBrokerEpoch, text);
     match view.image().cluster().broker(broker) {
         None => Err(stale(format!("broker {broker} is not registered"))),
         Some(registered) if registered.broker_epoch != epoch => Err(stale(format!(
@@ -224,9 +225,11 @@ pub(crate) fn process_heartbeat(
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let id = heartbeat.broker_id;
     let registered = current_registration(view, id, heartbeat.broker_epoch)?.clone();
-    let registered_at = view.state.registration_offsets.get(&id);
-    let is_caught_up = registered_at.is_some_and(|at| heartbeat.metadata_offset >= *at);
-    let (wants_fence, wants_shutdown) = match heartbeat.wish {
+    let registration_offset = view.state.registration_offsets.get(&id);
+    let is_caught_up =
+        registration_offset.is_some_and(|offset| heartbeat.metadata_offset >= *offset);
+    let requested_state = heartbeat.wish;
+    let (wants_fence, wants_shutdown) = match requested_state {
         RequestedBrokerState::Serve => (false, false),
         RequestedBrokerState::Fence => (true, false),
         RequestedBrokerState::ShutDown => (false, true),
@@ -237,9 +240,9 @@ pub(crate) fn process_heartbeat(
         wants_shutdown,
         is_caught_up,
     };
-    let leads = view.state.in_sync.leads(id.0);
+    let has_leaderships = view.state.isr_index.has_leaderships(id.0);
     let (current, next) = heartbeats
-        .next_state(id, flags, leads)
+        .next_state(id, flags, has_leaderships)
         .ok_or_else(|| WriteFailure::Unexpected(format!("broker {id} has no heartbeats")))?;
     let mut records = Vec::new();
     if current != next {
@@ -311,7 +314,7 @@ pub(crate) fn allocate_producer_ids(
     let first = view.state.next_producer_id.unwrap_or(0);
     let Some(next) = first.checked_add(PRODUCER_IDS_PER_BLOCK.into()) else {
         let text = "all producer ids are handed out";
-        return Err(refused(ErrorCode::UnknownServerError, text));
+        return Err(api_failure(ErrorCode::UnknownServerError, text));
     };
     let record = ProducerIdsRecord {
         broker_id: broker.0,

@@ -19,9 +19,15 @@ pub(crate) struct TopicPartition {
     pub(crate) partition: i32,
 }
 
+impl TopicPartition {
+    pub(crate) fn new(topic: Uuid, partition: i32) -> Self {
+        Self { topic, partition }
+    }
+}
+
 records::digest_text! { TopicPartition { topic, partition } }
 
-/// This bit is set in the number of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
+/// This bit is set in the index of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
 const LEADER_FLAG: i32 = i32::MIN;
 
 /// Partition indexes, each possibly with [`LEADER_FLAG`].
@@ -47,9 +53,9 @@ pub(crate) struct IndexedReplicas<'a> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Leader {
     /// The id of the leader. For [`NO_LEADER`], the index also lists the partition under this value.
-    Is(i32),
+    Id(i32),
     /// The index does not distinguish leaders.
-    Irrelevant,
+    Untracked,
 }
 
 /// The index does not contain the entry that should be removed.
@@ -62,13 +68,13 @@ pub(crate) struct MissingEntry {
 impl IndexedReplicas<'_> {
     pub(crate) const NONE: IndexedReplicas<'static> = IndexedReplicas {
         replicas: &[],
-        leader: Leader::Irrelevant,
+        leader: Leader::Untracked,
     };
 
     /// The replicas in ascending order, for a comparison like Kafka's.
     fn sorted(self) -> Vec<i32> {
         let mut replicas = self.replicas.to_vec();
-        if self.leader == Leader::Is(NO_LEADER) {
+        if self.leader == Leader::Id(NO_LEADER) {
             replicas.push(NO_LEADER);
         }
         replicas.sort_unstable();
@@ -77,7 +83,7 @@ impl IndexedReplicas<'_> {
 
     /// The partition index, with [`LEADER_FLAG`] set if `replica` is the leader.
     fn encode(self, partition: i32, replica: i32) -> i32 {
-        if self.leader == Leader::Is(replica) {
+        if self.leader == Leader::Id(replica) {
             partition | LEADER_FLAG
         } else {
             partition
@@ -101,11 +107,11 @@ impl BrokerPartitions {
             }
         }
         let mut index = BrokerPartitions::default();
-        for (broker, indexed) in brokers {
-            for (tp, number) in indexed {
+        for (broker, entries) in brokers {
+            for (tp, number) in entries {
                 index.add(broker, tp, number);
             }
-            index.forget(&index.clone());
+            index.prune_history(&index.clone());
         }
         index
     }
@@ -134,7 +140,7 @@ impl BrokerPartitions {
                 (Some(kept), Some(added)) if kept == added => {
                     let (old_entry, new_entry) = (encode(before, kept), encode(after, kept));
                     if old_entry != new_entry {
-                        self.change(kept, tp, old_entry, new_entry)?;
+                        self.replace_entry(kept, tp, old_entry, new_entry)?;
                     }
                     old.next();
                     new.next();
@@ -143,7 +149,9 @@ impl BrokerPartitions {
                     self.add(added, tp, encode(after, added));
                     new.next();
                 }
-                (Some(_), None) => unreachable!("what goes while nothing comes is removed above"),
+                (Some(_), None) => {
+                    unreachable!("the second arm handles a removal without an addition")
+                }
             }
         }
     }
@@ -156,19 +164,19 @@ impl BrokerPartitions {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
-        self.by_broker.forget(&earliest.by_broker);
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
+        self.by_broker.prune_history(&earliest.by_broker);
     }
 
     fn add(&mut self, broker: i32, tp: TopicPartition, number: i32) {
         let new = || TimelineTable::new(Uuid::hash_code);
         let topics = self.by_broker.get_or_insert(broker, new);
-        let indexed = topics.get(&tp.topic).map_or(&[][..], |indexed| indexed);
-        let indexed: Partitions = indexed.iter().copied().chain([number]).collect();
-        topics.insert(tp.topic, indexed);
+        let entries = topics.get(&tp.topic).map_or(&[][..], |entries| entries);
+        let entries: Partitions = entries.iter().copied().chain([number]).collect();
+        topics.insert(tp.topic, entries);
     }
 
-    fn change(
+    fn replace_entry(
         &mut self,
         broker: i32,
         tp: TopicPartition,
@@ -177,25 +185,19 @@ impl BrokerPartitions {
     ) -> Result<(), MissingEntry> {
         let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
-        let indexed = topics.get(&tp.topic).ok_or(missing)?;
-        let changed = indexed.iter().map(|indexed| {
-            if *indexed == old_entry {
-                new_entry
-            } else {
-                *indexed
-            }
-        });
-        let indexed: Partitions = changed.collect();
-        topics.insert(tp.topic, indexed);
+        let entries = topics.get(&tp.topic).ok_or(missing)?;
+        let replace = |&entry: &i32| if entry == old_entry { new_entry } else { entry };
+        let entries: Partitions = entries.iter().map(replace).collect();
+        topics.insert(tp.topic, entries);
         Ok(())
     }
 
     fn remove(&mut self, broker: i32, tp: TopicPartition, number: i32) -> Result<(), MissingEntry> {
         let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
-        let indexed = topics.get(&tp.topic).ok_or(missing)?;
-        let length = indexed.len();
-        let mut remaining: Vec<i32> = indexed
+        let entries = topics.get(&tp.topic).ok_or(missing)?;
+        let length = entries.len();
+        let mut remaining: Vec<i32> = entries
             .iter()
             .copied()
             .filter(|entry| *entry != number)
@@ -230,11 +232,12 @@ impl BrokerPartitions {
             return Vec::new();
         };
         let mut partitions = Vec::new();
-        for (topic, indexed) in topics.in_order() {
-            partitions.extend(indexed.iter().map(|number| TopicPartition {
-                topic: *topic,
-                partition: number & !LEADER_FLAG,
-            }));
+        for (topic, entries) in topics.in_order() {
+            partitions.extend(
+                entries
+                    .iter()
+                    .map(|number| TopicPartition::new(*topic, number & !LEADER_FLAG)),
+            );
         }
         partitions
     }
@@ -245,15 +248,15 @@ impl BrokerPartitions {
     }
 
     pub(crate) fn has_leaderless_partitions(&self) -> bool {
-        self.leads(NO_LEADER)
+        self.has_leaderships(NO_LEADER)
     }
 
     /// Whether the broker leads any partition.
-    pub(crate) fn leads(&self, broker: i32) -> bool {
+    pub(crate) fn has_leaderships(&self, broker: i32) -> bool {
         let topics = self.by_broker.get(&broker);
         topics.is_some_and(|topics| {
-            let mut indexed = topics.values().flat_map(|indexed| indexed.iter());
-            indexed.any(|number| number & LEADER_FLAG != 0)
+            let mut entries = topics.values().flat_map(|entries| entries.iter());
+            entries.any(|number| number & LEADER_FLAG != 0)
         })
     }
 }
@@ -271,41 +274,44 @@ mod tests {
     }
 
     fn tp(topic_number: u8, partition: i32) -> TopicPartition {
-        TopicPartition {
-            topic: topic(topic_number),
-            partition,
-        }
+        TopicPartition::new(topic(topic_number), partition)
     }
 
     #[test]
     fn a_leaderless_partition_is_indexed_under_no_leader() {
         let mut index = BrokerPartitions::default();
-        let led = IndexedReplicas {
+        let with_leader = IndexedReplicas {
             replicas: &[12, 11],
-            leader: Leader::Is(12),
+            leader: Leader::Id(12),
         };
         let leaderless = IndexedReplicas {
             replicas: &[11],
-            leader: Leader::Is(NO_LEADER),
+            leader: Leader::Id(NO_LEADER),
         };
-        index.update(tp(1, 0), IndexedReplicas::NONE, led).unwrap();
-        assert!(index.leads(12) && !index.leads(11) && !index.has_leaderless_partitions());
-        index.update(tp(1, 0), led, leaderless).unwrap();
-        assert!(!index.leads(12) && index.partitions(12).is_empty());
+        index
+            .update(tp(1, 0), IndexedReplicas::NONE, with_leader)
+            .unwrap();
+        assert!(
+            index.has_leaderships(12)
+                && !index.has_leaderships(11)
+                && !index.has_leaderless_partitions()
+        );
+        index.update(tp(1, 0), with_leader, leaderless).unwrap();
+        assert!(!index.has_leaderships(12) && index.partitions(12).is_empty());
         assert_eq!(index.leaderless_partitions(), [tp(1, 0)]);
         assert_eq!(index.partitions(11), [tp(1, 0)]);
     }
 
     /// The array `newPartitions` in `BrokersToIsrs.remove` (4.4) has one element less than the old array.
     #[test]
-    fn a_replica_named_twice_leaves_partition_0_behind() {
-        let twice = IndexedReplicas {
+    fn removing_a_duplicate_replica_leaves_a_bogus_partition_0() {
+        let duplicates = IndexedReplicas {
             replicas: &[11, 11],
-            leader: Leader::Irrelevant,
+            leader: Leader::Untracked,
         };
         let mut index = BrokerPartitions::default();
         index
-            .update(tp(1, 5), IndexedReplicas::NONE, twice)
+            .update(tp(1, 5), IndexedReplicas::NONE, duplicates)
             .unwrap();
         assert_eq!(index.partitions(11), [tp(1, 5), tp(1, 5)]);
         let missing = MissingEntry {
@@ -313,9 +319,9 @@ mod tests {
             tp: tp(1, 5),
         };
         assert_eq!(
-            index.update(tp(1, 5), twice, IndexedReplicas::NONE),
+            index.update(tp(1, 5), duplicates, IndexedReplicas::NONE),
             Err(missing),
-            "the second time, partition 0 stands there"
+            "the second removal finds partition 0 instead of 5"
         );
         assert_eq!(index.partitions(11), [tp(1, 0)]);
     }
@@ -331,12 +337,12 @@ mod tests {
                 })
                 .map(|((number, partition), _)| tp(*number, *partition))
                 .collect();
-            let mut found = index.partitions(broker);
-            found.sort_unstable();
+            let mut actual = index.partitions(broker);
+            actual.sort_unstable();
             expected.sort_unstable();
-            assert_eq!(found, expected);
-            let leads = model.values().any(|(_, leader)| *leader == broker);
-            assert_eq!(index.leads(broker), leads);
+            assert_eq!(actual, expected);
+            let has_leaderships = model.values().any(|(_, leader)| *leader == broker);
+            assert_eq!(index.has_leaderships(broker), has_leaderships);
         }
     }
 
@@ -356,9 +362,9 @@ mod tests {
                 let before = model.insert((number, partition), (isr.clone(), leader));
                 let old = before.as_ref().map_or(IndexedReplicas::NONE, |(isr, leader)| IndexedReplicas {
                     replicas: isr,
-                    leader: Leader::Is(*leader),
+                    leader: Leader::Id(*leader),
                 });
-                let new = IndexedReplicas { replicas: &isr, leader: Leader::Is(leader) };
+                let new = IndexedReplicas { replicas: &isr, leader: Leader::Id(leader) };
                 index.update(tp(number, partition), old, new).unwrap();
                 check(&index, &model);
             }

@@ -70,7 +70,7 @@ pub(crate) fn register_controller(
     Ok(ControllerResult::atomic(vec![record]))
 }
 
-/// The active controller refuses to unregister itself (`4.4:…/controller/QuorumController.java`).
+/// Unregisters a controller. The active controller refuses to unregister itself (`4.4:…/controller/QuorumController.java`).
 pub(crate) fn unregister_controller(
     view: View<'_>,
     controller: NodeId,

@@ -19,8 +19,7 @@ pub enum ZkMigrationConfig {
 /// The periodic work of an active controller.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BackgroundWork {
-    /// Only `NoOpRecord`s. This is for a simulation without brokers. There are no heartbeats there, so all sessions
-    /// of brokers would expire wrongly.
+    /// Only writes `NoOpRecord`s. Meant for simulations without brokers, where every broker session would otherwise expire.
     #[default]
     NoOpRecords,
     /// All of Kafka's periodic work: checks for expired sessions, and elections.
@@ -39,8 +38,8 @@ pub struct ControllerConfig {
     pub max_idle_interval: Option<Time>,
     /// Maximum number of records in one append; 10 000 in Kafka.
     pub max_records_per_batch: usize,
-    /// If it is set, a transaction is appended in parts of this many records. In Kafka, a part has
-    /// `max_records_per_batch` records, so a simulation would never see a log that ends within a transaction.
+    /// If set, the number of records per append of a non-atomic write. A small value lets a simulation produce logs that end
+    /// inside a transaction. `None` means `max_records_per_batch`, as in Kafka.
     pub small_appends: Option<usize>,
     /// `min.insync.replicas` of the server's configuration.
     pub min_insync_replicas: u32,
@@ -49,7 +48,7 @@ pub struct ControllerConfig {
     /// `zookeeper.metadata.migration.enable`.
     pub zk_migration: ZkMigrationConfig,
     pub background_work: BackgroundWork,
-    /// The effect of a [`crate::FatalFault`]. In a server, the process ends. In Kafka's own tests, the fault handler
+    /// The effect of a [`crate::FatalFault`]. In a server, the process exits. In Kafka's own tests, the fault handler
     /// only records the fault, and the controller's thread continues.
     pub fatal_faults: FaultPolicy,
     /// `broker.session.timeout.ms`.

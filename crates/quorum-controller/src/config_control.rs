@@ -18,7 +18,7 @@ use crate::request::{
     SetConfigs,
 };
 use crate::result::{ControllerResult, WriteFailure, check_record_limit, without_duplicates};
-use crate::topic_config::{check_topic_name, file_config, is_valid_config};
+use crate::topic_config::{check_topic_name, is_valid_config, static_config_value};
 use crate::view::View;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -73,7 +73,7 @@ fn new_values<'a>(
     resource: &ConfigResource,
     changes: &'a [ConfigChange],
 ) -> Result<Result<NewValues<'a>, ApiError>, WriteFailure> {
-    let changes = JavaMap::of(
+    let changes = JavaMap::from_entries(
         HashTable::new(),
         changes.iter().map(|change| (change.name.as_str(), change)),
     );
@@ -95,7 +95,11 @@ fn new_values<'a>(
                     .image()
                     .configs()
                     .get(resource.kind as i8, &resource.name, key);
-                Some(changed_list(current.unwrap_or(default), operation, operand))
+                Some(apply_list_operation(
+                    current.unwrap_or(default),
+                    operation,
+                    operand,
+                ))
             }
         };
         values.push((key, value));
@@ -126,7 +130,7 @@ fn list_default(view: View<'_>, kind: ResourceKind, key: &str) -> Option<&'stati
 }
 
 /// Appends or subtracts items. As in Kafka, whitespace is part of an item.
-fn changed_list(current: &str, operation: ConfigOperation, operand: &str) -> String {
+fn apply_list_operation(current: &str, operation: ConfigOperation, operand: &str) -> String {
     let mut items: Vec<&str> = current.split(',').filter(|item| !item.is_empty()).collect();
     // Java's `split` drops empty items at the end, unless the whole text is empty.
     let trimmed = operand.trim_end_matches(',');
@@ -139,7 +143,7 @@ fn changed_list(current: &str, operation: ConfigOperation, operand: &str) -> Str
             items.iter().position(|existing| *existing == item),
         ) {
             (ConfigOperation::Append, None) => items.push(item),
-            (ConfigOperation::Subtract, Some(at)) => drop(items.remove(at)),
+            (ConfigOperation::Subtract, Some(index)) => drop(items.remove(index)),
             _ => {}
         }
     }
@@ -168,7 +172,7 @@ pub(crate) fn new_topic_records(
     let values = configs
         .iter()
         .map(|(key, value)| (key.as_str(), value.clone()));
-    let values = JavaMap::of(HashTable::new(), values).into_ordered();
+    let values = JavaMap::from_entries(HashTable::new(), values).into_ordered();
     let mut records = config_records(view, &resource, &values)?;
     records.extend(clear_elr_records(view, &records));
     Ok(records)
@@ -319,10 +323,10 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
         }
     }
     let number = |name: &str| -> i64 {
-        let explicit = new_configs.get(name).map(|value| (*value).to_owned());
-        let value = explicit.or_else(|| {
+        let overrides = new_configs.get(name).map(|value| (*value).to_owned());
+        let value = overrides.or_else(|| {
             let config = TopicConfig::named_in(release, name)?;
-            file_config(view, config)
+            static_config_value(view, config)
         });
         value
             .and_then(|value| value.trim().parse().ok())
@@ -338,7 +342,7 @@ fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Re
     Ok(())
 }
 
-/// If eligible leader replicas are enabled, a change of `min.insync.replicas` clears all of them.
+/// Returns a `ClearElrRecord` for each change of `min.insync.replicas`, if eligible leader replicas are enabled.
 fn clear_elr_records(view: View<'_>, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
     if !view.is_elr_enabled() {
         return Vec::new();
@@ -348,7 +352,7 @@ fn clear_elr_records(view: View<'_>, records: &[VersionedRecord]) -> Vec<Version
         _ => None,
     });
     let configs = configs.filter(|config| config.name == MIN_ISR);
-    let cleared = configs.map(|config| {
+    let clear_records = configs.map(|config| {
         let is_topic = config.resource_type == ResourceKind::Topic as i8;
         let record = ClearElrRecord {
             topic_name: if is_topic {
@@ -360,27 +364,22 @@ fn clear_elr_records(view: View<'_>, records: &[VersionedRecord]) -> Vec<Version
         };
         VersionedRecord::new(0, record)
     });
-    cleared.collect()
+    clear_records.collect()
 }
 
 /// Whether the node exists, so that it can be configured.
 fn is_known_node(view: View<'_>, id: NodeId) -> bool {
     let cluster = view.image().cluster();
     let is_voter = view.config.quorum_node_ids.contains(&id);
-    cluster.broker(id).is_some() || is_voter || is_registered_controller(view, id)
-}
-
-fn is_registered_controller(view: View<'_>, id: NodeId) -> bool {
-    match view.rules.replication.configurable_nodes {
-        ConfigurableNodes::BrokersAndVoters => false,
-        ConfigurableNodes::RegisteredControllersToo => {
-            view.image().cluster().controller(id).is_some()
-        }
-    }
+    let allows_controllers =
+        view.rules.replication.configurable_nodes == ConfigurableNodes::RegisteredControllersToo;
+    cluster.broker(id).is_some()
+        || is_voter
+        || (allows_controllers && cluster.controller(id).is_some())
 }
 
 /// The first records when eligible leader replicas are enabled: they set `min.insync.replicas` for the whole cluster,
-/// and remove the values of single nodes.
+/// and remove per-node overrides.
 pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let broker_type = ResourceKind::Broker as i8;
     let config = |name: &str, value: Option<String>| {
@@ -406,13 +405,13 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
     }
     for (id, ()) in view.state.configured_nodes.in_order() {
         let name = id.to_string();
-        let mut explicit = configs.of(broker_type, &name).peekable();
-        if explicit.peek().is_none() {
-            // The node was configured with another spelling of its number, such as 007. Kafka finds a null there.
+        let mut overrides = configs.of(broker_type, &name).peekable();
+        if overrides.peek().is_none() {
+            // The node was configured with another spelling of its number, such as 007. Kafka's lookup then returns null.
             let text = format!("node {id} has no configuration under the name {name}");
             return Err(WriteFailure::Unexpected(text));
         }
-        if explicit.any(|(config, _)| config == MIN_ISR) {
+        if overrides.any(|(config, _)| config == MIN_ISR) {
             records.push(config(&name, None));
         }
     }

@@ -30,9 +30,9 @@ pub struct ControlState {
     /// The offset of the latest registration of each broker.
     pub(crate) registration_offsets: TimelineTable<NodeId, i64>,
     /// The partitions for which a broker is in sync.
-    pub(crate) in_sync: BrokerPartitions,
+    pub(crate) isr_index: BrokerPartitions,
     /// The partitions for which a broker is an eligible leader without being in sync.
-    pub(crate) eligible: BrokerPartitions,
+    pub(crate) elr_index: BrokerPartitions,
     /// Topic names that contain `.` or `_`, grouped by their normalized name. Such names can collide in metrics.
     pub(crate) colliding_names: OrdMap<String, OrdSet<String>>,
     /// Topic names whose id was later used with another name. Kafka's table of names keeps them.
@@ -61,8 +61,8 @@ impl ControlState {
         ControlState {
             image: MetadataImage::empty(),
             registration_offsets: TimelineTable::new(|id| id.0),
-            in_sync: BrokerPartitions::default(),
-            eligible: BrokerPartitions::default(),
+            isr_index: BrokerPartitions::default(),
+            elr_index: BrokerPartitions::default(),
             colliding_names: OrdMap::new(),
             orphaned_names: OrdSet::new(),
             configured_nodes: TimelineTable::new(|id| *id),
@@ -85,8 +85,8 @@ impl ControlState {
         };
         let mut state = ControlState {
             image: image.clone(),
-            in_sync: index(in_sync),
-            eligible: index(eligible),
+            isr_index: index(isr_members),
+            elr_index: index(elr_members),
             acls: image.acls().iter().map(acl_content).collect(),
             ..ControlState::empty(KeyHash::RecordHash)
         };
@@ -144,7 +144,7 @@ impl ControlState {
     }
 
     /// The partitions in a log directory, in Kafka's order.
-    pub(crate) fn in_directory(&self, directory: Uuid) -> Vec<TopicPartition> {
+    pub(crate) fn partitions_in_directory(&self, directory: Uuid) -> Vec<TopicPartition> {
         let partitions = self.by_directory.get(&directory);
         partitions.map_or_else(Vec::new, |partitions| {
             let in_order = partitions.in_order().into_iter();
@@ -153,7 +153,7 @@ impl ControlState {
     }
 
     /// Returns the same value as `TopicIdPartition.hashCode()`.
-    pub(crate) fn hash_of(&self, tp: &TopicPartition) -> i32 {
+    pub(crate) fn hash_code_of(&self, tp: &TopicPartition) -> i32 {
         (self.partition_hash)(tp)
     }
 
@@ -171,13 +171,13 @@ impl ControlState {
         offset: i64,
         dialect: &Dialect,
     ) -> Result<(), ReplayError> {
-        let touched = match &record.record {
+        let changed_tp = match &record.record {
             MetadataRecord::Partition(record) => Some((record.topic_id, record.partition_id)),
             MetadataRecord::PartitionChange(record) => Some((record.topic_id, record.partition_id)),
             _ => None,
         };
-        let touched = touched.map(|(topic, partition)| TopicPartition { topic, partition });
-        let before = touched.and_then(|tp| self.partition(tp)).cloned();
+        let changed_tp = changed_tp.map(|(topic, partition)| TopicPartition { topic, partition });
+        let before = changed_tp.and_then(|tp| self.partition(tp)).cloned();
         let removed = match &record.record {
             MetadataRecord::RemoveTopic(record) => self.partitions_of(record),
             _ => Vec::new(),
@@ -212,7 +212,7 @@ impl ControlState {
             }
             _ => {}
         }
-        if let Some(tp) = touched {
+        if let Some(tp) = changed_tp {
             self.reindex_partition(tp, before.as_ref())?;
         }
         Ok(())
@@ -227,7 +227,7 @@ impl ControlState {
             .filter(|topic| name.is_empty() || topic.name() == name)
         {
             for broker in topic.partitions().flat_map(elr) {
-                self.eligible.remove_topic(*broker, topic.id());
+                self.elr_index.remove_topic(*broker, topic.id());
             }
         }
     }
@@ -239,10 +239,7 @@ impl ControlState {
             .iter()
             .filter(|record| record.isr.is_empty())
         {
-            let tp = TopicPartition {
-                topic: removed.topic_id,
-                partition: record.partition_id,
-            };
+            let tp = TopicPartition::new(removed.topic_id, record.partition_id);
             self.move_between_directories(tp, &record.directories, &[]);
         }
     }
@@ -259,8 +256,8 @@ impl ControlState {
     fn update_name_indexes(&mut self, record: &MetadataRecord) {
         match record {
             MetadataRecord::Topic(record) => {
-                if let Some(older) = self.image.topics().with_id(record.topic_id) {
-                    self.orphaned_names.insert(older.name().to_owned());
+                if let Some(old_topic) = self.image.topics().with_id(record.topic_id) {
+                    self.orphaned_names.insert(old_topic.name().to_owned());
                 }
                 self.add_colliding_name(&record.name);
             }
@@ -282,8 +279,8 @@ impl ControlState {
         }
     }
 
-    /// Must be called before the image is updated. A node is added with its first configuration, and removed with its
-    /// last.
+    /// Adds a node to `configured_nodes` with its first config, and removes the node with its last config. Must be called
+    /// before the image is updated.
     fn update_configured_nodes(&mut self, record: &ConfigRecord) {
         let (kind, name) = (record.resource_type, &record.resource_name);
         let Some(node) = name.parse().ok().filter(|_| kind == BROKER) else {
@@ -311,12 +308,13 @@ impl ControlState {
         let Some(after) = self.partition(tp).cloned() else {
             return Ok(());
         };
-        let indexed = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
+        let old_replicas = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
             before.map_or(IndexedReplicas::NONE, replicas_of)
         };
-        self.in_sync.update(tp, indexed(in_sync), in_sync(&after))?;
-        self.eligible
-            .update(tp, indexed(eligible), eligible(&after))?;
+        self.isr_index
+            .update(tp, old_replicas(isr_members), isr_members(&after))?;
+        self.elr_index
+            .update(tp, old_replicas(elr_members), elr_members(&after))?;
         let old_directories = before.map_or(&[][..], |partition| &partition.directories);
         self.move_between_directories(tp, old_directories, &after.directories);
         if has_preferred_leader(&after) {
@@ -344,34 +342,31 @@ impl ControlState {
         }
     }
 
-    /// As in Kafka, log directories keep the partitions of a removed topic if these had no in-sync replicas
+    /// Removes a topic from the indexes. As in Kafka, partitions with an empty ISR stay in the directory index
     /// (`4.4:…/ReplicationControlManager.java`, replay of a `RemoveTopicRecord`).
     fn unindex_topic(&mut self, topic: Uuid, partitions: &[PartitionRecord]) {
         for record in partitions {
-            let tp = TopicPartition {
-                topic,
-                partition: record.partition_id,
-            };
+            let tp = TopicPartition::new(topic, record.partition_id);
             for broker in &record.isr {
-                self.in_sync.remove_topic(*broker, topic);
+                self.isr_index.remove_topic(*broker, topic);
             }
             if !record.isr.is_empty() {
                 self.move_between_directories(tp, &record.directories, &[]);
             }
             for broker in elr(record) {
-                self.eligible.remove_topic(*broker, topic);
+                self.elr_index.remove_topic(*broker, topic);
             }
             self.imbalanced.remove(&tp);
         }
-        self.in_sync.remove_topic(NO_LEADER, topic);
+        self.isr_index.remove_topic(NO_LEADER, topic);
     }
 }
 
 impl Revert for ControlState {
     fn reverted_to(&self, earlier: &Self) -> Self {
         ControlState {
-            in_sync: self.in_sync.reverted_to(&earlier.in_sync),
-            eligible: self.eligible.reverted_to(&earlier.eligible),
+            isr_index: self.isr_index.reverted_to(&earlier.isr_index),
+            elr_index: self.elr_index.reverted_to(&earlier.elr_index),
             configured_nodes: self.configured_nodes.reverted_to(&earlier.configured_nodes),
             acl_ids: self.acl_ids.reverted_to(&earlier.acl_ids),
             imbalanced: self.imbalanced.reverted_to(&earlier.imbalanced),
@@ -381,12 +376,13 @@ impl Revert for ControlState {
     }
 
     fn forget(&mut self, earliest: &Self) {
-        self.in_sync.forget(&earliest.in_sync);
-        self.eligible.forget(&earliest.eligible);
-        self.configured_nodes.forget(&earliest.configured_nodes);
-        self.acl_ids.forget(&earliest.acl_ids);
-        self.imbalanced.forget(&earliest.imbalanced);
-        self.by_directory.forget(&earliest.by_directory);
+        self.isr_index.prune_history(&earliest.isr_index);
+        self.elr_index.prune_history(&earliest.elr_index);
+        self.configured_nodes
+            .prune_history(&earliest.configured_nodes);
+        self.acl_ids.prune_history(&earliest.acl_ids);
+        self.imbalanced.prune_history(&earliest.imbalanced);
+        self.by_directory.prune_history(&earliest.by_directory);
     }
 }
 
@@ -422,17 +418,17 @@ fn partitions_in(
         })
 }
 
-fn in_sync(partition: &PartitionRecord) -> IndexedReplicas<'_> {
+fn isr_members(partition: &PartitionRecord) -> IndexedReplicas<'_> {
     IndexedReplicas {
         replicas: &partition.isr,
-        leader: Leader::Is(partition.leader),
+        leader: Leader::Id(partition.leader),
     }
 }
 
-fn eligible(partition: &PartitionRecord) -> IndexedReplicas<'_> {
+fn elr_members(partition: &PartitionRecord) -> IndexedReplicas<'_> {
     IndexedReplicas {
         replicas: elr(partition),
-        leader: Leader::Irrelevant,
+        leader: Leader::Untracked,
     }
 }
 

@@ -1,19 +1,11 @@
-//! Results that wait until an offset is stable (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
+//! Holds the results of controller writes until their offsets are committed (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
 
 use std::collections::BTreeMap;
 
 /// Waiting results, sorted by their offset.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct DeferredEvents<E> {
     pending: BTreeMap<i64, Vec<E>>,
-}
-
-impl<E> Default for DeferredEvents<E> {
-    fn default() -> Self {
-        DeferredEvents {
-            pending: BTreeMap::new(),
-        }
-    }
 }
 
 /// A result would wait for a lower offset than an earlier result.
@@ -73,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn completes_up_to_and_including() {
+    fn completion_includes_the_given_offset() {
         let mut events = DeferredEvents::default();
         events.add(3, "a").unwrap();
         events.add(3, "b").unwrap();

@@ -1,4 +1,4 @@
-//! Elections without a request from a broker (`electLeaders`, `maybeBalancePartitionLeaders` and
+//! Runs periodic and administrator-requested partition leader elections (`electLeaders`, `maybeBalancePartitionLeaders` and
 //! `maybeElectUncleanLeaders` in `4.4:…/controller/ReplicationControlManager.java`).
 
 use records::metadata::{PartitionRecord, VersionedRecord};
@@ -16,7 +16,7 @@ use crate::view::View;
 /// Maximum number of elections in one run (`MAX_ELECTIONS_PER_IMBALANCE`).
 const MAX_ELECTIONS: usize = 1000;
 
-/// Elects preferred leaders where they can lead.
+/// Moves leadership back to the preferred replicas that are able to lead.
 pub(crate) fn balance_leaders(
     view: View<'_>,
 ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
@@ -36,7 +36,7 @@ pub(crate) fn elect_unclean_leaders(
     view: View<'_>,
 ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    for tp in view.state.in_sync.leaderless_partitions() {
+    for tp in view.state.isr_index.leaderless_partitions() {
         if records.len() >= MAX_ELECTIONS {
             break;
         }
@@ -53,14 +53,14 @@ pub(crate) fn elect_unclean_leaders(
 
 pub(crate) fn elect_leaders(
     view: View<'_>,
-    requested: &ElectLeaders,
+    request: &ElectLeaders,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let mut records = Vec::new();
     let mut results = Vec::new();
-    for (topic, partitions) in &requested.partitions {
+    for (topic, partitions) in &request.partitions {
         let mut outcomes = Vec::new();
         for partition in partitions {
-            let outcome = elect_leader(view, topic, *partition, requested.kind)?;
+            let outcome = elect_leader(view, topic, *partition, request.kind)?;
             outcomes.push(PartitionOutcome {
                 partition: *partition,
                 outcome: outcome.map(|record| records.push(record)),
@@ -80,13 +80,10 @@ fn elect_leader(
     partition: i32,
     kind: ElectionKind,
 ) -> Result<Result<VersionedRecord, ApiError>, WriteFailure> {
-    let refuse = |error, text: String| Ok(Err(ApiError::new(error, text)));
-    let found = view.image().topics().named(topic);
-    let Some((id, current)) =
-        found.and_then(|topic| Some((topic.id(), topic.partition(partition)?)))
-    else {
-        let text = format!("there is no partition {partition} of a topic {topic}");
-        return refuse(ErrorCode::UnknownTopicOrPartition, text);
+    let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
+    let (tp, current) = match view.find_partition(topic, partition) {
+        Ok(entry) => entry,
+        Err(error) => return Ok(Err(error)),
     };
     let (is_needed, election, unavailable_error) = match kind {
         ElectionKind::Preferred => (
@@ -101,18 +98,11 @@ fn elect_leader(
         ),
     };
     if !is_needed {
-        return refuse(
-            ErrorCode::ElectionNotNeeded,
-            "no election is needed".to_owned(),
-        );
+        return refuse(ErrorCode::ElectionNotNeeded, "no election is needed");
     }
-    let tp = TopicPartition {
-        topic: id,
-        partition,
-    };
     match elect(view, tp, election)? {
         Some(record) => Ok(Ok(record)),
-        None => refuse(unavailable_error, "nobody can be elected".to_owned()),
+        None => refuse(unavailable_error, "nobody can be elected"),
     }
 }
 

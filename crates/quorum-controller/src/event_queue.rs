@@ -65,19 +65,19 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         if self.closed {
             return;
         }
-        let wanted = (deadline, 0);
-        let mut chosen = self
+        let requested_slot = (deadline, 0);
+        let mut slot = self
             .deadlines
             .get(&tag)
             .copied()
-            .unwrap_or(wanted)
-            .min(wanted);
+            .unwrap_or(requested_slot)
+            .min(requested_slot);
         self.cancel(tag);
-        while self.deferred.contains_key(&chosen) {
-            chosen.1 += 1;
+        while self.deferred.contains_key(&slot) {
+            slot.1 += 1;
         }
-        self.deferred.insert(chosen, (tag, event));
-        self.deadlines.insert(tag, chosen);
+        self.deferred.insert(slot, (tag, event));
+        self.deadlines.insert(tag, slot);
     }
 
     /// Cancels a deferred event.
@@ -122,16 +122,6 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         self.deferred.clear();
         self.deadlines.clear();
     }
-
-    /// Number of waiting events, without deferred ones.
-    pub fn len(&self) -> usize {
-        self.waiting.len()
-    }
-
-    /// Whether there are no waiting events.
-    pub fn is_empty(&self) -> bool {
-        self.waiting.is_empty()
-    }
 }
 
 #[cfg(test)]
@@ -143,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn due_deferred_then_prepended_then_appended() {
+    fn due_deferred_events_run_before_prepended_and_appended_events() {
         let mut queue = EventQueue::<u8, &str>::default();
         queue.append(at(1), "appended").unwrap();
         queue.prepend(at(2), "prepended").unwrap();
@@ -157,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn the_earlier_deadline_of_a_tag_stays() {
+    fn rescheduling_a_tag_keeps_the_earlier_deadline() {
         let mut queue = EventQueue::<u8, &str>::default();
         queue.schedule(0, at(5), "first");
         queue.schedule(0, at(9), "second");

@@ -7,7 +7,7 @@ use crate::bootstrap::BootstrapRefusal;
 use crate::offset_control::OffsetError;
 use crate::replay_error::ReplayError;
 
-/// A fault that ends the process.
+/// A fault that terminates the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FatalFault {
     /// The activation cannot determine its records.
@@ -71,10 +71,10 @@ pub enum FatalFault {
 /// Why a checkpoint cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
-    /// Its bytes are damaged.
+    /// The checkpoint is corrupt.
     #[error("{0}")]
     Unreadable(String),
-    /// Its bootstrap records are not valid.
+    /// The checkpoint's bootstrap records are not valid.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapRefusal),
     /// The offset state does not allow the load, for example during another load.

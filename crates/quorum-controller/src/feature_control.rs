@@ -56,16 +56,16 @@ pub(crate) fn update_features(
     raft: &mut impl RaftClient,
 ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
     let version = view.require_metadata_version()?;
-    let mut proposed: BTreeMap<String, i16> = view
+    let mut proposed_levels: BTreeMap<String, i16> = view
         .image()
         .features()
         .levels()
         .map(|(name, level)| (name.to_owned(), level))
         .collect();
-    proposed.insert(METADATA_VERSION.to_owned(), version.0);
+    proposed_levels.insert(METADATA_VERSION.to_owned(), version.0);
     let updates = in_map_order(&update.updates);
     for change in &updates {
-        proposed.insert(change.feature.clone(), change.level);
+        proposed_levels.insert(change.feature.clone(), change.level);
     }
     let has_side_effect = update.execution == Execution::Apply
         && updates.len() > 1
@@ -76,14 +76,22 @@ pub(crate) fn update_features(
             execution: Execution::ValidateOnly,
             ..update.clone()
         };
-        if let refused @ (_, Err(_)) = update_features(view, now, epoch, &check, raft)? {
-            return Ok(refused);
+        if let rejection @ (_, Err(_)) = update_features(view, now, epoch, &check, raft)? {
+            return Ok(rejection);
         }
     }
     let mut records = Vec::new();
     let mut results = BTreeMap::new();
     for change in &updates {
-        let outcome = update_feature(view, now, epoch, change, &proposed, update.execution, raft);
+        let outcome = update_feature(
+            view,
+            now,
+            epoch,
+            change,
+            &proposed_levels,
+            update.execution,
+            raft,
+        );
         let result = match outcome {
             Ok(record) => {
                 records.extend(record);
@@ -94,7 +102,7 @@ pub(crate) fn update_features(
         };
         match (view.rules.controller.feature_updates, result) {
             (FeatureUpdates::AllOrNothing, Err(error)) => {
-                // This is a normal result, so it waits until all earlier records are committed.
+                // The error is an ordinary response, so it is deferred until all earlier records are committed.
                 return Ok((ControllerResult::atomic(Vec::new()), Err(error)));
             }
             (_, result) => {
@@ -131,7 +139,7 @@ fn update_feature(
     now: Time,
     epoch: i32,
     change: &FeatureUpdate,
-    proposed: &BTreeMap<String, i16>,
+    proposed_levels: &BTreeMap<String, i16>,
     execution: Execution,
     raft: &mut impl RaftClient,
 ) -> Result<Option<VersionedRecord>, UpdateError> {
@@ -167,12 +175,12 @@ fn update_feature(
         return update_kraft_version(now, epoch, change, current, execution, raft);
     }
     if view.rules.controller.feature_updates == FeatureUpdates::AllOrNothing {
-        check_dependencies(view, change, proposed)?;
+        check_dependencies(view, change, proposed_levels)?;
     }
     Ok(Some(feature_record(&change.feature, change.level)))
 }
 
-/// Before a level can be finalized, every registered broker and controller must support it.
+/// Checks that every registered broker and controller supports the new level.
 fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(), RequestError> {
     let check = |node: String, range: VersionRange| {
         if range.contains(change.level) {
@@ -194,11 +202,11 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
         .brokers()
         .filter(|_| !releases::mutant!(view.rules, UpgradeIgnoresBrokers))
     {
-        let found = broker
+        let feature = broker
             .features
             .iter()
             .find(|feature| feature.name == change.feature);
-        let range = found.map_or(DISABLED, |feature| VersionRange {
+        let range = feature.map_or(DISABLED, |feature| VersionRange {
             min: feature.min_supported_version,
             max: feature.max_supported_version,
         });
@@ -207,27 +215,27 @@ fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(),
     if !view.supports(Capability::ControllerRegistration) {
         return Ok(());
     }
-    let mut found_controllers = BTreeSet::from([local_id]);
+    let mut registered_ids = BTreeSet::from([local_id]);
     for controller in cluster
         .controllers()
         .filter(|controller| controller.controller_id != local_id.0)
     {
-        let found = controller
+        let feature = controller
             .features
             .iter()
             .find(|feature| feature.name == change.feature);
-        let range = found.map_or(DISABLED, |feature| VersionRange {
+        let range = feature.map_or(DISABLED, |feature| VersionRange {
             min: feature.min_supported_version,
             max: feature.max_supported_version,
         });
         check(format!("controller {}", controller.controller_id), range)?;
-        found_controllers.insert(NodeId(controller.controller_id));
+        registered_ids.insert(NodeId(controller.controller_id));
     }
     match view
         .config
         .quorum_node_ids
         .iter()
-        .find(|id| !found_controllers.contains(id))
+        .find(|id| !registered_ids.contains(id))
     {
         Some(id) => Err(refuse(
             change,
@@ -278,10 +286,10 @@ fn update_metadata_version(
 fn check_dependencies(
     view: View<'_>,
     change: &FeatureUpdate,
-    proposed: &BTreeMap<String, i16>,
+    proposed_levels: &BTreeMap<String, i16>,
 ) -> Result<(), RequestError> {
     let features = view.rules.features;
-    let level_of = |name: &str| proposed.get(name).copied();
+    let level_of = |name: &str| proposed_levels.get(name).copied();
     let minimum = features.minimum_supported;
     if change.level >= 1 && level_of(METADATA_VERSION).is_none_or(|level| level < minimum.0) {
         return Err(refuse(
@@ -295,14 +303,14 @@ fn check_dependencies(
     let Some(level) = level else {
         return Err(refuse(change, "there is no such level"));
     };
-    let unmet = level
+    let unmet_dependency = level
         .dependencies
         .iter()
-        .find(|(name, needed)| level_of(name).is_none_or(|l| l < *needed));
-    match unmet {
-        Some((name, needed)) => Err(refuse(
+        .find(|(name, min_level)| level_of(name).is_none_or(|l| l < *min_level));
+    match unmet_dependency {
+        Some((name, min_level)) => Err(refuse(
             change,
-            format!("it depends on {name} level {needed}"),
+            format!("it depends on {name} level {min_level}"),
         )),
         None => Ok(()),
     }
@@ -326,7 +334,7 @@ fn in_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     unique
 }
 
-/// Control records change kraft.version. The `NoOpRecord` gives the caller an offset for which it can wait.
+/// Updates kraft.version through Raft, which writes control records. The `NoOpRecord` gives the caller an offset for which it can wait.
 fn update_kraft_version(
     now: Time,
     epoch: i32,
@@ -340,8 +348,8 @@ fn update_kraft_version(
             Execution::Apply => UpgradeMode::Apply,
             Execution::ValidateOnly => UpgradeMode::ValidateOnly,
         };
-        let upgraded = raft.upgrade_kraft_version(now, epoch, change.level, mode);
-        upgraded.map_err(|error| match error {
+        let result = raft.upgrade_kraft_version(now, epoch, change.level, mode);
+        result.map_err(|error| match error {
             // These two errors are not returned to the caller. Instead, the controller renounces.
             UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
             UpgradeError::IllegalState { .. } => {

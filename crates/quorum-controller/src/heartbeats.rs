@@ -1,4 +1,4 @@
-//! The active controller's knowledge of brokers in addition to their registrations: the time of the last heartbeat,
+//! Tracks the in-memory state of each broker on the active controller: the time of the last heartbeat,
 //! the position in the metadata log, and whether the broker is shutting down
 //! (`4.4:…/controller/BrokerHeartbeatManager.java`, `BrokerHeartbeatTracker.java`). This data is lost together with
 //! the leadership.
@@ -12,7 +12,7 @@ use releases::replication::{KeyHash, SessionTracking, SessionsAtActivation};
 
 use crate::sessions::{BrokerIdAndEpoch, HeartbeatTimes, UnfencedList};
 
-/// The broker is not shutting down.
+/// The shutdown offset of a broker that is not shutting down.
 const NO_SHUTDOWN: i64 = -1;
 
 /// The state of a broker from the controller's point of view.
@@ -128,9 +128,9 @@ impl Heartbeats {
 
     /// Handles a new or changed registration.
     pub(crate) fn register(&mut self, now: Time, id: NodeId, fenced: bool) {
-        let known = self.brokers.get(&id);
+        let previous = self.brokers.get(&id);
         // Kafka keeps the offset only if the broker becomes fenced or unfenced.
-        let metadata_offset = known
+        let metadata_offset = previous
             .filter(|broker| broker.fenced != fenced)
             .map_or(-1, |broker| broker.metadata_offset);
         self.brokers.entry(id).or_insert(Broker {
@@ -180,7 +180,7 @@ impl Heartbeats {
         }
     }
 
-    /// Begins the shutdown of a broker. It can stop when all other brokers have read the log up to this point.
+    /// Begins the shutdown of a broker. It can stop when all other brokers have read the log up to `offset`.
     pub(crate) fn begin_controlled_shutdown(&mut self, id: NodeId, offset: i64) {
         if let Some(broker) = self.brokers.get_mut(&id) {
             self.active.remove(&(broker.metadata_offset, id));
@@ -191,9 +191,9 @@ impl Heartbeats {
     }
 
     /// Brokers that can receive new replicas, and whether each of them is fenced.
-    pub(crate) fn usable(&self) -> impl Iterator<Item = (NodeId, bool)> {
-        let usable = self.brokers.iter();
-        usable
+    pub(crate) fn usable_brokers(&self) -> impl Iterator<Item = (NodeId, bool)> {
+        self.brokers
+            .iter()
             .filter(|(_, broker)| !broker.is_shutting_down())
             .map(|(id, broker)| (*id, broker.fenced))
     }
@@ -233,7 +233,7 @@ impl Heartbeats {
         Some((current, next))
     }
 
-    /// The time at which the first session expires, for the release that schedules the check for this time (3.9).
+    /// The earliest session expiry in Kafka 3.9. `None` if there is no session, or in later releases, which poll instead.
     pub(crate) fn next_expiry(&self) -> Option<Time> {
         match &self.sessions {
             Sessions::Unfenced(list) => list.next_expiry(),

@@ -1,4 +1,4 @@
-//! [`JavaMap`]: Kafka collects the parts of a request in hash maps, and writes records in their order.
+//! A map with the iteration order of Java's `HashMap`. Kafka collects request entries in such maps, which determines record order.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +22,10 @@ impl<'a, V> JavaMap<'a, V> {
     }
 
     /// A map of these entries. The last value of a key applies.
-    pub(crate) fn of(table: HashTable, entries: impl IntoIterator<Item = (&'a str, V)>) -> Self {
+    pub(crate) fn from_entries(
+        table: HashTable,
+        entries: impl IntoIterator<Item = (&'a str, V)>,
+    ) -> Self {
         let mut map = Self::new(table);
         for (key, value) in entries {
             map.insert(key, value);

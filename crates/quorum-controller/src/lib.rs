@@ -1,10 +1,10 @@
-//! The active controller: it decides which records are written.
+//! A model of Kafka's quorum controller, which decides which metadata records are written.
 //!
 //! [`Controller`] is the quorum controller of one node as a pure state machine. It receives events from raft
 //! (`listener::Event`), writes through `listener::RaftClient`, and keeps its state as an `image::MetadataImage`. To
 //! revert, it returns to an earlier version of this image.
 //!
-//! This crate does not know elections, files, clocks or the network. It does not check the name of the release, but
+//! This crate contains no Raft elections, file access, clocks or networking. It does not check the name of the release, but
 //! reads the release's rules.
 //!
 //! Reading order: [`Controller`] (queue and state) with its parts `listener_events` (events of raft; claiming and
@@ -18,7 +18,7 @@
 //! [`registration_manager`] (how a controller registers itself); [`event_queue`] and [`deferred_events`].
 //!
 //! A control manager takes a view and a request, and returns records and a response. The controller depends on the
-//! managers, but they do not depend on the controller (`tests/source`).
+//! managers, but they do not depend on the controller. A test in `tests/source` enforces this rule.
 //!
 //! ```
 //! use listener::ListenerId;

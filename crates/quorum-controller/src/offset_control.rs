@@ -1,4 +1,4 @@
-//! The offsets of the controller: committed, stable, and those to which the state can revert
+//! Tracks the controller's committed and stable offsets, and the states to which the controller can revert
 //! (`4.4:metadata/…/controller/OffsetControlManager.java`).
 
 use records::OffsetAndEpoch;
@@ -117,7 +117,7 @@ impl<S: Revert> OffsetControl<S> {
         self.next_write_offset
     }
 
-    /// The controller claims leadership. From now on, there is always a saved state to which it can revert.
+    /// Switches to active mode, and saves a state to which the controller can revert.
     pub fn activate(&mut self, next_write_offset: i64) -> Result<(), OffsetError> {
         if self.next_write_offset.is_some() {
             return Err(OffsetError::AlreadyActive);
@@ -130,7 +130,7 @@ impl<S: Revert> OffsetControl<S> {
         Ok(())
     }
 
-    /// The controller renounces leadership, and reverts to the state that a standby controller would have.
+    /// Switches to standby mode, and reverts to the state that a standby controller would have.
     pub fn deactivate(&mut self) -> Result<(), OffsetError> {
         if self.next_write_offset.take().is_none() {
             return Err(OffsetError::NotActive);
@@ -138,7 +138,7 @@ impl<S: Revert> OffsetControl<S> {
         if self.rule == TransactionAfterLeadership::AsCommitted {
             self.transaction_start_offset = self.committed_transaction();
             let committed = self.last_committed_offset;
-            self.transactions.retain(|(at, _)| *at <= committed);
+            self.transactions.retain(|(offset, _)| *offset <= committed);
         }
         let mut offset = self.standby_offset();
         // If this controller aborted the transaction, the states inside it are gone. Reverting further is safe, because
@@ -152,7 +152,7 @@ impl<S: Revert> OffsetControl<S> {
     /// Start offset of the transaction that is open after the last committed record.
     fn committed_transaction(&self) -> Option<i64> {
         let first = self.transactions.first();
-        let (_, open) = first.filter(|(at, _)| *at <= self.last_committed_offset)?;
+        let (_, open) = first.filter(|(offset, _)| *offset <= self.last_committed_offset)?;
         *open
     }
 
@@ -166,13 +166,13 @@ impl<S: Revert> OffsetControl<S> {
         }
     }
 
-    /// A data batch is committed.
+    /// Advances the committed and stable offsets after the commit of a data batch.
     pub fn handle_commit_batch(&mut self, last_offset: i64, epoch: i32) -> Result<(), OffsetError> {
         self.last_committed_offset = last_offset;
         self.last_committed_epoch = epoch;
         let committed = self
             .transactions
-            .partition_point(|(at, _)| *at <= last_offset);
+            .partition_point(|(offset, _)| *offset <= last_offset);
         self.transactions.drain(..committed.saturating_sub(1));
         let open = match self.rule {
             TransactionAfterLeadership::AsCommitted => self.committed_transaction(),
@@ -192,7 +192,7 @@ impl<S: Revert> OffsetControl<S> {
         Ok(())
     }
 
-    /// The active controller has given records to raft.
+    /// Advances the next write offset and saves the state, after the active controller has appended records.
     pub fn handle_schedule_append(&mut self, last_offset: i64) -> Result<(), OffsetError> {
         self.next_write_offset = Some(last_offset + 1);
         Ok(self.timeline.create_snapshot(last_offset)?)

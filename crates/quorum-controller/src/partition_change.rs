@@ -65,23 +65,10 @@ pub(crate) struct PartitionChange<'a> {
     elr: Vec<i32>,
 }
 
-struct Elected {
-    leader: i32,
-    is_unclean: bool,
-}
-
-fn clean(leader: i32) -> Elected {
-    Elected {
-        leader,
-        is_unclean: false,
-    }
-}
-
-fn unclean(leader: i32) -> Elected {
-    Elected {
-        leader,
-        is_unclean: true,
-    }
+/// The id of the elected leader, and whether the election can lose data.
+enum ElectionResult {
+    Clean(i32),
+    Unclean(i32),
 }
 
 impl<'a> PartitionChange<'a> {
@@ -163,8 +150,8 @@ impl<'a> PartitionChange<'a> {
             removing: &self.removing,
             adding: &self.adding,
         };
-        let end = self.context.rules.reassignment_end;
-        if let Some((replicas, isr)) = reassignment.completed(&self.isr, end) {
+        let completion_rule = self.context.rules.reassignment_end;
+        if let Some((replicas, isr)) = reassignment.try_complete(&self.isr, completion_rule) {
             (self.replicas, self.isr) = (replicas, isr);
             self.removing.clear();
             self.adding.clear();
@@ -202,10 +189,10 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn last_known_leader(&self) -> Option<i32> {
-        let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
+        let last_known_elr = self.partition.last_known_elr.as_deref().unwrap_or_default();
         let is_last_resort =
             self.context.is_elr_enabled && self.elr.is_empty() && self.isr.is_empty();
-        match known {
+        match last_known_elr {
             [leader] if is_last_resort => match self.context.rules.last_known_leader {
                 LastKnownLeader::EvenIfFenced => Some(*leader),
                 LastKnownLeader::WhenAlive => {
@@ -216,47 +203,48 @@ impl<'a> PartitionChange<'a> {
         }
     }
 
-    fn find_leader(&self) -> Elected {
+    fn find_leader(&self) -> ElectionResult {
         let current = self.partition.leader;
         let preferred = self.replicas.first().copied().unwrap_or(NO_LEADER);
         if self.election == Election::Preferred && self.may_lead(preferred) {
-            return clean(preferred);
+            return ElectionResult::Clean(preferred);
         }
         if self.may_lead(current) {
-            return clean(current);
+            return ElectionResult::Clean(current);
         }
-        let online = self
+        let candidate = self
             .replicas
             .iter()
             .find(|replica| self.may_lead(**replica));
-        if let Some(leader) = online {
-            return clean(*leader);
+        if let Some(leader) = candidate {
+            return ElectionResult::Clean(*leader);
         }
         if let Some(leader) = self.last_known_leader() {
-            return unclean(leader);
+            return ElectionResult::Unclean(leader);
         }
         if self.election == Election::Unclean {
-            let alive = self.replicas.iter();
-            let mut alive = alive.filter(|replica| (self.context.may_lead)(**replica));
-            if let Some(leader) = alive.next() {
-                return unclean(*leader);
+            let candidates = self.replicas.iter();
+            let mut candidates = candidates.filter(|replica| (self.context.may_lead)(**replica));
+            if let Some(leader) = candidates.next() {
+                return ElectionResult::Unclean(*leader);
             }
         }
-        clean(NO_LEADER)
+        ElectionResult::Clean(NO_LEADER)
     }
 
     fn elect(&mut self, record: &mut PartitionChangeRecord) {
-        let elected = self.find_leader();
-        if elected.leader == self.partition.leader {
+        let result = self.find_leader();
+        let (ElectionResult::Clean(leader) | ElectionResult::Unclean(leader)) = result;
+        if leader == self.partition.leader {
             return;
         }
-        if self.elr.contains(&elected.leader) {
-            self.isr = vec![elected.leader];
-            self.elr.retain(|replica| *replica != elected.leader);
+        if self.elr.contains(&leader) {
+            self.isr = vec![leader];
+            self.elr.retain(|replica| *replica != leader);
         }
-        record.leader = elected.leader;
-        if elected.is_unclean {
-            record.isr = Some(vec![elected.leader]);
+        record.leader = leader;
+        if let ElectionResult::Unclean(_) = result {
+            record.isr = Some(vec![leader]);
             if self.partition.leader_recovery_state != RECOVERING
                 && self.context.supports_leader_recovery
             {
@@ -295,23 +283,23 @@ impl<'a> PartitionChange<'a> {
         if !self.context.is_elr_enabled {
             return;
         }
-        let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
+        let last_known_elr = self.partition.last_known_elr.as_deref().unwrap_or_default();
         let current = self.partition.leader;
         let (should_set, should_clear) = match self.context.rules.last_known_leader_note {
             LastKnownLeaderNote::WithInSyncReplicas => {
                 let empties_isr = record.isr.as_ref().is_some_and(Vec::is_empty);
                 let has_leader =
                     record.leader >= 0 || (current != NO_LEADER && record.leader != NO_LEADER);
-                (empties_isr && known != [current], has_leader)
+                (empties_isr && last_known_elr != [current], has_leader)
             }
             LastKnownLeaderNote::WithLeader => (
-                record.leader == NO_LEADER && known.is_empty(),
+                record.leader == NO_LEADER && last_known_elr.is_empty(),
                 record.leader >= 0,
             ),
         };
         if should_set {
             record.last_known_elr = Some(vec![current]);
-        } else if should_clear && !known.is_empty() {
+        } else if should_clear && !last_known_elr.is_empty() {
             record.last_known_elr = Some(Vec::new());
         }
     }
@@ -320,8 +308,8 @@ impl<'a> PartitionChange<'a> {
         if !self.replicas.is_empty() {
             if self.context.supports_directories {
                 let directory_of = |replica: &i32| {
-                    let known = self.directories.iter().find(|(id, _)| id == replica);
-                    known.map_or_else(
+                    let entry = self.directories.iter().find(|(id, _)| id == replica);
+                    entry.map_or_else(
                         || (self.context.default_directory)(*replica),
                         |(_, directory)| *directory,
                     )

@@ -14,7 +14,7 @@ use crate::result::{ControllerResult, WriteFailure, without_duplicates};
 use crate::rng::ControllerRng;
 use crate::timeline_table::TimelineTable;
 use crate::topic_control::{
-    assigned_partition, check_partition_count, partition_record, placed_partitions,
+    assign_partition, check_partition_count, partition_record, place_partitions,
 };
 use crate::view::View;
 
@@ -24,26 +24,26 @@ pub(crate) fn create_partitions(
     rng: &mut ControllerRng,
     request: &CreatePartitions,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (topics, mut results) = without_duplicates(&request.topics, |new| &new.topic);
+    let (topics, mut results) = without_duplicates(&request.topics, |spec| &spec.topic);
     if AdminRules::of(view.rules.release).limits_new_partitions {
-        check_partition_count(topics.iter().filter_map(|new| {
-            let current = view
+        check_partition_count(topics.iter().filter_map(|spec| {
+            let current_count = view
                 .image()
                 .topics()
-                .named(&new.topic)?
+                .named(&spec.topic)?
                 .partitions()
                 .count();
-            Some((i64::from(new.count) - current as i64).max(0))
+            Some((i64::from(spec.count) - current_count as i64).max(0))
         }))?;
     }
     // The server passes the topics in the order of a hash set (`4.4:core/…/server/ControllerApis.scala`).
-    let topics = JavaMap::of(
+    let topics = JavaMap::from_entries(
         HashTable::new(),
-        topics.into_iter().map(|new| (new.topic.as_str(), new)),
+        topics.into_iter().map(|spec| (spec.topic.as_str(), spec)),
     );
     let mut records = Vec::new();
-    for (name, requested) in topics.into_ordered() {
-        let outcome = add_partitions(view, heartbeats, rng, requested, &mut records);
+    for (name, spec) in topics.into_ordered() {
+        let outcome = add_partitions(view, heartbeats, rng, spec, &mut records);
         results.push((name.to_owned(), outcome));
     }
     Ok((
@@ -52,34 +52,34 @@ pub(crate) fn create_partitions(
     ))
 }
 
-/// As in Kafka, the records before an error are kept: a topic can get an error and some of its new partitions.
+/// Appends the records for the new partitions of one topic. As in Kafka, records appended before an error are kept.
 fn add_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
-    requested: &NewPartitions,
+    spec: &NewPartitions,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), ApiError> {
     let refuse = |error, text: String| Err(ApiError::new(error, text));
-    let name = &requested.topic;
+    let name = &spec.topic;
     let Some(topic) = view.image().topics().named(name) else {
         return refuse(
             ErrorCode::UnknownTopicOrPartition,
             format!("there is no topic {name}"),
         );
     };
-    let current = topic.partitions().count();
-    let additional = (requested.count.max(0) as usize).saturating_sub(current);
+    let current_count = topic.partitions().count();
+    let additional = (spec.count.max(0) as usize).saturating_sub(current_count);
     if additional == 0 {
         return refuse(
             ErrorCode::InvalidPartitions,
-            format!("the count must be above the current {current}"),
+            format!("the count must be above the current {current_count}"),
         );
     }
-    if requested
+    if spec
         .assignments
         .as_ref()
-        .is_some_and(|all| all.len() != additional)
+        .is_some_and(|assignments| assignments.len() != additional)
     {
         return refuse(
             ErrorCode::InvalidReplicaAssignment,
@@ -92,16 +92,16 @@ fn add_partitions(
             format!("topic {name} has no partitions"),
         );
     };
-    let partitions = if let Some(assignments) = &requested.assignments {
-        let assigned = assignments
+    let partitions = if let Some(assignments) = &spec.assignments {
+        let partitions = assignments
             .iter()
-            .map(|replicas| assigned_partition(view, replicas, factor));
-        let assigned = assigned.collect::<Result<Vec<_>, _>>()?;
-        assigned.into_iter().map(Ok).collect()
+            .map(|replicas| assign_partition(view, replicas, factor));
+        let partitions = partitions.collect::<Result<Vec<_>, _>>()?;
+        partitions.into_iter().map(Ok).collect()
     } else {
-        placed_partitions(view, heartbeats, rng, additional, factor as i32)?
+        place_partitions(view, heartbeats, rng, additional, factor as i32)?
     };
-    for (index, partition) in (current as i32..).zip(partitions) {
+    for (index, partition) in (current_count as i32..).zip(partitions) {
         let record = partition_record(view, topic.id(), index, partition?);
         if records.len() >= ControllerConfig::MAX_RECORDS_PER_BATCH {
             return refuse(
@@ -114,7 +114,7 @@ fn add_partitions(
     Ok(())
 }
 
-/// Kafka takes the number of replicas from the first partition of its hash table, which is not always partition 0.
+/// The topic's replication factor. Kafka takes it from the first partition of its hash table, which is not always partition 0.
 fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
     if view
         .rules
@@ -125,11 +125,11 @@ fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
         return Some(topic.partition(0)?.replicas.len());
     }
     let mut table = TimelineTable::new(|index: &i32| *index);
-    // A change replaces its entry, which can grow the table.
-    let changed = topic
+    // Kafka reinserts a partition on each update, which can resize the table and so change the order.
+    let updated_partition = topic
         .partitions()
         .find(|partition| partition.partition_epoch > 0);
-    for partition in topic.partitions().chain(changed) {
+    for partition in topic.partitions().chain(updated_partition) {
         table.insert(partition.partition_id, partition.replicas.len());
     }
     table.in_order().first().map(|(_, replicas)| **replicas)

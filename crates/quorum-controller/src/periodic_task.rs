@@ -21,10 +21,10 @@ pub enum PeriodicTask {
     GeneratePeriodicPerformanceMessage,
 }
 
-/// Whether a task of 3.9 is scheduled.
+/// The scheduling state of an election task in Kafka 3.9.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TaskSchedule {
-    /// The task is scheduled, or it failed.
+    /// The task is scheduled. A failed task also stays in this state.
     Scheduled,
     /// The task is not scheduled, and its next run can wait.
     Deferred,
@@ -69,8 +69,8 @@ impl PeriodicTask {
             _ if !self.is_enabled(config) => None,
             PeriodicTask::WriteNoOpRecord => config.max_idle_interval,
             PeriodicTask::MaybeFenceStaleBroker => {
-                let eighth = Time::from_micros(config.session_timeout.as_micros() / 8);
-                Some(eighth.max(Time::from_millis(1)))
+                let interval = Time::from_micros(config.session_timeout.as_micros() / 8);
+                Some(interval.max(Time::from_millis(1)))
             }
             PeriodicTask::ElectPreferred => config.leader_imbalance_check_interval,
             PeriodicTask::ElectUnclean => Some(UNCLEAN_ELECTION_INTERVAL),

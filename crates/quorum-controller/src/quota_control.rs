@@ -58,24 +58,24 @@ fn quota_records(
     changes: &QuotaChanges,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let table = HashTable::with_capacity(changes.len());
-    let requested = JavaMap::of(
+    let new_values = JavaMap::from_entries(
         table,
         changes.iter().map(|(key, value)| (key.as_str(), *value)),
     )
     .into_ordered();
-    if requested.len() < changes.len() {
+    if new_values.len() < changes.len() {
         return invalid("the entry names a key twice");
     }
     let keys = allowed_keys(entity)?;
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
-    let parts = JavaMap::of(HashTable::with_capacity(3), parts).into_ordered();
+    let parts = JavaMap::from_entries(HashTable::with_capacity(3), parts).into_ordered();
     let quotas = view.image().client_quotas().iter();
     let current: BTreeMap<&str, Float64> = quotas
         .filter(|(key, ..)| key.iter().eq(entity))
         .map(|(_, key, value)| (key, value))
         .collect();
     let mut records = Vec::new();
-    for (key, value) in requested {
+    for (key, value) in new_values {
         if let Some(value) = value {
             check_value(keys, key, value.get())?;
         }

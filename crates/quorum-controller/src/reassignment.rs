@@ -1,4 +1,4 @@
-//! The move of a partition from some brokers to others (`4.4:…/controller/PartitionReassignmentReplicas.java`,
+//! Plans, completes and cancels partition reassignments (`4.4:…/controller/PartitionReassignmentReplicas.java`,
 //! `PartitionReassignmentRevert.java`).
 
 use std::collections::BTreeSet;
@@ -30,7 +30,7 @@ fn is_subset(replicas: &[i32], superset: &[i32]) -> bool {
 
 impl Reassignment<'_> {
     /// The replicas and in-sync replicas after the reassignment, if it is complete.
-    pub(crate) fn completed(
+    pub(crate) fn try_complete(
         &self,
         isr: &[i32],
         rule: ReassignmentEnd,
@@ -88,22 +88,18 @@ pub(crate) struct RevertedReassignment {
 }
 
 impl RevertedReassignment {
-    /// `None` if no replica would remain.
-    pub(crate) fn of(partition: &PartitionRecord) -> Option<Self> {
+    /// Computes the state after the cancellation; `None` if no replica would remain.
+    pub(crate) fn new(partition: &PartitionRecord) -> Option<Self> {
         let replicas = without(&partition.replicas, &partition.adding_replicas);
-        let isr = without(&partition.isr, &partition.adding_replicas);
-        if !isr.is_empty() {
-            return Some(RevertedReassignment {
-                replicas,
-                isr,
-                is_unclean: false,
-            });
+        let mut isr = without(&partition.isr, &partition.adding_replicas);
+        let is_unclean = isr.is_empty();
+        if is_unclean {
+            isr.push(*replicas.first()?);
         }
-        let isr = vec![*replicas.first()?];
         Some(RevertedReassignment {
             replicas,
             isr,
-            is_unclean: true,
+            is_unclean,
         })
     }
 }
@@ -113,18 +109,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn complete_when_the_added_are_in_sync() {
+    fn completes_when_the_added_replicas_are_in_sync() {
         let reassignment = Reassignment {
             replicas: &[2, 3, 4, 5, 0, 1],
             removing: &[0, 1],
             adding: &[5],
         };
-        let complete = |isr: &[i32], rule| reassignment.completed(isr, rule);
+        let complete = |isr: &[i32], rule| reassignment.try_complete(isr, rule);
         assert_eq!(complete(&[0, 1, 5], ReassignmentEnd::AddedInSync), None);
-        let done = Some((vec![2, 3, 4, 5], vec![2, 3, 4, 5]));
+        let expected = Some((vec![2, 3, 4, 5], vec![2, 3, 4, 5]));
         let isr = [0, 1, 2, 3, 4, 5];
-        assert_eq!(complete(&isr, ReassignmentEnd::AddedInSync), done);
-        assert_eq!(complete(&isr, ReassignmentEnd::AllInSync), done);
+        assert_eq!(complete(&isr, ReassignmentEnd::AddedInSync), expected);
+        assert_eq!(complete(&isr, ReassignmentEnd::AllInSync), expected);
         let same_factor = Reassignment {
             replicas: &[2, 3, 1],
             removing: &[1],
@@ -132,11 +128,11 @@ mod tests {
         };
         let isr = [1, 3];
         assert_eq!(
-            same_factor.completed(&isr, ReassignmentEnd::AddedInSync),
+            same_factor.try_complete(&isr, ReassignmentEnd::AddedInSync),
             Some((vec![2, 3], vec![3]))
         );
         assert_eq!(
-            same_factor.completed(&isr, ReassignmentEnd::AllInSync),
+            same_factor.try_complete(&isr, ReassignmentEnd::AllInSync),
             None
         );
     }
@@ -154,7 +150,7 @@ mod tests {
             adding_replicas: vec![4],
             ..Default::default()
         };
-        let revert = RevertedReassignment::of(&partition).unwrap();
+        let revert = RevertedReassignment::new(&partition).unwrap();
         assert_eq!(
             (revert.replicas, revert.isr, revert.is_unclean),
             (vec![3, 1, 2], vec![3], true)

@@ -3,8 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use records::NodeId;
-use records::metadata::{PartitionRecord, VersionedRecord};
+use records::metadata::{PartitionRecord, RegisterBrokerRecord, VersionedRecord};
 use releases::replication::CordonedAssignment;
 
 use crate::api_error::{ApiError, ErrorCode};
@@ -22,19 +21,19 @@ type ReassignResult = Result<Result<Option<VersionedRecord>, ApiError>, WriteFai
 
 pub(crate) fn reassign(
     view: View<'_>,
-    requested: &Reassign,
+    request: &Reassign,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let mut records = Vec::new();
     let mut results = Vec::new();
-    for (topic, partitions) in &requested.topics {
+    for (topic, partitions) in &request.topics {
         let mut outcomes = Vec::new();
         for (partition, replicas) in partitions {
-            let outcome = reassign_one(
+            let outcome = reassign_partition(
                 view,
                 topic,
                 *partition,
                 replicas.as_deref(),
-                requested.replication_factor,
+                request.replication_factor,
             )?;
             outcomes.push(PartitionOutcome {
                 partition: *partition,
@@ -46,36 +45,29 @@ pub(crate) fn reassign(
     Ok((
         ControllerResult::atomic(check_record_limit(records)?),
         ControllerResponse::Reassigned {
-            replication_factor: requested.replication_factor,
+            replication_factor: request.replication_factor,
             topics: results,
         },
     ))
 }
 
-fn reassign_one(
+fn reassign_partition(
     view: View<'_>,
     topic: &str,
     index: i32,
     replicas: Option<&[i32]>,
-    factor: FactorChange,
+    factor_change: FactorChange,
 ) -> ReassignResult {
-    let found = view.image().topics().named(topic);
-    let found = found.and_then(|topic| Some((topic.id(), topic.partition(index)?)));
-    let Some((id, partition)) = found else {
-        let text = format!("there is no partition {index} of a topic {topic}");
-        let error = ApiError::new(ErrorCode::UnknownTopicOrPartition, text);
-        return Ok(Err(error));
-    };
-    let tp = TopicPartition {
-        topic: id,
-        partition: index,
+    let (tp, partition) = match view.find_partition(topic, index) {
+        Ok(entry) => entry,
+        Err(error) => return Ok(Err(error)),
     };
     match replicas {
         None => cancel_reassignment(view, topic, tp, partition),
         Some(replicas) => {
-            let checked = check_replicas(view, replicas)
-                .and_then(|()| check_factor(partition, replicas, factor));
-            if let Err(error) = checked {
+            let validation = check_replicas(view, replicas)
+                .and_then(|()| check_factor(partition, replicas, factor_change));
+            if let Err(error) = validation {
                 return Ok(Err(error));
             }
             begin_reassignment(view, tp, partition, replicas).map(Ok)
@@ -95,7 +87,7 @@ fn cancel_reassignment(
         return refuse(ErrorCode::NoReassignmentInProgress, text);
     }
     let is_unclean = allows_unclean_elections(view, topic);
-    match RevertedReassignment::of(partition) {
+    match RevertedReassignment::new(partition) {
         Some(revert) if !revert.is_unclean || is_unclean => {
             let may_lead = |broker| view.is_broker_active(broker);
             let record = change_partition(view, tp, &may_lead, |change| {
@@ -143,17 +135,11 @@ pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), Api
     }
     let mut seen = BTreeSet::new();
     for broker in replicas {
-        let Some(registration) = view.image().cluster().broker(NodeId(*broker)) else {
+        let Some(registration) = view.broker(*broker) else {
             return refuse(format!("broker {broker} is not registered"));
         };
-        let cordoned = registration
-            .cordoned_log_dirs
-            .as_deref()
-            .unwrap_or_default();
-        let directories = &registration.log_dirs;
         if view.rules.replication.cordoned_assignment == CordonedAssignment::Refused
-            && !directories.is_empty()
-            && directories.iter().all(|id| cordoned.contains(id))
+            && is_fully_cordoned(registration)
         {
             return refuse(format!(
                 "all log directories of broker {broker} are cordoned"
@@ -166,10 +152,16 @@ pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), Api
     Ok(())
 }
 
+/// Whether the broker has log directories, and all of them are cordoned.
+pub(crate) fn is_fully_cordoned(broker: &RegisterBrokerRecord) -> bool {
+    let cordoned = broker.cordoned_log_dirs.as_deref().unwrap_or_default();
+    !broker.log_dirs.is_empty() && broker.log_dirs.iter().all(|id| cordoned.contains(id))
+}
+
 fn check_factor(
     partition: &PartitionRecord,
     replicas: &[i32],
-    factor: FactorChange,
+    factor_change: FactorChange,
 ) -> Result<(), ApiError> {
     let current: BTreeSet<i32> = partition
         .replicas
@@ -178,7 +170,7 @@ fn check_factor(
         .filter(|broker| !partition.removing_replicas.contains(broker))
         .copied()
         .collect();
-    match factor {
+    match factor_change {
         FactorChange::Refused if current.len() != replicas.len() => Err(ApiError::new(
             ErrorCode::InvalidReplicationFactor,
             format!("the number of replicas is {}", current.len()),

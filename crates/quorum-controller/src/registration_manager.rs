@@ -14,7 +14,7 @@ use crate::request::{ControllerRegistration, ControllerResponse, Endpoint, Reque
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RegistrationConfig {
     pub node_id: NodeId,
-    /// A random id; each start of the process draws a new one.
+    /// A random id; each start of the process generates a new one.
     pub incarnation_id: Uuid,
     /// The controller listeners of the node.
     pub endpoints: Vec<Endpoint>,
@@ -39,7 +39,7 @@ pub struct RegistrationManager {
     retry_at: Option<Time>,
     features: &'static FeatureTable,
     missing_version: MissingMetadataVersion,
-    /// Without this fix, a timed-out request stays pending forever (KAFKA-20247).
+    /// Whether a timed-out request is retried. If not, the request stays pending forever (KAFKA-20247).
     retries_after_timeout: Safeguard,
     rng: Rng,
 }
@@ -126,7 +126,7 @@ impl RegistrationManager {
         if registration_changed {
             let current = publication.image.cluster().controller(local_id);
             self.registered = current
-                .is_some_and(|found| found.incarnation_id == self.registration.incarnation_id);
+                .is_some_and(|record| record.incarnation_id == self.registration.incarnation_id);
         }
         self.maybe_send();
     }
@@ -149,7 +149,7 @@ impl RegistrationManager {
         }
     }
 
-    /// The request did not reach an active controller in time, or its reply was lost.
+    /// Handles a timeout: the request did not reach an active controller in time, or its reply was lost.
     pub fn on_timeout(&mut self, now: Time) {
         if self.retries_after_timeout.is_present() {
             self.request = RequestState::Idle;

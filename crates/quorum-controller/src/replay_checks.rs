@@ -9,8 +9,7 @@ use image::ApplyError;
 use image::parts::cluster::check_protocols;
 use image::parts::configs::BROKER;
 use records::metadata::{
-    ConfigRecord, FeatureLevelRecord, MetadataRecord, RegisterBrokerRecord, TopicRecord,
-    UnregisterBrokerRecord,
+    ConfigRecord, FeatureLevelRecord, MetadataRecord, TopicRecord, UnregisterBrokerRecord,
 };
 use records::{NodeId, Uuid};
 use releases::replication::ConfiguredNodeNames;
@@ -19,7 +18,7 @@ use crate::control_state::acl_content;
 use crate::replay_error::ReplayError;
 use crate::view::View;
 
-/// Whether the control manager of the record would replay it in this state.
+/// Checks whether the control manager of the record would replay it in this state.
 pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), ReplayError> {
     match record {
         MetadataRecord::FeatureLevel(record) => check_supported(view, record),
@@ -34,13 +33,13 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
         }
         MetadataRecord::UnregisterBroker(record) => check_unregister(view, record),
         MetadataRecord::BrokerRegistrationChange(record) => {
-            let existing = broker(view, record.broker_id);
+            let existing = view.broker(record.broker_id);
             let current = existing.map(|existing| existing.log_dirs.as_slice());
-            let next = match record.log_dirs.as_slice() {
+            let new_dirs = match record.log_dirs.as_slice() {
                 [] => current.unwrap_or_default(),
                 changed => changed,
             };
-            check_directory_change(view, NodeId(record.broker_id), next)
+            check_directory_change(view, NodeId(record.broker_id), new_dirs)
         }
         MetadataRecord::FenceBroker(record) => check_current_directories(view, record.id),
         MetadataRecord::UnfenceBroker(record) => check_current_directories(view, record.id),
@@ -85,11 +84,7 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
     }
 }
 
-fn broker(view: View<'_>, id: i32) -> Option<&RegisterBrokerRecord> {
-    view.image().cluster().broker(NodeId(id))
-}
-
-/// A feature level that this node does not support cannot be replayed.
+/// Checks that this node supports the feature level.
 fn check_supported(view: View<'_>, feature: &FeatureLevelRecord) -> Result<(), ReplayError> {
     let range = view.supported_range(&feature.name);
     if range.contains(feature.feature_level) {
@@ -105,7 +100,7 @@ fn check_supported(view: View<'_>, feature: &FeatureLevelRecord) -> Result<(), R
 
 fn check_unregister(view: View<'_>, record: &UnregisterBrokerRecord) -> Result<(), ReplayError> {
     let node = NodeId(record.broker_id);
-    let Some(existing) = broker(view, record.broker_id) else {
+    let Some(existing) = view.broker(record.broker_id) else {
         let kind = "broker";
         return Err(ReplayError::NotRegistered { kind, node });
     };
@@ -121,7 +116,7 @@ fn check_unregister(view: View<'_>, record: &UnregisterBrokerRecord) -> Result<(
 }
 
 fn check_current_directories(view: View<'_>, id: i32) -> Result<(), ReplayError> {
-    let existing = broker(view, id);
+    let existing = view.broker(id);
     let directories = existing.map(|existing| existing.log_dirs.as_slice());
     check_directory_change(view, NodeId(id), directories.unwrap_or_default())
 }
@@ -130,13 +125,13 @@ fn check_current_directories(view: View<'_>, id: i32) -> Result<(), ReplayError>
 fn check_directory_change(
     view: View<'_>,
     broker: NodeId,
-    next: &[Uuid],
+    new_dirs: &[Uuid],
 ) -> Result<(), ReplayError> {
     let cluster = view.image().cluster();
-    let mut released = BTreeSet::new();
+    let mut old_dirs = BTreeSet::new();
     let current = cluster.broker(broker).map(|existing| &existing.log_dirs);
     for directory in current.into_iter().flatten() {
-        if !released.insert(*directory) {
+        if !old_dirs.insert(*directory) {
             let directory = *directory;
             return Err(ReplayError::DirectoryTwice { broker, directory });
         }
@@ -145,8 +140,8 @@ fn check_directory_change(
         .brokers()
         .filter(|other| other.broker_id != broker.0);
     for other in others {
-        let taken = next.iter().find(|id| other.log_dirs.contains(id));
-        if let Some(directory) = taken {
+        let conflict = new_dirs.iter().find(|id| other.log_dirs.contains(id));
+        if let Some(directory) = conflict {
             return Err(ReplayError::DirectoryTaken {
                 broker,
                 directory: *directory,
@@ -165,7 +160,7 @@ fn check_topic(view: View<'_>, record: &TopicRecord) -> Result<(), ReplayError> 
     Ok(())
 }
 
-/// Some releases parse the resource name as a node id when they store the first config of a node.
+/// Checks that the name of a broker resource is a node id, in releases that parse the name with its first config.
 fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError> {
     let name = &record.resource_name;
     match view.rules.replication.configured_node_names {

@@ -43,6 +43,7 @@ pub enum ReplayError {
     /// The record configures a node, but its name is not a number (4.0+).
     #[error("`{name}` has a configuration as a node, but is no node id")]
     NotANodeId { name: String },
+    /// The next producer id does not increase. `given` is the value in the record.
     #[error("the next producer id becomes {given}, which is not above {current}")]
     ProducerIdsGoBack { given: i64, current: i64 },
     /// The record removes an ACL, but an identical ACL with another id was already removed.

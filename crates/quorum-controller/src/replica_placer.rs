@@ -9,14 +9,7 @@ use determinism::java::{HashTable, hash_string};
 pub(crate) struct UsableBroker {
     pub(crate) id: i32,
     pub(crate) rack: Option<String>,
-    pub(crate) availability: Availability,
-}
-
-/// Whether a broker can lead.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Availability {
-    Fenced,
-    Unfenced,
+    pub(crate) is_fenced: bool,
 }
 
 /// Why replicas cannot be placed.
@@ -27,9 +20,9 @@ pub(crate) enum PlacementError {
     #[error("no broker is usable: all are fenced, or all their log directories are cordoned")]
     NoneUsable,
     #[error(
-        "the replication factor {wanted} is higher than the number of usable brokers, {usable}"
+        "the replication factor {requested} is higher than the number of usable brokers, {usable}"
     )]
-    TooFewBrokers { wanted: i32, usable: usize },
+    TooFewBrokers { requested: i32, usable: usize },
 }
 
 /// The fenced or the unfenced brokers of one rack. The starting position moves with every partition.
@@ -43,10 +36,10 @@ struct BrokerList {
 }
 
 impl BrokerList {
-    fn initialize(&mut self, draws: &mut Draws) {
+    fn initialize(&mut self, rng: &mut Draws) {
         if !self.brokers.is_empty() {
             self.brokers.sort_unstable();
-            self.offset = draw(draws, self.brokers.len());
+            self.offset = random_index(rng, self.brokers.len());
         }
     }
 
@@ -87,12 +80,12 @@ struct Racks {
 }
 
 impl Racks {
-    fn new(brokers: impl IntoIterator<Item = UsableBroker>, draws: &mut Draws) -> Self {
+    fn new(brokers: impl IntoIterator<Item = UsableBroker>, rng: &mut Draws) -> Self {
         let mut racks: Vec<Rack> = Vec::new();
         let (mut count, mut unfenced) = (0, 0);
         for broker in brokers {
-            let known = racks.iter().position(|rack| rack.name == broker.rack);
-            let index = known.unwrap_or_else(|| {
+            let position = racks.iter().position(|rack| rack.name == broker.rack);
+            let index = position.unwrap_or_else(|| {
                 racks.push(Rack {
                     name: broker.rack.clone(),
                     ..Rack::default()
@@ -100,27 +93,26 @@ impl Racks {
                 racks.len() - 1
             });
             count += 1;
-            match broker.availability {
-                Availability::Fenced => racks[index].fenced.brokers.push(broker.id),
-                Availability::Unfenced => {
-                    unfenced += 1;
-                    racks[index].unfenced.brokers.push(broker.id);
-                }
+            if broker.is_fenced {
+                racks[index].fenced.brokers.push(broker.id);
+            } else {
+                unfenced += 1;
+                racks[index].unfenced.brokers.push(broker.id);
             }
         }
         HashTable::new().sort(&mut racks, |rack| {
             rack.name.as_deref().map_or(0, hash_string)
         });
         for rack in &mut racks {
-            rack.fenced.initialize(draws);
-            rack.unfenced.initialize(draws);
+            rack.fenced.initialize(rng);
+            rack.unfenced.initialize(rng);
         }
         let mut rotation: Vec<usize> = (0..racks.len()).collect();
         rotation.sort_by(|left, right| racks[*left].name.cmp(&racks[*right].name));
         let offset = if rotation.is_empty() {
             0
         } else {
-            draw(draws, rotation.len())
+            random_index(rng, rotation.len())
         };
         Racks {
             in_hash_order: racks,
@@ -132,64 +124,64 @@ impl Racks {
         }
     }
 
-    /// The first replica goes to an unfenced broker, and the others to the next brokers in turn.
-    fn place(&mut self, replicas: usize, draws: &mut Draws) -> Vec<i32> {
+    /// Places one partition. The first replica goes to an unfenced broker, and the others to the next brokers in turn.
+    fn place(&mut self, replicas: usize, rng: &mut Draws) -> Vec<i32> {
         if self.epoch == self.unfenced && self.unfenced > 1 {
-            self.shuffle(draws);
+            self.shuffle(rng);
             self.epoch = 0;
         }
         let rack_count = self.rotation.len();
         if self.offset == rack_count {
             self.offset = 0;
         }
-        let mut placed = Vec::with_capacity(replicas);
+        let mut placement = Vec::with_capacity(replicas);
         let mut first_rack = None;
-        for turn in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
-            let rack = &mut self.in_hash_order[self.rotation[turn]];
+        for rack_index in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
+            let rack = &mut self.in_hash_order[self.rotation[rack_index]];
             if let Some(broker) = rack.unfenced.next(self.epoch) {
-                placed.push(broker);
-                first_rack = Some(turn);
+                placement.push(broker);
+                first_rack = Some(rack_index);
                 break;
             }
         }
-        let (mut turn, mut misses) = (self.offset, 0);
-        while placed.len() < replicas && misses <= rack_count {
-            let found = if first_rack == Some(turn) {
+        let (mut rack_index, mut misses) = (self.offset, 0);
+        while placement.len() < replicas && misses <= rack_count {
+            let broker = if first_rack == Some(rack_index) {
                 // This rack has already received its replica.
                 first_rack = None;
                 None
             } else {
                 let epoch = self.epoch;
-                let rack = &mut self.in_hash_order[self.rotation[turn]];
+                let rack = &mut self.in_hash_order[self.rotation[rack_index]];
                 let unfenced = rack.unfenced.next(epoch);
                 unfenced.or_else(|| rack.fenced.next(epoch))
             };
-            misses = if found.is_some() { 0 } else { misses + 1 };
-            placed.extend(found);
-            turn = (turn + 1) % rack_count;
+            misses = if broker.is_some() { 0 } else { misses + 1 };
+            placement.extend(broker);
+            rack_index = (rack_index + 1) % rack_count;
         }
         self.epoch += 1;
         self.offset += 1;
-        placed
+        placement
     }
 
-    fn shuffle(&mut self, draws: &mut Draws) {
-        shuffle(&mut self.rotation, draws);
+    fn shuffle(&mut self, rng: &mut Draws) {
+        shuffle(&mut self.rotation, rng);
         for rack in &mut self.in_hash_order {
-            shuffle(&mut rack.fenced.brokers, draws);
-            shuffle(&mut rack.unfenced.brokers, draws);
+            shuffle(&mut rack.fenced.brokers, rng);
+            shuffle(&mut rack.unfenced.brokers, rng);
         }
     }
 }
 
-fn draw(draws: &mut Draws, bound: usize) -> usize {
-    draws.next_int(bound as i32) as usize
+fn random_index(rng: &mut Draws, bound: usize) -> usize {
+    rng.next_int(bound as i32) as usize
 }
 
 /// Like Java's `Collections.shuffle`.
-fn shuffle<T>(items: &mut [T], draws: &mut Draws) {
+fn shuffle<T>(items: &mut [T], rng: &mut Draws) {
     for end in (2..=items.len()).rev() {
-        items.swap(end - 1, draw(draws, end));
+        items.swap(end - 1, random_index(rng, end));
     }
 }
 
@@ -198,9 +190,9 @@ pub(crate) fn place(
     partitions: usize,
     replication_factor: i32,
     brokers: impl IntoIterator<Item = UsableBroker>,
-    draws: &mut Draws,
+    rng: &mut Draws,
 ) -> Result<Vec<Vec<i32>>, PlacementError> {
-    let mut racks = Racks::new(brokers, draws);
+    let mut racks = Racks::new(brokers, rng);
     if replication_factor <= 0 {
         return Err(PlacementError::NotPositive(replication_factor));
     }
@@ -210,12 +202,12 @@ pub(crate) fn place(
     let replicas = replication_factor as usize;
     if replicas > racks.brokers {
         return Err(PlacementError::TooFewBrokers {
-            wanted: replication_factor,
+            requested: replication_factor,
             usable: racks.brokers,
         });
     }
     Ok((0..partitions)
-        .map(|_| racks.place(replicas, draws))
+        .map(|_| racks.place(replicas, rng))
         .collect())
 }
 
@@ -227,31 +219,27 @@ mod tests {
 
     use super::*;
 
-    fn broker(id: i32, rack: &str, availability: Availability) -> UsableBroker {
+    fn broker(id: i32, rack: &str, is_fenced: bool) -> UsableBroker {
         UsableBroker {
             id,
             rack: Some(rack.to_owned()),
-            availability,
+            is_fenced,
         }
     }
 
-    /// The random numbers and results of Kafka 4.4.0 in `brokers-and-topics`: three partitions on two brokers, then
+    /// The random numbers and results of Kafka 4.4.0 in the recording `brokers-and-topics`: three partitions on two brokers, then
     /// one partition on one broker.
     #[test]
-    fn places_as_recorded() {
-        let both = || [11, 12].map(|id| broker(id, "", Availability::Unfenced));
-        let mut draws = Draws::like_java(3 * 1000 + 10 + 1);
-        draws.keep_log();
-        let placed = place(3, 2, both(), &mut draws).unwrap();
-        assert_eq!(placed, [vec![12, 11], vec![11, 12], vec![11, 12]]);
-        let placed = place(1, 1, both(), &mut draws).unwrap();
-        assert_eq!(placed, [vec![12]]);
-        let logged: Vec<_> = draws
-            .take_log()
-            .iter()
-            .map(|d| (d.bound, d.value))
-            .collect();
-        assert_eq!(logged, [(2, 1), (1, 0), (2, 0), (2, 1), (1, 0)]);
+    fn placement_matches_recorded_kafka_run() {
+        let brokers = || [11, 12].map(|id| broker(id, "", false));
+        let mut rng = Draws::like_java(3 * 1000 + 10 + 1);
+        rng.keep_log();
+        let placement = place(3, 2, brokers(), &mut rng).unwrap();
+        assert_eq!(placement, [vec![12, 11], vec![11, 12], vec![11, 12]]);
+        let placement = place(1, 1, brokers(), &mut rng).unwrap();
+        assert_eq!(placement, [vec![12]]);
+        let rng_log: Vec<_> = rng.take_log().iter().map(|d| (d.bound, d.value)).collect();
+        assert_eq!(rng_log, [(2, 1), (1, 0), (2, 0), (2, 1), (1, 0)]);
     }
 
     proptest! {
@@ -265,18 +253,17 @@ mod tests {
             seed in any::<i64>(),
         ) {
             let all: Vec<_> = brokers.iter().enumerate().map(|(id, (rack, fenced))| {
-                let availability = if *fenced { Availability::Fenced } else { Availability::Unfenced };
-                broker(id as i32, &rack.to_string(), availability)
+                broker(id as i32, &rack.to_string(), *fenced)
             }).collect();
             let unfenced: BTreeSet<i32> =
-                all.iter().filter(|b| b.availability == Availability::Unfenced).map(|b| b.id).collect();
-            let placed = place(partitions, factor, all.clone(), &mut Draws::like_java(seed));
+                all.iter().filter(|b| !b.is_fenced).map(|b| b.id).collect();
+            let placement = place(partitions, factor, all.clone(), &mut Draws::like_java(seed));
             if unfenced.is_empty() {
-                prop_assert_eq!(placed, Err(PlacementError::NoneUsable));
+                prop_assert_eq!(placement, Err(PlacementError::NoneUsable));
             } else if factor as usize > all.len() {
-                prop_assert!(placed.is_err());
+                prop_assert!(placement.is_err());
             } else {
-                for replicas in placed.unwrap() {
+                for replicas in placement.unwrap() {
                     let distinct: BTreeSet<i32> = replicas.iter().copied().collect();
                     prop_assert_eq!(distinct.len(), factor as usize);
                     prop_assert!(unfenced.contains(&replicas[0]));

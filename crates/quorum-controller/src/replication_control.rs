@@ -28,9 +28,9 @@ const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BrokerTransition {
     /// The broker leaves the in-sync replicas, and leads no partition.
-    Leaves(NodeId),
-    /// The broker can lead again, although it still counts as fenced.
-    Joins(NodeId),
+    LeaveIsr(NodeId),
+    /// The broker is being unfenced. It may become a leader, although its registration is still fenced.
+    Unfence(NodeId),
     /// The replicas of the broker may have lost data.
     UncleanShutdown(NodeId),
 }
@@ -73,7 +73,7 @@ pub(crate) fn change_partition(
     Ok(change.build())
 }
 
-/// The partition changes that follow from a change of a broker.
+/// Appends the partition changes that follow from a change of a broker.
 pub(crate) fn apply_broker_transition(
     view: View<'_>,
     transition: BrokerTransition,
@@ -81,10 +81,10 @@ pub(crate) fn apply_broker_transition(
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     let may_lead = |broker: i32| match transition {
-        BrokerTransition::Leaves(NodeId(id)) | BrokerTransition::UncleanShutdown(NodeId(id)) => {
+        BrokerTransition::LeaveIsr(NodeId(id)) | BrokerTransition::UncleanShutdown(NodeId(id)) => {
             broker != id && view.is_broker_active(broker)
         }
-        BrokerTransition::Joins(NodeId(id)) => broker == id || view.is_broker_active(broker),
+        BrokerTransition::Unfence(NodeId(id)) => broker == id || view.is_broker_active(broker),
     };
     for tp in partitions {
         let topic = view.image().topics().with_id(tp.topic);
@@ -94,12 +94,14 @@ pub(crate) fn apply_broker_transition(
                 change.election = Election::Unclean;
             }
             match transition {
-                BrokerTransition::Leaves(NodeId(id)) => change.isr.retain(|replica| *replica != id),
+                BrokerTransition::LeaveIsr(NodeId(id)) => {
+                    change.isr.retain(|replica| *replica != id)
+                }
                 BrokerTransition::UncleanShutdown(NodeId(id)) => {
                     change.isr.retain(|replica| *replica != id);
                     change.unclean_shutdown = Some(id);
                 }
-                BrokerTransition::Joins(_) => {}
+                BrokerTransition::Unfence(_) => {}
             }
         })?;
         records.extend(record);
@@ -117,8 +119,13 @@ pub(crate) fn fence_broker(
         return Err(WriteFailure::Unexpected(text));
     };
     if !releases::mutant!(view.rules, FencedBrokerLeads) {
-        let in_sync = view.state.in_sync.partitions(broker.0);
-        apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)?;
+        let partitions = view.state.isr_index.partitions(broker.0);
+        apply_broker_transition(
+            view,
+            BrokerTransition::LeaveIsr(broker),
+            &partitions,
+            records,
+        )?;
     }
     let epoch = registration.broker_epoch;
     records.push(
@@ -162,13 +169,9 @@ pub(crate) fn unfence_broker(
             VersionedRecord::new(0, record)
         },
     );
-    let leaderless_partitions = view.state.in_sync.leaderless_partitions();
-    apply_broker_transition(
-        view,
-        BrokerTransition::Joins(broker),
-        &leaderless_partitions,
-        records,
-    )
+    let leaderless_partitions = view.state.isr_index.leaderless_partitions();
+    let transition = BrokerTransition::Unfence(broker);
+    apply_broker_transition(view, transition, &leaderless_partitions, records)
 }
 
 pub(crate) fn begin_controlled_shutdown(
@@ -184,8 +187,13 @@ pub(crate) fn begin_controlled_shutdown(
         };
         records.push(VersionedRecord::new(1, record));
     }
-    let in_sync = view.state.in_sync.partitions(broker.0);
-    apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)
+    let partitions = view.state.isr_index.partitions(broker.0);
+    apply_broker_transition(
+        view,
+        BrokerTransition::LeaveIsr(broker),
+        &partitions,
+        records,
+    )
 }
 
 /// The records that remove a broker from all ISRs and ELRs, and then unregister it.
@@ -197,15 +205,11 @@ pub(crate) fn unregistration_records(
     let mut records = Vec::new();
     let state = view.state;
     for partitions in [
-        state.in_sync.partitions(broker.0),
-        state.eligible.partitions(broker.0),
+        state.isr_index.partitions(broker.0),
+        state.elr_index.partitions(broker.0),
     ] {
-        apply_broker_transition(
-            view,
-            BrokerTransition::Leaves(broker),
-            &partitions,
-            &mut records,
-        )?;
+        let transition = BrokerTransition::LeaveIsr(broker);
+        apply_broker_transition(view, transition, &partitions, &mut records)?;
     }
     let record = UnregisterBrokerRecord {
         broker_id: broker.0,
@@ -229,13 +233,23 @@ pub(crate) fn handle_broker_restart(
         NewIncarnation::UncleanWithElrRecords => return Ok(()),
         NewIncarnation::ByShutdown => view.is_elr_enabled() && !was_clean,
     };
-    let in_sync = state.in_sync.partitions(broker.0);
+    let partitions = state.isr_index.partitions(broker.0);
     if !is_unclean {
-        return apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records);
+        return apply_broker_transition(
+            view,
+            BrokerTransition::LeaveIsr(broker),
+            &partitions,
+            records,
+        );
     }
-    let unclean = BrokerTransition::UncleanShutdown(broker);
-    apply_broker_transition(view, unclean, &in_sync, records)?;
-    apply_broker_transition(view, unclean, &state.eligible.partitions(broker.0), records)
+    let transition = BrokerTransition::UncleanShutdown(broker);
+    apply_broker_transition(view, transition, &partitions, records)?;
+    apply_broker_transition(
+        view,
+        transition,
+        &state.elr_index.partitions(broker.0),
+        records,
+    )
 }
 
 pub(crate) fn handle_offline_directories(
@@ -246,15 +260,20 @@ pub(crate) fn handle_offline_directories(
 ) -> Result<(), WriteFailure> {
     let mut directories = registration.log_dirs.clone();
     directories.sort_unstable();
-    let (lost, online): (Vec<Uuid>, Vec<Uuid>) =
+    let (failed_dirs, online): (Vec<Uuid>, Vec<Uuid>) =
         directories.into_iter().partition(|id| offline.contains(id));
-    if lost.is_empty() {
+    if failed_dirs.is_empty() {
         return Ok(());
     }
     let broker = NodeId(registration.broker_id);
-    for directory in lost {
-        let partitions = view.state.in_directory(directory);
-        apply_broker_transition(view, BrokerTransition::Leaves(broker), &partitions, records)?;
+    for directory in failed_dirs {
+        let partitions = view.state.partitions_in_directory(directory);
+        apply_broker_transition(
+            view,
+            BrokerTransition::LeaveIsr(broker),
+            &partitions,
+            records,
+        )?;
     }
     let record = BrokerRegistrationChangeRecord {
         log_dirs: online,

@@ -11,6 +11,7 @@ use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Atomicity"]
 pub enum Shape {
     /// All records must be in one append.
     Atomic,
@@ -58,11 +59,11 @@ pub(crate) enum WriteFailure {
     NotController,
     /// The operation is refused. The caller receives the error, and nothing else happens.
     Refused(RequestError),
-    /// Raft does not lead this epoch any more. The controller renounces, and this does not count as a fault.
+    /// This node is no longer the Raft leader. The controller renounces leadership, and this does not count as a fault.
     NotLeader,
     /// A periodic task failed. This counts as a fault, and the task runs again later.
     TaskFailed { task: &'static str, text: String },
-    /// An unexpected error. This counts as a fault, and the controller renounces.
+    /// An unexpected error. This counts as a fault, and the controller renounces leadership.
     Unexpected(String),
 }
 
@@ -72,7 +73,7 @@ impl WriteFailure {
     }
 }
 
-/// The answer to a request. It is sent when the records are stable, or, for a read, when the state that was read is
+/// The response to a request. It is sent when the records are stable, or, for a read, when the state that was read is
 /// stable. It can also be an error.
 pub(crate) type RequestResult = Result<ControllerResponse, RequestError>;
 
@@ -84,7 +85,7 @@ pub(crate) enum MoreWork {
 }
 
 /// An error with one of Kafka's codes.
-pub(crate) fn refused(error: ErrorCode, reason: impl Into<String>) -> WriteFailure {
+pub(crate) fn api_failure(error: ErrorCode, reason: impl Into<String>) -> WriteFailure {
     WriteFailure::Refused(ApiError::new(error, reason).into())
 }
 
@@ -113,10 +114,10 @@ pub(crate) fn without_duplicates<T, K: Ord + Clone>(
     }
     let unique = parts.iter().filter(|part| counts[key(part)] == 1).collect();
     let error = ApiError::new(ErrorCode::InvalidRequest, "the request names it twice");
-    let repeated = counts.into_iter().filter(|(_, count)| *count > 1);
+    let duplicates = counts.into_iter().filter(|(_, count)| *count > 1);
     (
         unique,
-        repeated
+        duplicates
             .map(|(key, _)| (key.clone(), Err(error.clone())))
             .collect(),
     )

@@ -1,4 +1,4 @@
-//! The random choices of a controller.
+//! Provides the controller's randomness: replica placement, and the ids of new topics and ACLs.
 
 use determinism::{Draws, Rng};
 use records::Uuid;
@@ -16,15 +16,16 @@ pub struct ControllerRng {
 
 /// The source of new ids.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME IdSource"]
 pub enum Ids {
-    /// Random ids from the stream of a run.
+    /// Random ids from a seeded generator.
     Drawn(Rng),
-    /// Sequential ids, like those of our Java test driver. Holds the last number used.
+    /// Sequential ids, like those of the Java driver that runs real Kafka in differential tests. Holds the last number used.
     Counted(u64),
 }
 
 impl ControllerRng {
-    /// Takes random numbers from a named stream of a run.
+    /// Forks independent generators for placement and ids from `rng`.
     pub fn from_rng(rng: &Rng) -> Self {
         ControllerRng {
             placer: Draws::from_rng(rng.fork("placer")),
@@ -35,8 +36,8 @@ impl ControllerRng {
 
 impl Ids {
     pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
-        // Only sequential ids are compared with Kafka's. Skipping random ids would change the results of existing
-        // seeds.
+        // Newer Kafka releases skip ids that contain a dash. Only sequential ids follow that rule, because only they are
+        // compared with Kafka's ids, and the random ids of a seed must stay stable.
         let skips_dashes =
             matches!(self, Ids::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
         loop {

@@ -1,4 +1,4 @@
-//! The times of the last heartbeats. Releases store them in two different ways.
+//! Tracks broker sessions by the time of the last heartbeat: [`UnfencedList`] for Kafka 3.9, [`HeartbeatTimes`] for 4.0 and later.
 
 use determinism::Time;
 use determinism::java::{ConcurrentTable, hash_all, hash_long};
@@ -48,8 +48,8 @@ impl UnfencedList {
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, id: NodeId) -> bool {
-        let found = self.list.iter().find(|(key, _)| *key == id);
-        found.is_some_and(|(_, last_contact)| *last_contact + self.timeout >= now)
+        let entry = self.list.iter().find(|(key, _)| *key == id);
+        entry.is_some_and(|(_, last_contact)| *last_contact + self.timeout >= now)
     }
 
     /// The earliest time at which a session counts as expired. Kafka schedules its check slightly earlier, and retries.
@@ -93,8 +93,8 @@ impl HeartbeatTimes {
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, broker: BrokerIdAndEpoch) -> bool {
-        let found = self.times.iter().find(|(key, _)| *key == broker);
-        found.is_some_and(|(_, last_contact)| !self.has_expired(*last_contact, now))
+        let entry = self.times.iter().find(|(key, _)| *key == broker);
+        entry.is_some_and(|(_, last_contact)| !self.has_expired(*last_contact, now))
     }
 
     /// Removes and returns the first expired session in the order of the table.
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_is_valid_up_to_its_end() {
+    fn a_session_expires_only_after_the_timeout() {
         let timeout = Time::from_millis(9);
         let mut times = HeartbeatTimes::new(timeout, BrokerIdAndEpoch::record_hash);
         times.update_contact_time(Time::from_millis(1), broker(11, 5));
@@ -142,7 +142,7 @@ mod tests {
 
     /// The results of `Objects.hash(11, 5L)` and `new Pair(11, 5L).hashCode()` in Java 17.
     #[test]
-    fn hashes_as_java() {
+    fn hash_codes_match_java() {
         assert_eq!(broker(11, 5).objects_hash(), 31 * (31 + 11) + 5);
         assert_eq!(broker(11, 5).record_hash(), 31 * 11 + 5);
         assert_eq!(broker(0, -1).record_hash(), 0);

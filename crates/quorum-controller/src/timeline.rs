@@ -1,7 +1,7 @@
 //! In-memory snapshots of the controller's state at certain offsets
 //! (`4.4:server-common/…/timeline/SnapshotRegistry.java`).
 //!
-//! Kafka keeps one set of data structures and undoes changes. Here the state is a persistent value, so a snapshot is
+//! Kafka keeps one set of data structures and undoes changes. In this crate, the state is a persistent value, so a snapshot is
 //! a copy of this value. A revert returns to the copy, and [`Revert`] reproduces the iteration order after Kafka's undo.
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ pub struct Timeline<S> {
     initial: S,
     current: S,
     /// A copy of the current state, until this state changes. Most records change nothing, so their snapshots share it.
-    saved: Option<Arc<S>>,
+    cached_snapshot: Option<Arc<S>>,
     snapshots: BTreeMap<i64, Arc<S>>,
 }
 
@@ -54,7 +54,7 @@ impl<S: Revert> Timeline<S> {
         Timeline {
             current: initial.clone(),
             initial,
-            saved: None,
+            cached_snapshot: None,
             snapshots,
         }
     }
@@ -64,7 +64,7 @@ impl<S: Revert> Timeline<S> {
     }
 
     pub fn current_mut(&mut self) -> &mut S {
-        self.saved = None;
+        self.cached_snapshot = None;
         &mut self.current
     }
 
@@ -78,10 +78,10 @@ impl<S: Revert> Timeline<S> {
             }),
             Some((latest, _)) if *latest == offset => Ok(()),
             _ => {
-                let saved = self
-                    .saved
+                let cached_snapshot = self
+                    .cached_snapshot
                     .get_or_insert_with(|| Arc::new(self.current.clone()));
-                self.snapshots.insert(offset, saved.clone());
+                self.snapshots.insert(offset, cached_snapshot.clone());
                 Ok(())
             }
         }
@@ -118,7 +118,7 @@ impl<S: Revert> Timeline<S> {
         let earliest = match self.snapshots.values().next() {
             Some(earliest) => earliest,
             None => self
-                .saved
+                .cached_snapshot
                 .get_or_insert_with(|| Arc::new(self.current.clone())),
         };
         if old_earliest.is_none_or(|old_earliest| !Arc::ptr_eq(&old_earliest, earliest)) {
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revert_takes_the_state_and_forgets_later_snapshots() {
+    fn revert_restores_the_state_and_drops_later_snapshots() {
         let mut timeline = Timeline::new(0_i64);
         for offset in [4, 6, 9] {
             *timeline.current_mut() = offset * 10;
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn reset_goes_back_to_the_beginning() {
+    fn reset_restores_the_initial_state() {
         let mut timeline = Timeline::new(1_i64);
         *timeline.current_mut() = 2;
         timeline.create_snapshot(3).unwrap();

@@ -49,8 +49,8 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     fn hashed_key(&self, key: K) -> (u64, K) {
-        let spread = i64::from((self.hash)(&key)).wrapping_mul(FIBONACCI);
-        (spread.cast_unsigned(), key)
+        let mixed_hash = i64::from((self.hash)(&key)).wrapping_mul(FIBONACCI);
+        (mixed_hash.cast_unsigned(), key)
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
@@ -68,10 +68,10 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         if (self.entries.len() + 1) * 3 > slots * 4 && self.slot_bits < MAX_SLOT_BITS {
             self.slot_bits += 1;
         }
-        let hashed = self.hashed_key(key);
+        let hashed_key = self.hashed_key(key);
         let existing = self
             .entries
-            .get(&hashed)
+            .get(&hashed_key)
             .map(|entry| (entry.key_seq, entry.value_seq));
         if let Some((_, value_seq)) = existing {
             self.removals.entry(value_seq).or_insert(self.next_seq);
@@ -79,7 +79,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         let key_seq = existing.map_or(self.next_seq, |(key_seq, _)| key_seq);
         self.next_seq += 1;
         self.entries.insert(
-            hashed,
+            hashed_key,
             Entry {
                 key_seq,
                 value_seq,
@@ -93,8 +93,8 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     pub(crate) fn remove(&mut self, key: &K) {
-        let hashed = self.hashed_key(key.clone());
-        if let Some(entry) = self.entries.remove(&hashed) {
+        let hashed_key = self.hashed_key(key.clone());
+        if let Some(entry) = self.entries.remove(&hashed_key) {
             self.removals
                 .entry(entry.value_seq)
                 .or_insert(self.next_seq);
@@ -114,9 +114,11 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     /// The entries in Kafka's order.
     pub(crate) fn in_order(&self) -> Vec<(&K, &V)> {
         let shift = 64 - self.slot_bits;
-        let mut all: Vec<_> = self.entries.iter().collect();
-        all.sort_by_key(|((spread, _), entry)| (spread >> shift, Reverse(entry.key_seq)));
-        all.into_iter()
+        let mut entries: Vec<_> = self.entries.iter().collect();
+        entries
+            .sort_by_key(|((mixed_hash, _), entry)| (mixed_hash >> shift, Reverse(entry.key_seq)));
+        entries
+            .into_iter()
             .map(|((_, key), entry)| (key, &entry.value))
             .collect()
     }
@@ -128,19 +130,19 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();
         }
-        let is_retained = |hashed: &(u64, K), value_seq: u64, table: &Self| {
-            let found = table.entries.get(hashed);
-            found.is_some_and(|entry| entry.value_seq == value_seq)
+        let is_retained = |hashed_key: &(u64, K), value_seq: u64, table: &Self| {
+            let entry = table.entries.get(hashed_key);
+            entry.is_some_and(|entry| entry.value_seq == value_seq)
         };
         let current = self.entries.iter();
         let retained =
-            current.filter(|(hashed, entry)| is_retained(hashed, entry.value_seq, earlier));
+            current.filter(|(hashed_key, entry)| is_retained(hashed_key, entry.value_seq, earlier));
         let mut table = self.clone();
         table.entries = retained
-            .map(|(hashed, entry)| (hashed.clone(), entry.clone()))
+            .map(|(hashed_key, entry)| (hashed_key.clone(), entry.clone()))
             .collect();
         let mut removed: Vec<_> = earlier.entries.iter().collect();
-        removed.retain(|(hashed, entry)| !is_retained(hashed, entry.value_seq, self));
+        removed.retain(|(hashed_key, entry)| !is_retained(hashed_key, entry.value_seq, self));
         removed.sort_by_key(|(_, entry)| self.removals.get(&entry.value_seq));
         for ((_, key), entry) in removed {
             table.insert_with_seq(key.clone(), entry.value.clone(), entry.value_seq);
@@ -154,7 +156,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
         if self.has_removals() {
             let removals = self
                 .removals
@@ -183,14 +185,14 @@ mod tests {
     use super::*;
 
     /// A simple model of Kafka's table: an array of slots, each with its entries in the order of insertion.
-    struct Naive {
+    struct ModelTable {
         slots: Vec<Vec<(i32, u8)>>,
     }
 
-    impl Naive {
+    impl ModelTable {
         fn slot(&self, key: i32) -> usize {
-            let spread = i64::from(key).wrapping_mul(FIBONACCI).cast_unsigned();
-            (spread >> (64 - self.slots.len().trailing_zeros())) as usize
+            let mixed_hash = i64::from(key).wrapping_mul(FIBONACCI).cast_unsigned();
+            (mixed_hash >> (64 - self.slots.len().trailing_zeros())) as usize
         }
 
         fn insert(&mut self, key: i32, value: u8) {
@@ -247,44 +249,44 @@ mod tests {
         assert!(
             entries
                 .iter()
-                .all(|(key, value)| **key < 3 && **value == 'a')
+                .entries(|(key, value)| **key < 3 && **value == 'a')
         );
         assert_eq!((earlier.slot_bits, reverted.slot_bits), (1, 4));
         assert_eq!(
             reverted.reverted_to(&earlier).in_order(),
             reverted.in_order(),
-            "what was put back is what was there"
+            "a second revert changes nothing"
         );
     }
 
     /// `SnapshottableHashTable.executeRevert` for the simple model; `removed` contains the removed entries in the order
     /// of their removal.
-    fn naive_revert(naive: &mut Naive, earlier: &[(i32, u8)], removed: &[(i32, u8)]) {
-        let retained: Vec<(i32, u8)> = naive.slots.iter().flatten().copied().collect();
+    fn revert_model(model: &mut ModelTable, earlier: &[(i32, u8)], removed: &[(i32, u8)]) {
+        let retained: Vec<(i32, u8)> = model.slots.iter().flatten().copied().collect();
         for (key, value) in &retained {
             if !earlier.contains(&(*key, *value)) {
-                naive.remove(*key);
+                model.remove(*key);
             }
         }
         for (key, value) in removed {
             if !retained.contains(&(*key, *value)) {
-                naive.insert(*key, *value);
+                model.insert(*key, *value);
             }
         }
     }
 
     proptest! {
         #[test]
-        fn reverts_as_a_table_of_slots(
+        fn revert_order_matches_the_model(
             before in proptest::collection::vec(0..40_i32, 0..40),
             after in proptest::collection::vec((0..60_i32, any::<bool>()), 0..60),
         ) {
             let mut table = TimelineTable::new(|number: &i32| *number);
-            let mut naive = Naive { slots: vec![Vec::new(); 2] };
+            let mut model = ModelTable { slots: vec![Vec::new(); 2] };
             let mut earlier = Vec::new();
             for key in before {
                 table.insert(key, 0);
-                naive.insert(key, 0);
+                model.insert(key, 0);
                 if !earlier.contains(&(key, 0)) {
                     earlier.push((key, 0));
                 }
@@ -297,36 +299,36 @@ mod tests {
                 }
                 if is_insert {
                     table.insert(key, value);
-                    naive.insert(key, value);
+                    model.insert(key, value);
                 } else {
                     table.remove(&key);
-                    naive.remove(key);
+                    model.remove(key);
                 }
             }
-            naive_revert(&mut naive, &earlier, &removed);
+            revert_model(&mut model, &earlier, &removed);
             let reverted = table.reverted_to(&snapshot);
-            let found: Vec<_> = reverted.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
+            let actual: Vec<_> = reverted.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
             let expected: Vec<_> =
-                naive.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-            prop_assert_eq!(found, expected);
+                model.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
+            prop_assert_eq!(actual, expected);
         }
 
         #[test]
-        fn orders_as_a_table_of_slots(steps in proptest::collection::vec((0..40_i32, 0..4_u8), 0..120)) {
+        fn iteration_order_matches_the_model(steps in proptest::collection::vec((0..40_i32, 0..4_u8), 0..120)) {
             let mut table = TimelineTable::new(|number: &i32| *number);
-            let mut naive = Naive { slots: vec![Vec::new(); 2] };
+            let mut model = ModelTable { slots: vec![Vec::new(); 2] };
             for (key, value) in steps {
                 if value == 0 {
                     table.remove(&key);
-                    naive.remove(key);
+                    model.remove(key);
                 } else {
                     table.insert(key, value);
-                    naive.insert(key, value);
+                    model.insert(key, value);
                 }
-                let found: Vec<_> = table.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
+                let actual: Vec<_> = table.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
                 let expected: Vec<_> =
-                    naive.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-                prop_assert_eq!(found, expected);
+                    model.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
+                prop_assert_eq!(actual, expected);
             }
         }
     }

@@ -1,10 +1,10 @@
-//! Timeline tables inside a timeline table.
+//! A revertible map of [`TimelineTable`]s, which models Kafka's nested `TimelineHashMap`s.
 
 use imbl::OrdMap;
 
 use crate::timeline_table::TimelineTable;
 
-/// Tables by key. If a table is removed and its key is used again, the new table is independent: it has two slots and
+/// Tables by key. If a table is removed and its key is used again, the new table is independent: it has the initial capacity and
 /// no earlier states.
 ///
 /// The order of the keys is not kept, because Kafka only looks up single tables.
@@ -47,7 +47,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
         self.tables.get_mut(key).map(|live| &mut live.table)
     }
 
-    /// The table of a key. If there is none, `new` is inserted.
+    /// The table of a key. If there is none, the result of `new` is inserted.
     pub(crate) fn get_or_insert(
         &mut self,
         key: K,
@@ -97,7 +97,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
-    pub(crate) fn forget(&mut self, earliest: &Self) {
+    pub(crate) fn prune_history(&mut self, earliest: &Self) {
         if !self.removals.is_empty() {
             let removals = self
                 .removals
@@ -107,17 +107,17 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
                 .map(|(inserted_at, removed)| (*inserted_at, removed.clone()))
                 .collect();
         }
-        let changed = self
+        let keys_to_prune = self
             .tables
             .iter()
             .filter(|(_, live)| live.table.has_removals());
-        let changed: Vec<K> = changed.map(|(key, _)| key.clone()).collect();
-        for key in changed {
+        let keys_to_prune: Vec<K> = keys_to_prune.map(|(key, _)| key.clone()).collect();
+        for key in keys_to_prune {
             let previous = earliest.tables.get(&key);
             if let (Some(live), Some(previous)) = (self.tables.get_mut(&key), previous)
                 && live.inserted_at == previous.inserted_at
             {
-                live.table.forget(&previous.table);
+                live.table.prune_history(&previous.table);
             }
         }
     }
@@ -127,7 +127,7 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
 mod tests {
     use super::*;
 
-    fn new() -> TimelineTable<i32, char> {
+    fn empty_table() -> TimelineTable<i32, char> {
         TimelineTable::new(|number| *number)
     }
 
@@ -135,15 +135,15 @@ mod tests {
     fn a_revert_restores_removed_tables_and_drops_new_ones() {
         let mut tables = TimelineTables::default();
         for key in 0..9 {
-            tables.get_or_insert('a', new).insert(key, 'x');
+            tables.get_or_insert('a', empty_table).insert(key, 'x');
         }
         let earlier = tables.clone();
         for key in (0..9).rev() {
-            tables.get_or_insert('a', new).remove(&key);
+            tables.get_or_insert('a', empty_table).remove(&key);
         }
         tables.remove(&'a');
-        tables.get_or_insert('a', new).insert(1, 'y');
-        tables.get_or_insert('b', new).insert(1, 'y');
+        tables.get_or_insert('a', empty_table).insert(1, 'y');
+        tables.get_or_insert('b', empty_table).insert(1, 'y');
         let reverted = tables.reverted_to(&earlier);
         assert!(reverted.get(&'b').is_none());
         let order = |tables: &TimelineTables<char, i32, char>| -> Vec<i32> {
@@ -151,7 +151,10 @@ mod tests {
             table.in_order().into_iter().map(|(key, _)| *key).collect()
         };
         let (mut old_order, mut new_order) = (order(&earlier), order(&reverted));
-        assert_ne!(old_order, new_order, "each slot is the other way round");
+        assert_ne!(
+            old_order, new_order,
+            "the revert reverses the order within each slot"
+        );
         old_order.sort_unstable();
         new_order.sort_unstable();
         assert_eq!(old_order, new_order);
@@ -160,15 +163,15 @@ mod tests {
     #[test]
     fn unreachable_history_is_dropped() {
         let mut tables = TimelineTables::default();
-        tables.get_or_insert('a', new).insert(1, 'x');
-        tables.get_or_insert('b', new).insert(1, 'x');
-        tables.get_or_insert('b', new).insert(1, 'y');
+        tables.get_or_insert('a', empty_table).insert(1, 'x');
+        tables.get_or_insert('b', empty_table).insert(1, 'x');
+        tables.get_or_insert('b', empty_table).insert(1, 'y');
         tables.remove(&'a');
         let earliest = tables.clone();
-        tables.forget(&earliest);
+        tables.prune_history(&earliest);
         assert!(tables.removals.is_empty());
         tables.remove(&'b');
-        tables.forget(&earliest);
-        assert_eq!(tables.removals.len(), 1, "the earliest state holds it");
+        tables.prune_history(&earliest);
+        assert_eq!(tables.removals.len(), 1, "the earliest state contains b");
     }
 }

@@ -67,8 +67,8 @@ pub(crate) fn effective_config(
     with_source(config.default.map(str::to_owned), ConfigSource::Default)
 }
 
-/// The configuration of a topic according to the controller's file alone.
-pub(crate) fn file_config(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
+/// The value of a topic config from the controller's static properties, or else its default.
+pub(crate) fn static_config_value(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
     let properties = &view.config.static_config;
     let configured = config.synonyms.iter().find_map(|synonym| {
         let value = properties.get(synonym.name)?.clone();
@@ -100,9 +100,9 @@ pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> 
     let configured: i32 = value.parse().map_err(|_| {
         WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value:?}"))
     })?;
-    let first = view.image().topics().named(topic);
-    let first = first.and_then(|topic| topic.partition(0));
-    let replicas = first.map_or(0, |partition| partition.replicas.len() as i32);
+    let partition_zero = view.image().topics().named(topic);
+    let partition_zero = partition_zero.and_then(|topic| topic.partition(0));
+    let replicas = partition_zero.map_or(0, |partition| partition.replicas.len() as i32);
     Ok(configured.min(replicas))
 }
 
@@ -129,7 +129,7 @@ pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
         }
         ConfigKind::Ratio => {
             let ratio = value.parse::<f64>();
-            // Kafka refuses what is below or above the range, and NaN is neither.
+            // Kafka rejects values below or above the range, and NaN is neither.
             value == "NaN" || ratio.is_ok_and(|ratio| (0.0..=1.0).contains(&ratio))
         }
         ConfigKind::OneOf(allowed) => allowed.contains(&value),
@@ -158,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_that_a_configuration_can_have() {
+    fn config_values_are_validated_by_kind() {
         assert!(is_valid_config(ConfigKind::Number(-1, 9), " -1 "));
         assert!(!is_valid_config(ConfigKind::Number(0, 9), "10"));
         assert!(is_valid_config(ConfigKind::NumberOr(1, 9, -1), "-1"));
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn names_of_topics() {
+    fn topic_names_are_validated() {
         assert!(check_topic_name("a.b_c-9").is_ok());
         let long = "a".repeat(250);
         for name in ["", ".", "..", "a b", "é", &long] {

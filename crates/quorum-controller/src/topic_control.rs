@@ -15,14 +15,14 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config_control::new_topic_records;
 use crate::control_state::{ControlState, normalized_name};
 use crate::heartbeats::Heartbeats;
-use crate::reassignment_control::check_replicas;
-use crate::replica_placer::{Availability, UsableBroker, place};
+use crate::reassignment_control::{check_replicas, is_fully_cordoned};
+use crate::replica_placer::{UsableBroker, place};
 use crate::request::{
     ConfigSource, ConfiguredTopic, ControllerResponse, CreateTopics, CreatedTopic, EffectiveConfig,
     NewTopic, TopicProperties,
 };
 use crate::result::{
-    ControllerResult, WriteFailure, check_record_limit, refused, without_duplicates,
+    ControllerResult, WriteFailure, api_failure, check_record_limit, without_duplicates,
 };
 use crate::rng::ControllerRng;
 use crate::topic_config::{check_topic_name, effective_config};
@@ -41,11 +41,11 @@ pub(crate) fn create_topics(
     rng: &mut ControllerRng,
     request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (topics, duplicates) = without_duplicates(&request.topics, |new| &new.topic.name);
+    let (topics, duplicates) = without_duplicates(&request.topics, |spec| &spec.topic.name);
     if AdminRules::of(view.rules.release).limits_new_topics {
-        check_partition_count(topics.iter().map(|new| partition_count(view, new)))?;
+        check_partition_count(topics.iter().map(|spec| partition_count(view, spec)))?;
     }
-    let (mut records, mut created) = (Vec::new(), Vec::new());
+    let (mut records, mut results) = (Vec::new(), Vec::new());
     for topic in topics {
         let outcome = create_topic(view, heartbeats, rng, topic, &mut records);
         let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
@@ -54,19 +54,19 @@ pub(crate) fn create_topics(
         } else {
             outcome
         };
-        created.push(CreatedTopic {
+        results.push(CreatedTopic {
             name: topic.topic.name.clone(),
             outcome,
         });
         records = check_record_limit(records)?;
     }
-    created.extend(duplicates.into_iter().filter_map(|(name, outcome)| {
+    results.extend(duplicates.into_iter().filter_map(|(name, outcome)| {
         let outcome = Err(outcome.err()?);
         Some(CreatedTopic { name, outcome })
     }));
     Ok((
         ControllerResult::for_execution(records, request.execution),
-        ControllerResponse::TopicsCreated(created),
+        ControllerResponse::TopicsCreated(results),
     ))
 }
 
@@ -75,13 +75,13 @@ pub(crate) fn create_topics(
 /// unknown.
 pub(crate) fn delete_topics(
     view: View<'_>,
-    stable: Option<&ControlState>,
+    stable_state: Option<&ControlState>,
     names: &[String],
 ) -> (ControllerResult, ControllerResponse) {
     let mut records = Vec::new();
     let mut results = Vec::with_capacity(names.len());
     for name in names {
-        let existing = stable.and_then(|state| state.image().topics().named(name));
+        let existing = stable_state.and_then(|state| state.image().topics().named(name));
         let outcome = match existing.map(TopicImage::id) {
             None => {
                 let text = format!("there is no topic {name}");
@@ -108,21 +108,19 @@ pub(crate) fn delete_topics(
     )
 }
 
-fn partition_count(view: View<'_>, requested: &ConfiguredTopic) -> i64 {
-    match requested.topic.partitions {
-        _ if !requested.assignments.is_empty() => requested.assignments.len() as i64,
+fn partition_count(view: View<'_>, spec: &ConfiguredTopic) -> i64 {
+    match spec.topic.partitions {
+        _ if !spec.assignments.is_empty() => spec.assignments.len() as i64,
         -1 => i64::from(view.config.default_partitions),
         count => i64::from(count.max(0)),
     }
 }
 
-/// Refuses a request whose topics get too many new partitions in all.
-pub(crate) fn check_partition_count(
-    requested: impl Iterator<Item = i64>,
-) -> Result<(), WriteFailure> {
-    if requested.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
+/// Refuses a request that creates too many partitions in total.
+pub(crate) fn check_partition_count(counts: impl Iterator<Item = i64>) -> Result<(), WriteFailure> {
+    if counts.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
         let text = format!("more than {MAX_PARTITIONS_PER_REQUEST} partitions at once");
-        return Err(refused(ErrorCode::PolicyViolation, text));
+        return Err(api_failure(ErrorCode::PolicyViolation, text));
     }
     Ok(())
 }
@@ -146,20 +144,12 @@ fn check_new_name(view: View<'_>, name: &str) -> Result<(), ApiError> {
 /// Brokers that can receive new replicas.
 fn usable_brokers(view: View<'_>, heartbeats: &Heartbeats) -> Vec<UsableBroker> {
     let cluster = view.image().cluster();
-    let usable = heartbeats.usable();
-    let usable = usable.filter_map(|(id, fenced)| {
-        let existing = cluster.broker(id)?;
-        let cordoned = existing.cordoned_log_dirs.as_deref().unwrap_or_default();
-        let is_cordoned = !existing.log_dirs.is_empty()
-            && existing.log_dirs.iter().all(|id| cordoned.contains(id));
-        (!is_cordoned).then(|| UsableBroker {
+    let usable = heartbeats.usable_brokers().filter_map(|(id, is_fenced)| {
+        let broker = cluster.broker(id)?;
+        (!is_fully_cordoned(broker)).then(|| UsableBroker {
             id: id.0,
-            rack: existing.rack.clone(),
-            availability: if fenced {
-                Availability::Fenced
-            } else {
-                Availability::Unfenced
-            },
+            rack: broker.rack.clone(),
+            is_fenced,
         })
     });
     usable.collect()
@@ -169,16 +159,16 @@ fn create_topic(
     view: View<'_>,
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
-    requested: &ConfiguredTopic,
+    spec: &ConfiguredTopic,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<TopicProperties, ApiError> {
-    let name = &requested.topic.name;
+    let name = &spec.topic.name;
     check_new_name(view, name)?;
-    let config_records = new_topic_records(view, name, &requested.configs)?;
-    let partitions = if requested.assignments.is_empty() {
-        automatic_partitions(view, heartbeats, rng, &requested.topic)?
+    let config_records = new_topic_records(view, name, &spec.configs)?;
+    let partitions = if spec.assignments.is_empty() {
+        automatic_partitions(view, heartbeats, rng, &spec.topic)?
     } else {
-        manual_partitions(view, requested)?
+        manual_partitions(view, spec)?
     };
     let topic_id = rng.ids.next_id(view.rules.release);
     let properties = TopicProperties {
@@ -187,7 +177,7 @@ fn create_topic(
         replication_factor: partitions
             .first()
             .map_or(0, |partition| partition.replicas.len()),
-        configs: new_topic_configs(view, requested),
+        configs: new_topic_configs(view, spec),
     };
     let record = TopicRecord {
         name: name.clone(),
@@ -216,18 +206,18 @@ fn automatic_partitions(
         let text = "the number of partitions has to be positive, or -1 for the default";
         return Err(ApiError::new(ErrorCode::InvalidPartitions, text));
     }
-    let or_default = |given: i32, default| if given == -1 { default } else { given };
+    let or_default = |value: i32, default| if value == -1 { default } else { value };
     let count = or_default(topic.partitions, view.config.default_partitions);
     let factor = or_default(
         topic.replication_factor,
         view.config.default_replication_factor,
     );
-    let placed = placed_partitions(view, heartbeats, rng, count.max(0) as usize, factor)?;
-    placed.into_iter().collect()
+    let placement = place_partitions(view, heartbeats, rng, count.max(0) as usize, factor)?;
+    placement.into_iter().collect()
 }
 
 /// Lets the placer choose replicas. The placement can fail as a whole, and each partition can lack a leader.
-pub(crate) fn placed_partitions(
+pub(crate) fn place_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
     rng: &mut ControllerRng,
@@ -235,44 +225,40 @@ pub(crate) fn placed_partitions(
     factor: i32,
 ) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
     let code = ErrorCode::InvalidReplicationFactor;
-    let placed = place(
+    let placement = place(
         count.min(MAX_PLACED_PARTITIONS),
         factor,
         usable_brokers(view, heartbeats),
         &mut rng.placer,
     );
-    let placed = placed.map_err(|error| ApiError::new(code, error.to_string()))?;
+    let placement = placement.map_err(|error| ApiError::new(code, error.to_string()))?;
     let partition = |replicas| {
         new_partition(view, replicas).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
     };
-    Ok(placed.into_iter().map(partition).collect())
+    Ok(placement.into_iter().map(partition).collect())
 }
 
 fn manual_partitions(
     view: View<'_>,
-    requested: &ConfiguredTopic,
+    spec: &ConfiguredTopic,
 ) -> Result<Vec<PartitionRecord>, ApiError> {
-    if (
-        requested.topic.partitions,
-        requested.topic.replication_factor,
-    ) != (-1, -1)
-    {
+    if (spec.topic.partitions, spec.topic.replication_factor) != (-1, -1) {
         let text =
             "with assignments, the number of partitions and the replication factor must be -1";
         return Err(ApiError::new(ErrorCode::InvalidRequest, text));
     }
-    let factor = requested
+    let factor = spec
         .assignments
         .first()
         .map_or(0, |(_, replicas)| replicas.len());
     let mut partitions = BTreeMap::new();
-    for (index, replicas) in &requested.assignments {
-        partitions.insert(*index, assigned_partition(view, replicas, factor)?);
+    for (index, replicas) in &spec.assignments {
+        partitions.insert(*index, assign_partition(view, replicas, factor)?);
     }
     if !partitions
         .keys()
         .copied()
-        .eq(0..requested.assignments.len() as i32)
+        .eq(0..spec.assignments.len() as i32)
     {
         let text = "the partition indexes must count from 0, without gaps and repetitions";
         return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
@@ -281,7 +267,7 @@ fn manual_partitions(
 }
 
 /// A new partition on the brokers that an administrator has chosen.
-pub(crate) fn assigned_partition(
+pub(crate) fn assign_partition(
     view: View<'_>,
     replicas: &[i32],
     factor: usize,
@@ -331,8 +317,8 @@ fn new_partition(view: View<'_>, replicas: Vec<i32>) -> Option<PartitionRecord> 
 }
 
 /// The effective configuration of a topic whose records are not replayed yet.
-fn new_topic_configs(view: View<'_>, requested: &ConfiguredTopic) -> Vec<EffectiveConfig> {
-    let effective = |config: &'static TopicConfig| match requested
+fn new_topic_configs(view: View<'_>, spec: &ConfiguredTopic) -> Vec<EffectiveConfig> {
+    let resolve = |config: &'static TopicConfig| match spec
         .configs
         .iter()
         .rfind(|(name, _)| name == config.name)
@@ -347,6 +333,6 @@ fn new_topic_configs(view: View<'_>, requested: &ConfiguredTopic) -> Vec<Effecti
         }
     };
     TopicConfig::of_release(view.rules.release)
-        .filter_map(effective)
+        .filter_map(resolve)
         .collect()
 }

@@ -1,13 +1,15 @@
-//! [`View`]: the input of the control managers.
+//! A read-only view of the controller's configuration and state, for the control managers that handle requests.
 
 use image::MetadataImage;
 use records::feature::{Capability, MetadataVersion, VersionRange};
-use records::metadata::{RecordKind, record_version_for};
+use records::metadata::{PartitionRecord, RecordKind, RegisterBrokerRecord, record_version_for};
 use records::{NodeId, Uuid};
 use releases::Rules;
 use releases::controller::MetadataVersionBeforeRecords;
 use releases::replication::EligibleLeaders;
 
+use crate::api_error::{ApiError, ErrorCode};
+use crate::broker_partitions::TopicPartition;
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::result::WriteFailure;
@@ -36,7 +38,7 @@ impl<'a> View<'a> {
         self.state.image()
     }
 
-    /// The current metadata.version: the finalized one, or, without it, the one that the release assumes.
+    /// The finalized metadata.version, or else the version that the release assumes; `None` if the release assumes none.
     pub(crate) fn metadata_version(self) -> Option<MetadataVersion> {
         let finalized = self.image().features().metadata_version();
         finalized.or_else(|| self.assumed_metadata_version())
@@ -81,16 +83,35 @@ impl<'a> View<'a> {
         self.image().topics().named(name).is_some() || self.state.orphaned_names.contains(name)
     }
 
+    /// Looks up a partition by topic name and index.
+    pub(crate) fn find_partition(
+        self,
+        topic: &str,
+        index: i32,
+    ) -> Result<(TopicPartition, &'a PartitionRecord), ApiError> {
+        if let Some(topic) = self.image().topics().named(topic)
+            && let Some(partition) = topic.partition(index)
+        {
+            return Ok((TopicPartition::new(topic.id(), index), partition));
+        }
+        let text = format!("there is no partition {index} of a topic {topic}");
+        Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
+    }
+
+    pub(crate) fn broker(self, id: i32) -> Option<&'a RegisterBrokerRecord> {
+        self.image().cluster().broker(NodeId(id))
+    }
+
     /// Whether a broker is neither fenced nor shutting down.
     pub(crate) fn is_broker_active(self, broker: i32) -> bool {
-        let registration = self.image().cluster().broker(NodeId(broker));
+        let registration = self.broker(broker);
         registration.is_some_and(|registration| {
             !registration.fenced && !registration.in_controlled_shutdown
         })
     }
 
     pub(crate) fn has_online_directory(self, broker: i32, directory: Uuid) -> bool {
-        let Some(registration) = self.image().cluster().broker(NodeId(broker)) else {
+        let Some(registration) = self.broker(broker) else {
             return false;
         };
         match directory {
@@ -105,7 +126,7 @@ impl<'a> View<'a> {
         if !self.supports(Capability::DirectoryAssignment) {
             return MIGRATING;
         }
-        let registration = self.image().cluster().broker(NodeId(broker));
+        let registration = self.broker(broker);
         match registration.map(|registration| registration.log_dirs.as_slice()) {
             Some([]) => MIGRATING,
             Some([directory]) => *directory,

@@ -1,4 +1,4 @@
-//! The migration from `ZooKeeper` in the activation of 3.9
+//! Determines the `ZooKeeper` migration state when a Kafka 3.9 controller becomes active
 //! (`3.9:metadata/…/controller/ActivationRecordsGenerator.java`).
 
 use records::feature::{Capability, FeatureTable, MetadataVersion};
@@ -97,11 +97,11 @@ pub(crate) fn continue_migration(
                 "the migration is completed, since zookeeper.metadata.migration.enable is false"
                     .to_owned(),
             );
-            let completed = ZkMigrationStateRecord {
+            let state_record = ZkMigrationStateRecord {
                 zk_migration_state: POST_MIGRATION,
                 ..Default::default()
             };
-            record = Some(VersionedRecord::new(0, completed));
+            record = Some(VersionedRecord::new(0, state_record));
         }
         POST_MIGRATION if enabled => message.push(
             "zookeeper.metadata.migration.enable has no effect, since the migration is completed"

@@ -1,3 +1,5 @@
+//! The events that the controller's thread processes.
+
 use listener::Event;
 
 use crate::periodic_task::PeriodicTask;
@@ -18,7 +20,7 @@ pub(super) enum ControllerEvent {
 pub enum EventKind {
     HandleCommit,
     HandleLoadSnapshot,
-    /// Raft delivered the zero checkpoint, which holds bootstrap records.
+    /// Raft delivered the checkpoint at offset 0, which holds bootstrap records.
     HandleLoadBootstrap,
     /// Raft reported another leader or epoch.
     HandleLeaderChange,
@@ -29,7 +31,7 @@ pub enum EventKind {
 }
 
 impl ControllerEvent {
-    /// `None` for `BeginShutdown`, which is never queued.
+    /// The type of the event; `None` for `BeginShutdown`, which is never queued.
     pub(super) fn kind(&self) -> Option<EventKind> {
         Some(match self {
             ControllerEvent::Raft(Event::Commit(_)) => EventKind::HandleCommit,

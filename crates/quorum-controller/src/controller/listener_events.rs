@@ -17,9 +17,10 @@ use crate::heartbeats::Heartbeats;
 use crate::request::RequestError;
 use crate::sessions::BrokerIdAndEpoch;
 
+/// The id of the zero checkpoint, the snapshot that formatting writes.
 const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
-/// The inner error is a non-fatal fault, after which an active controller renounces leadership.
+/// The result of a commit. The inner error is a non-fatal fault, after which an active controller renounces leadership.
 pub(super) type CommitOutcome = Result<Result<(), String>, FatalFault>;
 
 impl Controller {
@@ -96,8 +97,8 @@ impl Controller {
             let completed = self
                 .deferred
                 .complete_up_to(self.offsets.last_stable_offset());
-            for (request, answer) in completed.into_iter().flatten() {
-                self.reply(request, answer);
+            for (request, response) in completed.into_iter().flatten() {
+                self.reply(request, response);
             }
         }
         Ok(Ok(()))
@@ -123,14 +124,14 @@ impl Controller {
         reader: &SnapshotReader,
     ) -> Result<(), FatalFault> {
         let snapshot = reader.snapshot_id;
-        let failed = |reason: CheckpointError| FatalFault::Checkpoint { snapshot, reason };
+        let to_fault = |reason: CheckpointError| FatalFault::Checkpoint { snapshot, reason };
         self.offsets
             .begin_load_snapshot(snapshot)
-            .map_err(|error| failed(error.into()))?;
+            .map_err(|error| to_fault(error.into()))?;
         let mut batches = SnapshotRecords::of(reader, &self.rules.safeguards);
         for batch in batches.by_ref() {
             let (batch, records) =
-                batch.map_err(|error| failed(CheckpointError::Unreadable(error.to_string())))?;
+                batch.map_err(|error| to_fault(CheckpointError::Unreadable(error.to_string())))?;
             for (index, record) in records.iter().enumerate() {
                 self.replay(now, record, reader.last_contained_log_offset())
                     .map_err(|reason| FatalFault::SnapshotRecord {
@@ -146,29 +147,29 @@ impl Controller {
         // Kafka takes the time of the last record from the header.
         if batches.last_contained_log_time_ms().is_none() {
             let reason = "it holds no batch, and so no header".to_owned();
-            return Err(failed(CheckpointError::Unreadable(reason)));
+            return Err(to_fault(CheckpointError::Unreadable(reason)));
         }
         self.offsets
             .end_load_snapshot(self.rules.controller.checkpoint_state)
-            .map_err(|error| failed(error.into()))
+            .map_err(|error| to_fault(error.into()))
     }
 
     /// Uses the zero checkpoint as the source of bootstrap records. It replays no records and changes no offsets.
     pub(super) fn load_bootstrap(&mut self, reader: &SnapshotReader) -> Result<(), FatalFault> {
         self.ensure_standby(reader)?;
-        let failed = |reason| FatalFault::Checkpoint {
+        let to_fault = |reason| FatalFault::Checkpoint {
             snapshot: reader.snapshot_id,
             reason,
         };
         let records = read_all(SnapshotRecords::of(reader, &self.rules.safeguards))
-            .map_err(|text| failed(CheckpointError::Unreadable(text)))?;
-        let legacy_wins = self.rules.bootstrap.both_files == BothFiles::LegacyFile
+            .map_err(|text| to_fault(CheckpointError::Unreadable(text)))?;
+        let prefers_legacy_file = self.rules.bootstrap.both_files == BothFiles::LegacyFile
             && matches!(self.bootstrap.source(), BootstrapSource::LegacyFile(_));
-        if records.is_empty() || legacy_wins || mutant!(self.rules, ZeroCheckpointIgnored) {
+        if records.is_empty() || prefers_legacy_file || mutant!(self.rules, ZeroCheckpointIgnored) {
             return Ok(());
         }
-        let found = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
-            .map_err(|refusal| failed(refusal.into()))?;
+        let bootstrap = BootstrapMetadata::from_records(records, BootstrapSource::ZeroCheckpoint)
+            .map_err(|refusal| to_fault(refusal.into()))?;
         if let (ZeroCheckpointUse::IsBootstrap, BootstrapSource::LegacyFile(path)) = (
             self.rules.bootstrap.zero_checkpoint,
             self.bootstrap.source(),
@@ -179,7 +180,7 @@ impl Controller {
             );
             self.warnings.push(text);
         }
-        self.bootstrap = found;
+        self.bootstrap = bootstrap;
         Ok(())
     }
 
@@ -211,7 +212,7 @@ impl Controller {
         }
     }
 
-    /// The activation runs before all waiting events, so that no request uses a state that is not initialized
+    /// Claims leadership. The activation runs before all waiting events, so that no request uses a state that is not initialized
     /// (KAFKA-13966).
     fn claim(&mut self, now: Time, epoch: i32, next_write_offset: i64) -> Result<(), FatalFault> {
         tracing::info!(epoch, next_write_offset, "claims leadership");
@@ -229,7 +230,7 @@ impl Controller {
         Ok(())
     }
 
-    /// Renounces leadership. Raft resigns, waiting results fail, and the state reverts to the stable offset.
+    /// Renounces leadership. Raft resigns, pending requests fail, and the state reverts to the stable offset.
     pub(super) fn renounce(&mut self, raft: &mut impl RaftClient) -> Result<(), FatalFault> {
         let Some(epoch) = self.claim_epoch else {
             return Err(FatalFault::Renounce(
@@ -246,11 +247,11 @@ impl Controller {
             self.reply(request, Err(RequestError::NotController { active: None }));
         }
         let keeps_state = mutant!(self.rules, RenouncedStateStays);
-        let kept = keeps_state.then(|| self.offsets.state().clone());
+        let unreverted_state = keeps_state.then(|| self.offsets.state().clone());
         self.offsets
             .deactivate()
             .map_err(|error| FatalFault::Renounce(error.to_string()))?;
-        if let Some(state) = kept {
+        if let Some(state) = unreverted_state {
             *self.offsets.state_mut() = state;
         }
         self.heartbeats = None;

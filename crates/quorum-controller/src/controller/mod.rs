@@ -1,11 +1,11 @@
 //! [`Controller`]: a single thread that handles events and changes one state
 //! (`4.4:metadata/…/controller/QuorumController.java`).
 
+mod cached_replay;
 mod event;
 mod listener_events;
 mod periodic;
 mod replay;
-mod shared;
 mod write_path;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -42,9 +42,8 @@ use crate::view::View;
 ///
 /// * `handle_listener_event` and `handle_request` only add events to the queue, like Kafka's raft thread.
 /// * `poll_event` runs one event of the queue. `next_event_at` returns the time of the next event. If an event fails,
-///   no further event runs, because the process ends.
+///   no further event runs, because the process exits.
 /// * `poll_reply` returns the replies, and `activations` describes each activation.
-/// * Getters return the state.
 #[derive(Clone, Debug)]
 pub struct Controller {
     config: ControllerConfig,
@@ -123,13 +122,13 @@ impl Controller {
         self
     }
 
-    /// The random number generator, from which a caller can read the log of draws.
+    /// The random number generator, from which a caller can read the log of generated numbers.
     pub fn rng_mut(&mut self) -> &mut ControllerRng {
         &mut self.rng
     }
 
     /// Handles an event of raft. Most events go into the queue. Two are handled immediately, as on Kafka's raft
-    /// thread: the shutdown, and a zero checkpoint that the release ignores.
+    /// thread: the shutdown, and a bootstrap checkpoint that the release ignores.
     pub fn handle_listener_event(&mut self, now: Time, event: Event) {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
@@ -172,7 +171,7 @@ impl Controller {
         Ok(id)
     }
 
-    /// The time of a heartbeat counts from its arrival, even if the controller's thread handles it later.
+    /// Renews a broker's session when its heartbeat arrives, even if the controller's thread handles it later.
     fn track_heartbeat(&mut self, now: Time, request: &ControllerRequest) {
         if let (Some(heartbeats), ControllerRequest::BrokerHeartbeat(heartbeat)) =
             (&mut self.heartbeats, request)
@@ -237,7 +236,7 @@ impl Controller {
         self.replies.pop_front()
     }
 
-    /// The decisions of all activations in this process, in order.
+    /// All activations in this process, in order.
     pub fn activations(&self) -> &[Activation] {
         &self.activations
     }
@@ -291,7 +290,7 @@ impl Controller {
         &self.bootstrap
     }
 
-    /// The current metadata.version: the finalized one, or, without it, the one that the release assumes.
+    /// The finalized metadata.version, or else the version that the release assumes; `None` if the release assumes none.
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         self.view().metadata_version()
     }
@@ -338,10 +337,11 @@ impl Controller {
 
     /// The image from which an activation decides whether the log is empty.
     fn activation_image(&self) -> &MetadataImage {
-        let open = self.offsets.transaction_start_offset();
-        let before = open.and_then(|start| self.offsets.timeline().state_at(start - 1));
-        match (self.rules.controller.open_transaction_records, before) {
-            (OpenTransactionRecords::NotCounted, Some(before)) => before.image(),
+        let transaction_start = self.offsets.transaction_start_offset();
+        let prior_state =
+            transaction_start.and_then(|start| self.offsets.timeline().state_at(start - 1));
+        match (self.rules.controller.open_transaction_records, prior_state) {
+            (OpenTransactionRecords::NotCounted, Some(prior_state)) => prior_state.image(),
             _ => self.image(),
         }
     }

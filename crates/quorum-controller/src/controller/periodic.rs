@@ -71,16 +71,16 @@ impl Controller {
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
                 }
-                let failed = |failure| WriteFailure::TaskFailed {
+                let to_failure = |failure| WriteFailure::TaskFailed {
                     task: task.name(),
                     text: format!("{failure:?}"),
                 };
-                let (records, _) = outcome.map_err(failed)?;
+                let (records, _) = outcome.map_err(to_failure)?;
                 Ok(ControllerResult::splittable(records))
             }
             PeriodicTasks::DeferredEvents => {
-                let (records, more) = outcome?;
-                let next = match more {
+                let (records, more_work) = outcome?;
+                let next = match more_work {
                     MoreWork::Maybe => TaskSchedule::Immediately,
                     MoreWork::No => TaskSchedule::Deferred,
                 };
@@ -128,53 +128,48 @@ impl Controller {
         }
     }
 
-    /// 3.9 schedules this check for the time when the first session can expire, and updates this time with every
-    /// heartbeat.
+    /// Schedules the check for stale brokers at the earliest session expiry. Does nothing after Kafka 3.9.
     pub(super) fn reschedule_fencing(&mut self, now: Time) {
-        match self.rules.controller.periodic_tasks {
-            PeriodicTasks::TaskManager => {}
-            PeriodicTasks::DeferredEvents => {
-                let task = PeriodicTask::MaybeFenceStaleBroker;
-                let heartbeats = self
-                    .heartbeats
-                    .as_ref()
-                    .filter(|_| task.is_enabled(&self.config));
-                let next = heartbeats.and_then(Heartbeats::next_expiry);
-                match next {
-                    Some(deadline) => self.schedule(task, deadline.max(now)),
-                    None => self.queue.cancel(task),
-                }
-            }
+        if self.rules.controller.periodic_tasks == PeriodicTasks::TaskManager {
+            return;
+        }
+        let task = PeriodicTask::MaybeFenceStaleBroker;
+        let heartbeats = self
+            .heartbeats
+            .as_ref()
+            .filter(|_| task.is_enabled(&self.config));
+        let next = heartbeats.and_then(Heartbeats::next_expiry);
+        match next {
+            Some(deadline) => self.schedule(task, deadline.max(now)),
+            None => self.queue.cancel(task),
         }
     }
 
-    /// After every write, 3.9 checks whether elections are necessary.
+    /// Schedules preferred and unclean leader elections if any partition needs one. Does nothing after Kafka 3.9.
     pub(super) fn schedule_elections(&mut self, now: Time) {
-        match self.rules.controller.periodic_tasks {
-            PeriodicTasks::TaskManager => {}
-            PeriodicTasks::DeferredEvents => {
-                let delay = |schedule, interval| match schedule {
-                    TaskSchedule::Immediately => IMMEDIATE_DELAY,
-                    TaskSchedule::Deferred | TaskSchedule::Scheduled => interval,
-                };
-                if let Some(interval) = PeriodicTask::ElectPreferred.period(&self.config)
-                    && self.balance_schedule != TaskSchedule::Scheduled
-                    && !self.offsets.state().imbalanced.is_empty()
-                {
-                    let delay = delay(self.balance_schedule, interval);
-                    self.schedule(PeriodicTask::ElectPreferred, now + delay);
-                    self.balance_schedule = TaskSchedule::Scheduled;
-                }
-                if let Some(interval) = PeriodicTask::ElectUnclean.period(&self.config)
-                    && self.rules.replication.unclean_elections == UncleanElections::Configurable
-                    && self.unclean_schedule != TaskSchedule::Scheduled
-                    && self.offsets.state().in_sync.has_leaderless_partitions()
-                {
-                    let delay = delay(self.unclean_schedule, interval);
-                    self.schedule(PeriodicTask::ElectUnclean, now + delay);
-                    self.unclean_schedule = TaskSchedule::Scheduled;
-                }
-            }
+        if self.rules.controller.periodic_tasks == PeriodicTasks::TaskManager {
+            return;
+        }
+        let delay = |schedule, interval| match schedule {
+            TaskSchedule::Immediately => IMMEDIATE_DELAY,
+            TaskSchedule::Deferred | TaskSchedule::Scheduled => interval,
+        };
+        if let Some(interval) = PeriodicTask::ElectPreferred.period(&self.config)
+            && self.balance_schedule != TaskSchedule::Scheduled
+            && !self.offsets.state().imbalanced.is_empty()
+        {
+            let delay = delay(self.balance_schedule, interval);
+            self.schedule(PeriodicTask::ElectPreferred, now + delay);
+            self.balance_schedule = TaskSchedule::Scheduled;
+        }
+        if let Some(interval) = PeriodicTask::ElectUnclean.period(&self.config)
+            && self.rules.replication.unclean_elections == UncleanElections::Configurable
+            && self.unclean_schedule != TaskSchedule::Scheduled
+            && self.offsets.state().isr_index.has_leaderless_partitions()
+        {
+            let delay = delay(self.unclean_schedule, interval);
+            self.schedule(PeriodicTask::ElectUnclean, now + delay);
+            self.unclean_schedule = TaskSchedule::Scheduled;
         }
     }
 

@@ -10,7 +10,7 @@ use crate::replay_checks;
 use crate::replay_error::ReplayError;
 
 impl Controller {
-    /// Replays the record at `offset`. For a record of a snapshot, this is the last offset that the snapshot covers.
+    /// Replays the record at `offset`. For a record of a snapshot, `offset` is the last offset that the snapshot covers.
     pub(super) fn replay(
         &mut self,
         now: Time,
@@ -43,17 +43,17 @@ impl Controller {
         };
         let safeguards = &self.rules.safeguards;
         match &record.record {
-            MetadataRecord::ClearElr(cleared)
+            MetadataRecord::ClearElr(record)
                 if safeguards.cleared_elr_leaves_index.is_present() =>
             {
-                self.offsets.state_mut().unindex_elrs(&cleared.topic_name);
+                self.offsets.state_mut().unindex_elrs(&record.topic_name);
             }
-            MetadataRecord::RemoveTopic(removed)
+            MetadataRecord::RemoveTopic(record)
                 if safeguards.deleted_partition_leaves_index.is_present() =>
             {
                 self.offsets
                     .state_mut()
-                    .unindex_empty_isr_partitions(removed);
+                    .unindex_empty_isr_partitions(record);
             }
             _ => {}
         }

@@ -67,26 +67,26 @@ impl Controller {
             return Err(WriteFailure::NotController.into());
         };
         self.check_pre_migration(event)?;
-        let (result, answer) = self.generate_records(now, epoch, event, raft)?;
+        let (result, response) = self.generate_records(now, epoch, event, raft)?;
         let (awaited_offset, last_offset) = if result.records.is_empty() {
-            // The request only read the latest state. Its answer must wait until this state is committed.
+            // The request only read the latest state. Its response must wait until this state is committed.
             let next = self.offsets.next_write_offset().unwrap_or(0);
             (self.deferred.highest_pending_offset(), next - 1)
         } else {
             let last = self.append_records(now, epoch, &result, raft)?;
             (Some(last), last)
         };
-        self.after_write(now, event, &answer, last_offset);
-        let answer = request_id(event).map(|id| (id, answer));
+        self.after_write(now, event, &response, last_offset);
+        let response = request_id(event).map(|id| (id, response));
         match awaited_offset.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
             Some(offset) => {
                 self.deferred
-                    .add(offset, answer)
+                    .add(offset, response)
                     .map_err(|error| WriteFailure::Unexpected(error.to_string()))?;
             }
             None => {
-                if let Some((id, answer)) = answer {
-                    self.reply(id, answer);
+                if let Some((id, response)) = response {
+                    self.reply(id, response);
                 }
             }
         }
@@ -98,7 +98,7 @@ impl Controller {
         &mut self,
         now: Time,
         event: &ControllerEvent,
-        answer: &RequestResult,
+        response: &RequestResult,
         last_offset: i64,
     ) {
         if let ControllerEvent::CompleteActivation = event {
@@ -107,7 +107,7 @@ impl Controller {
         if let (
             ControllerEvent::Request(_, ControllerRequest::BrokerHeartbeat(heartbeat)),
             Ok(ControllerResponse::Heartbeat(reply)),
-        ) = (event, answer)
+        ) = (event, response)
             && reply.in_controlled_shutdown
             && let Some(heartbeats) = &mut self.heartbeats
         {
@@ -116,7 +116,7 @@ impl Controller {
         self.schedule_elections(now);
     }
 
-    /// Before the data of `ZooKeeper` has arrived, 3.9 accepts only a few requests (`RUNS_IN_PREMIGRATION` in
+    /// Rejects most events while a 3.9 cluster waits for the migration from `ZooKeeper` (`RUNS_IN_PREMIGRATION` in
     /// `3.9:…/QuorumController.java`).
     fn check_pre_migration(&self, event: &ControllerEvent) -> Result<(), WriteFailure> {
         let is_allowed = match event {
@@ -186,7 +186,7 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let view = self.view();
         let done = |result| (result, ControllerResponse::Done);
-        Ok(with_ok_response(match request {
+        let (result, response) = match request {
             ControllerRequest::RegisterController(registration) => {
                 done(cluster_control::register_controller(view, registration)?)
             }
@@ -194,13 +194,13 @@ impl Controller {
                 return feature_control::update_features(view, now, epoch, update, raft);
             }
             ControllerRequest::RegisterBroker(registration) => {
-                return self.register_broker(now, registration, raft);
+                self.register_broker(now, registration, raft)?
             }
             ControllerRequest::UnregisterBroker(broker) => {
                 done(broker_control::unregister_broker(view, *broker)?)
             }
             ControllerRequest::BrokerHeartbeat(heartbeat) => {
-                return self.process_heartbeat(now, heartbeat);
+                self.process_heartbeat(now, heartbeat)?
             }
             ControllerRequest::CreateTopics(topics) => {
                 self.create_topics(&topics.as_slice().into())?
@@ -241,11 +241,13 @@ impl Controller {
             ControllerRequest::WriteRecords(records) => {
                 done(ControllerResult::atomic(records.clone()))
             }
+            // Fault injection: simulates an unexpected exception in the event handler.
             ControllerRequest::MeetBug => {
                 let text = "the controller meets a bug".to_owned();
                 return Err(WriteFailure::Unexpected(text));
             }
-        }))
+        };
+        Ok((result, Ok(response)))
     }
 
     fn register_broker(
@@ -253,7 +255,7 @@ impl Controller {
         now: Time,
         registration: &BrokerRegistration,
         raft: &impl RaftClient,
-    ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
+    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
         let next_offset = self.offsets.next_write_offset();
         let kraft_version = raft.kraft_version();
         let (view, active) = self.active_state()?;
@@ -266,18 +268,18 @@ impl Controller {
             next_offset,
         )?;
         self.reschedule_fencing(now);
-        Ok(with_ok_response(outcome))
+        Ok(outcome)
     }
 
     fn process_heartbeat(
         &mut self,
         now: Time,
         heartbeat: &BrokerHeartbeat,
-    ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
+    ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
         let (view, active) = self.active_state()?;
         let outcome = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
-        Ok(with_ok_response(outcome))
+        Ok(outcome)
     }
 
     fn create_topics(
@@ -356,7 +358,7 @@ impl Controller {
         // `has_ever_replayed` (KAFKA-20839).
         let predicts_offsets = !self.rules.safeguards.offsets_come_from_raft.is_present();
         self.has_ever_replayed |= predicts_offsets;
-        let appended = match self
+        let append_result = match self
             .offsets
             .next_write_offset()
             .filter(|_| predicts_offsets)
@@ -364,7 +366,7 @@ impl Controller {
             Some(base_offset) => raft.prepare_append_at(now, epoch, base_offset, records),
             None => raft.prepare_append(now, epoch, records),
         };
-        let last_offset = appended.map_err(append_failure)?;
+        let last_offset = append_result.map_err(append_failure)?;
         let base_offset = last_offset - records.len() as i64 + 1;
         tracing::debug!(epoch, base_offset, last_offset, "appends records");
         for (index, record) in records.iter().enumerate() {
@@ -391,7 +393,7 @@ impl Controller {
         failure: &WriteFailure,
         raft: &mut impl RaftClient,
     ) -> Result<(), FatalFault> {
-        let answer = match failure {
+        let error = match failure {
             WriteFailure::NotController | WriteFailure::NotLeader => RequestError::NotController {
                 active: raft.leader_and_epoch().leader,
             },
@@ -406,25 +408,19 @@ impl Controller {
                 RequestError::Unknown(text.clone())
             }
         };
-        let renounced = if failure.causes_failover() && self.is_active() {
+        let renounce_result = if failure.causes_failover() && self.is_active() {
             self.renounce(raft)
         } else {
             Ok(())
         };
-        // After a fault that ends the process, there is no answer.
+        // No response is sent after a fatal fault.
         if let Some(id) = request_id(event)
-            && (renounced.is_ok() || self.config.fatal_faults == FaultPolicy::Logged)
+            && (renounce_result.is_ok() || self.config.fatal_faults == FaultPolicy::Logged)
         {
-            self.reply(id, Err(answer));
+            self.reply(id, Err(error));
         }
-        renounced
+        renounce_result
     }
-}
-
-fn with_ok_response(
-    (result, response): (ControllerResult, ControllerResponse),
-) -> (ControllerResult, RequestResult) {
-    (result, Ok(response))
 }
 
 fn request_id(event: &ControllerEvent) -> Option<RequestId> {

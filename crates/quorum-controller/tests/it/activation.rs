@@ -5,20 +5,19 @@ use quorum_controller::{
     ActivationRefusal, ControllerConfig, LogContent, Shape, ZkMigrationConfig,
 };
 use records::metadata::{
-    BeginTransactionRecord, MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord,
-    ZkMigrationStateRecord,
+    MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
 };
 use releases::{Release, Rules};
 
 use crate::support::{
-    FakeRaft, PATH, TRANSACTION, TestEnv, activation_error, config, elr, version,
+    BOOTSTRAP_TXN, FakeRaft, PATH, TestEnv, activation_error, begin, config, elr, version,
 };
 
-fn begin() -> VersionedRecord {
-    VersionedRecord::new(0, BeginTransactionRecord::default())
+fn rejects_migration(env: &mut TestEnv) -> bool {
+    matches!(activation_error(env), ActivationRefusal::ZkMigration(_))
 }
 
-fn activated(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
+fn activate(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
     let mut env = TestEnv::new(release, records);
     env.lead(1).unwrap();
     env
@@ -26,10 +25,10 @@ fn activated(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
 
 #[test]
 fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
-    let env = activated(Release::V4_3_1, vec![version(30)]);
-    assert_eq!(env.raft.names(), TRANSACTION);
+    let env = activate(Release::V4_3_1, vec![version(30)]);
+    assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
     let MetadataRecord::BeginTransaction(begin) = &env.raft.records()[0].1.record else {
-        panic!("it begins");
+        panic!("expected a BeginTransactionRecord");
     };
     assert_eq!(begin.name.as_deref(), Some("Bootstrap records"));
     assert_eq!(
@@ -51,8 +50,8 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
 #[test]
 fn an_old_metadata_version_gets_one_atomic_batch() {
     for release in [Release::V3_9_2, Release::V4_0_2, Release::V4_4_0] {
-        let env = activated(release, vec![version(12)]);
-        assert_eq!(env.raft.names(), ["FeatureLevelRecord"], "{release}");
+        let env = activate(release, vec![version(12)]);
+        assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(env.controller.activations()[0].shape, Shape::Atomic);
         assert!(env.message().ends_with(", in one atomic batch"));
     }
@@ -60,9 +59,9 @@ fn an_old_metadata_version_gets_one_atomic_batch() {
 
 #[test]
 fn release_3_9_writes_the_migration_state_into_the_transaction() {
-    let env = activated(Release::V3_9_2, vec![version(21)]);
+    let env = activate(Release::V3_9_2, vec![version(21)]);
     assert_eq!(
-        env.raft.names(),
+        env.raft.record_names(),
         [
             "BeginTransactionRecord",
             "FeatureLevelRecord",
@@ -70,21 +69,21 @@ fn release_3_9_writes_the_migration_state_into_the_transaction() {
             "EndTransactionRecord"
         ]
     );
-    let sentence = "; the ZooKeeper migration state NONE is written, as for any new cluster";
-    assert!(env.message().ends_with(sentence), "{}", env.message());
-    let mut again = activated(Release::V3_9_2, vec![version(21)]);
-    again.commit_all().unwrap();
-    again.follow(2).unwrap();
-    again.lead(3).unwrap();
+    let suffix = "; the ZooKeeper migration state NONE is written, as for any new cluster";
+    assert!(env.message().ends_with(suffix), "{}", env.message());
+    let mut env = activate(Release::V3_9_2, vec![version(21)]);
+    env.commit_all().unwrap();
+    env.follow(2).unwrap();
+    env.lead(3).unwrap();
     assert_eq!(
-        again.message(),
+        env.message(),
         "the log is not empty: no bootstrap records are written; the ZooKeeper migration state is NONE"
     );
 }
 
 #[test]
-fn eligible_leader_replicas_bring_a_cluster_wide_config_from_4_0_on() {
-    let names = |release, records| activated(release, records).raft.names();
+fn elr_adds_a_cluster_wide_min_isr_since_4_0() {
+    let names = |release, records| activate(release, records).raft.record_names();
     let with_config = [
         "BeginTransactionRecord",
         "FeatureLevelRecord",
@@ -100,12 +99,12 @@ fn eligible_leader_replicas_bring_a_cluster_wide_config_from_4_0_on() {
         names(Release::V4_4_0, vec![version(33), elr()]),
         with_config
     );
-    assert_eq!(names(Release::V4_4_0, vec![version(33)]), TRANSACTION);
+    assert_eq!(names(Release::V4_4_0, vec![version(33)]), BOOTSTRAP_TXN);
     let config = ControllerConfig {
         min_insync_replicas: 2,
         ..config()
     };
-    let mut env = TestEnv::with(&Release::V4_1_2.rules(), config, vec![version(27), elr()]);
+    let mut env = TestEnv::with_config(&Release::V4_1_2.rules(), config, vec![version(27), elr()]);
     env.lead(1).unwrap();
     let configs = env.controller.image().configs();
     assert_eq!(configs.get(4, "", "min.insync.replicas"), Some("2"));
@@ -117,7 +116,7 @@ fn a_non_empty_log_is_not_bootstrapped() {
         let mut env = TestEnv::new(release, vec![version(21)]);
         env.raft.replicate(1, &[version(21)]);
         env.lead(2).unwrap();
-        assert_eq!(env.raft.names(), ["FeatureLevelRecord"], "{release}");
+        assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(
             env.message(),
             "the log is not empty: no bootstrap records are written"
@@ -132,7 +131,10 @@ fn an_open_transaction_is_aborted() {
     env.raft.replicate(1, &[version(33)]);
     env.raft.replicate(1, &[begin(), elr()]);
     env.lead(2).unwrap();
-    assert_eq!(env.raft.names().last(), Some(&"AbortTransactionRecord"));
+    assert_eq!(
+        env.raft.record_names().last(),
+        Some(&"AbortTransactionRecord")
+    );
     assert_eq!(
         env.message(),
         "the transaction left open at offset 1 is aborted"
@@ -154,7 +156,7 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
         "FeatureLevelRecord",
         "EndTransactionRecord",
     ];
-    assert_eq!(env.raft.names(), names);
+    assert_eq!(env.raft.record_names(), names);
     assert_eq!(
         env.message(),
         format!(
@@ -167,7 +169,7 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
     env.raft.replicate(1, &[begin()]);
     env.lead(2).unwrap();
     assert_eq!(
-        env.raft.names(),
+        env.raft.record_names(),
         ["BeginTransactionRecord", "AbortTransactionRecord"]
     );
     // 3.9 assumes its oldest version, which has no transactions.
@@ -187,7 +189,7 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
         env.raft.replicate(1, &[begin(), version(27)]);
         env.lead(2).unwrap();
         assert_eq!(
-            env.raft.names().last(),
+            env.raft.record_names().last(),
             Some(&"AbortTransactionRecord"),
             "{release}"
         );
@@ -196,14 +198,14 @@ fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
         env.commit_all().unwrap();
         env.follow(3).unwrap();
         env.lead(4).unwrap();
-        assert_eq!(env.raft.names()[3..], TRANSACTION);
+        assert_eq!(env.raft.record_names()[3..], BOOTSTRAP_TXN);
     }
 }
 
 /// A controller becomes active and replays its bootstrap records. It loses the leadership before they are committed,
 /// the records are truncated, and then it leads again.
-fn interrupted(rules: &Rules, level: i16) -> TestEnv {
-    let mut env = TestEnv::with(rules, config(), vec![version(level)]);
+fn interrupt_activation(rules: &Rules, level: i16) -> TestEnv {
+    let mut env = TestEnv::with_config(rules, config(), vec![version(level)]);
     env.lead(1).unwrap();
     env.follow(2).unwrap();
     env.raft.truncate();
@@ -217,82 +219,63 @@ fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
         (Release::V3_9_2, 21, Some(1)),
         (Release::V4_0_2, 25, Some(25)),
     ] {
-        let env = interrupted(&release.rules(), level);
-        assert_eq!(env.raft.names(), Vec::<&str>::new(), "{release}");
+        let env = interrupt_activation(&release.rules(), level);
+        assert_eq!(env.raft.record_names(), Vec::<&str>::new(), "{release}");
         assert_eq!(env.controller.image().features().metadata_version(), None);
         assert_eq!(
             env.controller.metadata_version().map(|version| version.0),
             assumed_level
         );
-        let fixed = interrupted(&release.rules().without("KAFKA-20839").unwrap(), level);
+        let fixed_env =
+            interrupt_activation(&release.rules().without("KAFKA-20839").unwrap(), level);
         assert_eq!(
-            fixed.raft.names().len(),
+            fixed_env.raft.record_names().len(),
             env.controller.activations()[0].records.len()
         );
     }
-    let env = interrupted(&Release::V4_1_2.rules(), 27);
-    assert_eq!(env.raft.names(), TRANSACTION);
-    let injected = interrupted(&Release::V4_4_0.rules().with("KAFKA-20839").unwrap(), 33);
-    assert_eq!(injected.raft.names(), Vec::<&str>::new());
+    let env = interrupt_activation(&Release::V4_1_2.rules(), 27);
+    assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
+    let buggy_env = interrupt_activation(&Release::V4_4_0.rules().with("KAFKA-20839").unwrap(), 33);
+    assert_eq!(buggy_env.raft.record_names(), Vec::<&str>::new());
 }
 
 #[test]
-fn the_migration_from_zookeeper_in_3_9() {
+fn activation_validates_and_advances_the_zk_migration_in_3_9() {
     let config = ControllerConfig {
         zk_migration: ZkMigrationConfig::Enabled,
         ..config()
     };
     let rules = Release::V3_9_2.rules();
-    let env_at = |level: i16| TestEnv::with(&rules, config.clone(), vec![version(level)]);
+    let env_at = |level: i16| TestEnv::with_config(&rules, config.clone(), vec![version(level)]);
     let mut env = env_at(21);
     env.lead(1).unwrap();
     assert_eq!(env.controller.image().features().zk_migration_state(), 2);
     assert!(env.message().contains("pre-migration mode"));
-    assert!(
-        matches!(
-            activation_error(&mut env_at(12)),
-            ActivationRefusal::ZkMigration(_)
-        ),
-        "no transactions"
-    );
+    assert!(rejects_migration(&mut env_at(12)), "no transactions");
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(21)]);
-    assert!(
-        matches!(
-            activation_error(&mut env),
-            ActivationRefusal::ZkMigration(_)
-        ),
-        "created without ZooKeeper"
-    );
+    assert!(rejects_migration(&mut env), "created without ZooKeeper");
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(7)]);
-    assert!(
-        matches!(
-            activation_error(&mut env),
-            ActivationRefusal::ZkMigration(_)
-        ),
-        "too old"
-    );
+    assert!(rejects_migration(&mut env), "too old");
     let state = |zk_migration_state| {
-        VersionedRecord::new(
-            0,
-            ZkMigrationStateRecord {
-                zk_migration_state,
-                ..Default::default()
-            },
-        )
+        let record = ZkMigrationStateRecord {
+            zk_migration_state,
+            ..Default::default()
+        };
+        VersionedRecord::new(0, record)
     };
     let mut env = env_at(21);
     env.raft.replicate(1, &[version(21), state(1)]);
     env.lead(2).unwrap();
-    assert_eq!(env.raft.names().len(), 2, "stays in migration");
+    assert_eq!(env.raft.record_names().len(), 2, "stays in migration");
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
     env.raft.replicate(1, &[version(21), state(1)]);
     env.lead(2).unwrap();
     assert_eq!(
         env.controller.image().features().zk_migration_state(),
         3,
-        "completes it"
+        "the migration is completed"
     );
 }
 
@@ -309,16 +292,14 @@ fn a_log_without_a_version_is_treated_as_the_oldest_by_3_9() {
 }
 
 #[test]
-fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
+fn an_oversized_bootstrap_is_split_only_inside_a_transaction() {
     let scram = |n: usize| {
-        VersionedRecord::new(
-            0,
-            UserScramCredentialRecord {
-                name: n.to_string(),
-                mechanism: 1,
-                ..Default::default()
-            },
-        )
+        let record = UserScramCredentialRecord {
+            name: n.to_string(),
+            mechanism: 1,
+            ..Default::default()
+        };
+        VersionedRecord::new(0, record)
     };
     let records = |level| -> Vec<_> {
         std::iter::once(version(level))
@@ -331,7 +312,7 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
     };
     let rules = Release::V4_4_0.rules();
     // 10 records are split into 4, 4 and 2.
-    let mut env = TestEnv::with(&rules, config.clone(), records(33));
+    let mut env = TestEnv::with_config(&rules, config.clone(), records(33));
     env.lead(1).unwrap();
     let sizes: Vec<i32> = env
         .raft
@@ -342,9 +323,9 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
     assert_eq!(sizes, [1, 4, 4, 2]);
     // Without transactions, the records must fit into one append. Exceeding the limit is a non-fatal fault, and the
     // controller renounces leadership.
-    let mut env = TestEnv::with(&rules, config.clone(), records(12));
+    let mut env = TestEnv::with_config(&rules, config.clone(), records(12));
     env.lead(1).unwrap();
-    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(env.controller.faults().len(), 1);
     assert!(!env.controller.is_active());
     // If the number of records is a multiple of the limit, the last append is empty.
@@ -352,9 +333,9 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
         max_records_per_batch: 5,
         ..config
     };
-    let mut env = TestEnv::with(&rules, config, records(33));
+    let mut env = TestEnv::with_config(&rules, config, records(33));
     env.lead(1).unwrap();
-    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.raft.resigned_epochs, [1]);
 }
 
 #[test]
@@ -365,8 +346,8 @@ fn losing_leadership_before_the_append_is_an_ordinary_failover() {
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     env.raft.leader_and_epoch = FakeRaft::new().leader_and_epoch;
     env.run().unwrap();
-    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.raft.resigned_epochs, [1]);
     assert!(env.controller.faults().is_empty());
     env.lead(3).unwrap();
-    assert_eq!(env.raft.names(), TRANSACTION);
+    assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

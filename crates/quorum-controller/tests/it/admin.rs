@@ -7,11 +7,11 @@ use quorum_controller::request::{
 use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
 use releases::Release;
 
-use crate::support::active;
+use crate::support::active_env;
 
 /// The first error of a request, and the number of its records.
 fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    let mut env = active(Release::V4_4_0, 21);
+    let mut env = active_env(Release::V4_4_0, 21);
     let before = env.raft.records().len();
     env.submit(request);
     env.run().unwrap();
@@ -25,30 +25,30 @@ fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
 
 #[test]
 fn a_topic_or_resource_that_is_named_twice_is_refused() {
-    let topics = |times| {
+    let topics = |count| {
         ControllerRequest::CreateTopics(vec![
             NewTopic {
                 name: "a".to_owned(),
                 partitions: 1,
                 replication_factor: 1
             };
-            times
+            count
         ])
     };
-    let partitions = |times| {
+    let partitions = |count| {
         ControllerRequest::CreatePartitions(CreatePartitions::new(
-            vec![NewPartitions::new("a", 2, None); times],
+            vec![NewPartitions::new("a", 2, None); count],
             Execution::Apply,
         ))
     };
-    let configs = |times| {
+    let configs = |count| {
         let resource = ConfigResource {
             kind: ResourceKind::Broker,
             name: String::new(),
         };
         let change = ConfigChange::new("log.retention.ms", ConfigOperation::Delete, None);
         ControllerRequest::AlterConfigs(AlterConfigs::new(
-            vec![(resource, vec![change]); times],
+            vec![(resource, vec![change]); count],
             Execution::Apply,
         ))
     };

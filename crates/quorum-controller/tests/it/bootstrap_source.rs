@@ -1,4 +1,5 @@
-//! Tests the source of the bootstrap records, and the refusals, for each release.
+//! Tests where each release takes its bootstrap records from: `bootstrap.checkpoint` (the legacy file), the snapshot at offset 0
+//! (the zero checkpoint) or a default. Also tests the rejection of invalid records.
 
 use image::feature_record;
 use listener::Event;
@@ -9,7 +10,7 @@ use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
 
 use crate::support::{
-    TRANSACTION, TestEnv, activation_error, config, elr, legacy, version, zero_checkpoint,
+    BOOTSTRAP_TXN, TestEnv, activation_error, config, elr, legacy_file, version, zero_checkpoint,
 };
 
 #[test]
@@ -18,18 +19,22 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
         let mut env = TestEnv::new(release, vec![version(21)]);
         env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
         env.lead(1).unwrap();
-        assert_eq!(env.raft.names()[0], "BeginTransactionRecord", "{release}");
+        assert_eq!(
+            env.raft.record_names()[0],
+            "BeginTransactionRecord",
+            "{release}"
+        );
     }
 }
 
 #[test]
-fn metadata_in_the_zero_checkpoint_release_by_release() {
+fn use_of_zero_checkpoint_metadata_depends_on_the_release() {
     let records = [version(21), feature_record("transaction.version", 0)];
     // Up to 4.2 these records count as committed, so nothing is written.
     let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
     env.lead(1).unwrap();
-    assert_eq!(env.raft.names(), Vec::<&str>::new());
+    assert_eq!(env.raft.record_names(), Vec::<&str>::new());
     assert_eq!(
         env.controller.metadata_version().map(|version| version.0),
         Some(21)
@@ -37,7 +42,7 @@ fn metadata_in_the_zero_checkpoint_release_by_release() {
     // 4.3 ignores them.
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
     env.deliver(Event::LoadBootstrap(zero_checkpoint(&records)));
-    assert_eq!(env.controller.next_event_at(), None, "closed at once");
+    assert_eq!(env.controller.next_event_at(), None, "no event is queued");
     env.lead(1).unwrap();
     assert!(env.message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the file. The KIP-1170 drafts do the same, with a warning.
@@ -100,7 +105,11 @@ fn a_zero_checkpoint_without_a_version_is_fatal_in_4_4() {
 #[test]
 fn levels_are_refused_at_start_or_at_activation() {
     let at_start = |release: Release, level: i16| {
-        BootstrapMetadata::at_start(&release.rules(), Some(legacy(vec![version(level)])), None)
+        BootstrapMetadata::at_start(
+            &release.rules(),
+            Some(legacy_file(vec![version(level)])),
+            None,
+        )
     };
     // 3.9 checks the level immediately, and requires at least 3.3-IV0. 4.0.0 also checks it immediately, and requires
     // a known level.
@@ -160,7 +169,7 @@ fn an_unstable_level_is_fatal_on_replay() {
     );
     assert!(
         env.message().contains("4.5-IV0"),
-        "it was decided and said before"
+        "the activation is logged before the replay fails"
     );
 }
 
@@ -168,7 +177,7 @@ fn an_unstable_level_is_fatal_on_replay() {
 fn records_without_a_version_are_refused() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
         let refusal =
-            BootstrapMetadata::at_start(&release.rules(), Some(legacy(vec![elr()])), None);
+            BootstrapMetadata::at_start(&release.rules(), Some(legacy_file(vec![elr()])), None);
         assert!(matches!(
             refusal,
             Err(BootstrapRefusal::NoMetadataVersion { records: 1, .. })
@@ -178,24 +187,27 @@ fn records_without_a_version_are_refused() {
 
 #[test]
 fn without_a_file_there_is_a_default() {
-    let described = |release: Release, configured: Option<&str>| {
+    let default_source = |release: Release, configured: Option<&str>| {
         let bootstrap = BootstrapMetadata::at_start(&release.rules(), None, configured).unwrap();
         (bootstrap.source().described(), bootstrap.source().kind())
     };
     let configured = "the configured metadata.version 3.9-IV0".to_owned();
-    assert_eq!(described(Release::V3_9_2, None), (configured, "configured"));
+    assert_eq!(
+        default_source(Release::V3_9_2, None),
+        (configured, "configured")
+    );
     let configured = "the configured metadata.version 3.5-IV2".to_owned();
     assert_eq!(
-        described(Release::V3_9_2, Some("3.5")),
+        default_source(Release::V3_9_2, Some("3.5")),
         (configured, "configured")
     );
     let minimum = "the oldest metadata.version that may be, 3.3-IV0".to_owned();
     assert_eq!(
-        described(Release::V3_9_2, Some("3.0")),
+        default_source(Release::V3_9_2, Some("3.0")),
         (minimum, "configured")
     );
     assert_eq!(
-        described(Release::V4_4_0, None),
+        default_source(Release::V4_4_0, None),
         ("the release's default".to_owned(), "default")
     );
     let rules = Release::V4_4_0.rules();
@@ -206,5 +218,5 @@ fn without_a_file_there_is_a_default() {
     };
     env.lead(1).unwrap();
     assert_eq!(env.raft.records()[1].1, version(33));
-    assert_eq!(env.raft.names(), TRANSACTION);
+    assert_eq!(env.raft.record_names(), BOOTSTRAP_TXN);
 }

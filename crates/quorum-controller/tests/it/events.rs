@@ -1,4 +1,4 @@
-//! Tests the order of events: claims, renounces, commits, requests, periodic records and failures.
+//! Tests the order of events: leadership changes, commits, requests, periodic records and failures.
 
 use determinism::Time;
 use image::feature_record;
@@ -10,13 +10,13 @@ use quorum_controller::{
 use raft_log::batch::BatchBuilder;
 use records::feature::VersionRange;
 use records::metadata::{
-    AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, MetadataRecord,
-    RegisterBrokerRecord, VersionedRecord,
+    AbortTransactionRecord, EndTransactionRecord, MetadataRecord, RegisterBrokerRecord,
+    VersionedRecord,
 };
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active, checkpoint, config, version};
+use crate::support::{NODE, TestEnv, active_env, begin, checkpoint, config, version};
 
 fn registration() -> ControllerRequest {
     ControllerRequest::RegisterController(ControllerRegistration {
@@ -37,7 +37,7 @@ fn registration() -> ControllerRequest {
 }
 
 #[test]
-fn activation_runs_before_requests_that_wait_already() {
+fn activation_runs_before_queued_requests() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.lead(1);
     env.commit_all().unwrap();
@@ -52,12 +52,15 @@ fn activation_runs_before_requests_that_wait_already() {
             EventKind::Request(id)
         ]
     );
-    assert_eq!(env.raft.names().last(), Some(&"RegisterControllerRecord"));
+    assert_eq!(
+        env.raft.record_names().last(),
+        Some(&"RegisterControllerRecord")
+    );
 }
 
 #[test]
-fn an_answer_waits_for_the_commit() {
-    let mut env = active(Release::V4_4_0, 33);
+fn a_response_waits_for_the_commit() {
+    let mut env = active_env(Release::V4_4_0, 33);
     let id = env.submit(registration());
     env.run().unwrap();
     assert_eq!(env.controller.poll_reply(), None);
@@ -71,14 +74,14 @@ fn an_answer_waits_for_the_commit() {
     let MetadataRecord::RegisterController(record) = record.record else {
         panic!("{record:?}")
     };
-    assert!(!record.zk_migration_ready, "4.0 and later never are");
+    assert!(!record.zk_migration_ready, "4.0 and later clear the flag");
     assert_eq!(record.end_points[0].port, 9093);
     assert_eq!(record.features[0].max_supported_version, 33);
 }
 
 #[test]
 fn registration_requires_a_supporting_metadata_version() {
-    let mut env = active(Release::V4_4_0, 14);
+    let mut env = active_env(Release::V4_4_0, 14);
     env.submit(registration());
     env.run().unwrap();
     let outcome = env.controller.poll_reply().unwrap().outcome;
@@ -87,14 +90,14 @@ fn registration_requires_a_supporting_metadata_version() {
         "{outcome:?}"
     );
     assert!(env.controller.is_active() && env.controller.faults().is_empty());
-    let mut env = active(Release::V3_9_2, 21);
+    let mut env = active_env(Release::V3_9_2, 21);
     env.submit(registration());
     env.run().unwrap();
     let (_, record) = env.raft.records().pop().unwrap();
     let MetadataRecord::RegisterController(record) = record.record else {
         panic!("{record:?}")
     };
-    assert!(record.zk_migration_ready, "3.9 passes it on");
+    assert!(record.zk_migration_ready, "3.9 keeps the flag");
 }
 
 #[test]
@@ -114,13 +117,13 @@ fn a_standby_sends_callers_to_the_active_controller() {
 
 #[test]
 fn renouncing_fails_pending_requests_and_reverts_the_state() {
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     let committed = env.controller.image().clone();
     env.submit(registration());
     env.run().unwrap();
     assert_ne!(*env.controller.image(), committed);
     env.follow(2).unwrap();
-    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.raft.resigned_epochs, [1]);
     assert_eq!(*env.controller.image(), committed);
     assert!(!env.controller.is_active());
     let outcome = env.controller.poll_reply().unwrap().outcome;
@@ -130,7 +133,7 @@ fn renouncing_fails_pending_requests_and_reverts_the_state() {
 
 #[test]
 fn reelection_only_updates_the_claimed_epoch() {
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), 2);
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     assert_eq!(env.run().unwrap(), [EventKind::HandleLeaderChange]);
@@ -139,16 +142,16 @@ fn reelection_only_updates_the_claimed_epoch() {
 }
 
 #[test]
-fn control_batches_move_no_offset() {
-    let mut env = active(Release::V4_4_0, 33);
+fn control_batches_do_not_advance_the_committed_offset() {
+    let mut env = active_env(Release::V4_4_0, 33);
     let before = env.controller.offsets().last_committed_offset();
     env.raft.lead(1);
     env.commit_all().unwrap();
     assert_eq!(env.controller.offsets().last_committed_offset(), before);
     assert_eq!(
-        env.raft.closed.last(),
+        env.raft.closed_offsets.last(),
         Some(&(before + 2)),
-        "but the reader is closed"
+        "the reader is still closed"
     );
     env.follow(2).unwrap();
 }
@@ -157,10 +160,7 @@ fn control_batches_move_no_offset() {
 fn the_stable_offset_stays_before_an_open_transaction() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(
-        1,
-        &[VersionedRecord::new(0, BeginTransactionRecord::default())],
-    );
+    env.raft.replicate(1, &[begin()]);
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
     env.commit_all().unwrap();
     let offsets = env.controller.offsets();
@@ -198,7 +198,7 @@ fn a_half_committed_transaction_counts_as_stable_on_its_writer() {
         ..config()
     };
     let records = vec![version(33), feature_record("group.version", 1)];
-    let mut env = TestEnv::with(&Release::V4_4_0.rules(), config, records);
+    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
     env.lead(1).unwrap();
     env.commit(1).unwrap();
     assert_eq!(env.controller.offsets().last_stable_offset(), 3);
@@ -220,10 +220,7 @@ fn a_half_committed_transaction_counts_as_stable_on_its_writer() {
 fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
     env.raft.replicate(1, &[version(33)]);
-    env.raft.replicate(
-        1,
-        &[VersionedRecord::new(0, BeginTransactionRecord::default())],
-    );
+    env.raft.replicate(1, &[begin()]);
     env.commit_all().unwrap();
     let stable = env.controller.image().clone();
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
@@ -239,7 +236,7 @@ fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
     assert_eq!(
         env.controller.offsets().transaction_start_offset(),
         Some(1),
-        "not in the state"
+        "a revert keeps the transaction start offset"
     );
 }
 
@@ -269,15 +266,15 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
 }
 
 #[test]
-fn a_checkpoint_while_active_ends_the_process() {
-    let mut env = active(Release::V4_4_0, 33);
+fn loading_a_checkpoint_while_active_is_fatal() {
+    let mut env = active_env(Release::V4_4_0, 33);
     let reader = checkpoint(OffsetAndEpoch::new(9, 4), &[version(30)]);
     env.deliver(Event::LoadSnapshot(reader.clone()));
     assert!(matches!(
         env.run(),
         Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
     ));
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.deliver(Event::LoadBootstrap(reader));
     assert!(matches!(
         env.run(),
@@ -329,9 +326,9 @@ fn no_op_records_are_written_once_per_idle_interval() {
             max_idle_interval: Some(interval),
             ..config()
         };
-        let mut env = TestEnv::with(&release.rules(), config, vec![version(21)]);
+        let mut env = TestEnv::with_config(&release.rules(), config, vec![version(21)]);
         env.lead(1).unwrap();
-        let activation = env.raft.names().len();
+        let initial_count = env.raft.record_names().len();
         for round in 1..4 {
             let due = Time::from_millis(500 * round);
             assert_eq!(env.controller.next_event_at(), Some(due), "{release}");
@@ -341,12 +338,12 @@ fn no_op_records_are_written_once_per_idle_interval() {
                 [EventKind::Task(PeriodicTask::WriteNoOpRecord)]
             );
         }
-        assert_eq!(env.raft.names()[activation..], ["NoOpRecord"; 3]);
+        assert_eq!(env.raft.record_names()[initial_count..], ["NoOpRecord"; 3]);
         env.follow(2).unwrap();
         assert_eq!(
             env.controller.next_event_at(),
             None,
-            "a standby writes none"
+            "a standby writes no NoOpRecords"
         );
     }
 }
@@ -358,7 +355,8 @@ fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
         ..config()
     };
     for (level, due) in [(4, None), (5, Some(Time::from_millis(500)))] {
-        let mut env = TestEnv::with(&Release::V3_9_2.rules(), config(), vec![version(level)]);
+        let mut env =
+            TestEnv::with_config(&Release::V3_9_2.rules(), config(), vec![version(level)]);
         env.lead(1).unwrap();
         assert_eq!(env.controller.next_event_at(), due, "level {level}");
     }
@@ -366,7 +364,7 @@ fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
 
 #[test]
 fn a_failed_append_is_a_fault_and_a_failover() {
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::TooManyBatches { waiting: 10 });
     env.submit(registration());
     env.run().unwrap();
@@ -376,10 +374,13 @@ fn a_failed_append_is_a_fault_and_a_failover() {
     ));
     assert_eq!(env.controller.faults().len(), 1);
     assert_eq!(
-        (env.raft.resigned.as_slice(), env.controller.is_active()),
+        (
+            env.raft.resigned_epochs.as_slice(),
+            env.controller.is_active()
+        ),
         ([1].as_slice(), false)
     );
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 1 });
     env.submit(registration());
     env.run().unwrap();
@@ -395,7 +396,7 @@ fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
     let mut builder = BatchBuilder::data(9, 1, 0);
     builder.append_value(&[9, 9, 9]);
     let batches = vec![builder.finish()];
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.deliver(Event::Commit(CommittedBatches {
         base_offset: 9,
         batches,
@@ -403,13 +404,13 @@ fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
     }));
     env.run().unwrap();
     assert_eq!(env.controller.faults().len(), 1);
-    assert_eq!(env.raft.closed.last(), Some(&10));
-    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.raft.closed_offsets.last(), Some(&10));
+    assert_eq!(env.raft.resigned_epochs, [1]);
 }
 
 #[test]
 fn after_the_shutdown_began_callers_time_out() {
-    let mut env = active(Release::V4_4_0, 33);
+    let mut env = active_env(Release::V4_4_0, 33);
     env.deliver(Event::BeginShutdown);
     env.submit(registration());
     assert_eq!(
@@ -421,7 +422,7 @@ fn after_the_shutdown_began_callers_time_out() {
 }
 
 #[test]
-fn own_records_that_cannot_be_replayed_end_the_process() {
+fn a_replay_error_is_fatal_on_the_active_controller() {
     let mut env = TestEnv::new(
         Release::V4_4_0,
         vec![version(33), feature_record("group.version", 7)],
@@ -437,7 +438,7 @@ fn own_records_that_cannot_be_replayed_end_the_process() {
         ),
         "{fault}"
     );
-    // Records of every kind must change the state.
+    // A valid bootstrap record of another type is replayed.
     let broker = RegisterBrokerRecord {
         broker_id: 5,
         ..Default::default()

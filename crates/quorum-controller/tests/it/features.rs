@@ -9,7 +9,7 @@ use records::NodeId;
 use records::metadata::{BrokerFeature, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
 
-use crate::support::{NODE, TestEnv, active, config};
+use crate::support::{NODE, TestEnv, active_env, config};
 
 const UPDATED: Result<ControllerResponse, RequestError> = Ok(ControllerResponse::FeaturesUpdated);
 
@@ -30,7 +30,10 @@ fn update(
     env.submit(request);
     env.run().unwrap();
     env.commit_all().unwrap();
-    env.controller.poll_reply().expect("an answer").outcome
+    env.controller
+        .poll_reply()
+        .expect("the request has a reply")
+        .outcome
 }
 
 fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Result<ControllerResponse, RequestError> {
@@ -50,7 +53,7 @@ fn reason(outcome: Result<ControllerResponse, RequestError>) -> String {
 
 #[test]
 fn an_upgrade_is_written_and_takes_effect() {
-    let mut env = active(Release::V4_4_0, 25);
+    let mut env = active_env(Release::V4_4_0, 25);
     assert_eq!(upgrade(&mut env, "metadata.version", 33), UPDATED);
     assert_eq!(
         env.controller.metadata_version().map(|version| version.0),
@@ -58,33 +61,35 @@ fn an_upgrade_is_written_and_takes_effect() {
     );
     assert_eq!(upgrade(&mut env, "group.version", 1), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 1);
-    let off = [("group.version", 0, UpgradeType::SafeDowngrade)];
-    assert_eq!(update(&mut env, &off, Execution::Apply), UPDATED);
+    let downgrade = [("group.version", 0, UpgradeType::SafeDowngrade)];
+    assert_eq!(update(&mut env, &downgrade, Execution::Apply), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 0);
 }
 
 #[test]
 fn a_dry_run_writes_nothing() {
-    let mut env = active(Release::V4_4_0, 25);
-    let before = env.raft.names().len();
+    let mut env = active_env(Release::V4_4_0, 25);
+    let before = env.raft.record_names().len();
     let updates = [("metadata.version", 33, UpgradeType::Upgrade)];
     assert_eq!(update(&mut env, &updates, Execution::ValidateOnly), UPDATED);
-    assert_eq!(env.raft.names().len(), before);
+    assert_eq!(env.raft.record_names().len(), before);
 }
 
 #[test]
 fn invalid_updates_are_rejected() {
-    let mut env = active(Release::V4_4_0, 25);
+    let mut env = active_env(Release::V4_4_0, 25);
     assert!(
         reason(upgrade(&mut env, "metadata.version", 34)).contains("supports levels 7 to 33 only")
     );
     assert!(reason(upgrade(&mut env, "metadata.version", 20)).contains("asked for as one"));
-    let newer = [("metadata.version", 33, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut env, &newer, Execution::Apply)).contains("newer level"));
-    let lossy = [("metadata.version", 7, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut env, &lossy, Execution::Apply)).contains("might delete metadata"));
-    let lossy = [("metadata.version", 7, UpgradeType::UnsafeDowngrade)];
-    assert!(reason(update(&mut env, &lossy, Execution::Apply)).contains("not supported"));
+    let updates = [("metadata.version", 33, UpgradeType::SafeDowngrade)];
+    assert!(reason(update(&mut env, &updates, Execution::Apply)).contains("newer level"));
+    let downgrade = [("metadata.version", 7, UpgradeType::SafeDowngrade)];
+    assert!(
+        reason(update(&mut env, &downgrade, Execution::Apply)).contains("might delete metadata")
+    );
+    let downgrade = [("metadata.version", 7, UpgradeType::UnsafeDowngrade)];
+    assert!(reason(update(&mut env, &downgrade, Execution::Apply)).contains("not supported"));
     assert!(
         reason(upgrade(&mut env, "no.such.version", 1)).contains("does not support this feature")
     );
@@ -126,7 +131,7 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
         ..config()
     };
     let records = vec![feature_record("metadata.version", 25)];
-    let mut env = TestEnv::with(&Release::V4_4_0.rules(), config, records);
+    let mut env = TestEnv::with_config(&Release::V4_4_0.rules(), config, records);
     env.lead(1).unwrap();
     env.commit_all().unwrap();
     assert!(
@@ -141,34 +146,34 @@ fn one_invalid_update_fails_the_request_since_4_0() {
         ("metadata.version", 99, UpgradeType::Upgrade),
         ("kraft.version", 1, UpgradeType::Upgrade),
     ];
-    let mut env = active(Release::V3_9_2, 21);
+    let mut env = active_env(Release::V3_9_2, 21);
     let Ok(ControllerResponse::Features(results)) = update(&mut env, &updates, Execution::Apply)
     else {
-        panic!("an answer for each");
+        panic!("expected one result per feature");
     };
     assert!(results["metadata.version"].is_err() && results["kraft.version"].is_ok());
     assert_eq!(
         env.controller.image().features().level("kraft.version"),
         1,
-        "only pretended"
+        "3.9 only writes a feature record"
     );
-    let mut env = active(Release::V4_4_0, 25);
+    let mut env = active_env(Release::V4_4_0, 25);
     assert!(update(&mut env, &updates, Execution::Apply).is_err());
     assert_eq!(
         env.raft.kraft_version, 1,
-        "kraft.version came first, and raft has it"
+        "kraft.version is upgraded before the invalid update is checked"
     );
 }
 
 #[test]
 fn kraft_version_goes_through_raft_from_4_1_on() {
-    let mut env = active(Release::V4_1_2, 27);
+    let mut env = active_env(Release::V4_1_2, 27);
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(env.raft.kraft_version, 1);
-    assert_eq!(env.raft.names().last(), Some(&"NoOpRecord"));
-    let down = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut env, &down, Execution::Apply)).contains("cannot go down"));
-    let mut env = active(Release::V4_0_2, 25);
+    assert_eq!(env.raft.record_names().last(), Some(&"NoOpRecord"));
+    let downgrade = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
+    assert!(reason(update(&mut env, &downgrade, Execution::Apply)).contains("cannot go down"));
+    let mut env = active_env(Release::V4_0_2, 25);
     assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(
         env.raft.kraft_version, 0,
@@ -179,12 +184,12 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
 
 #[test]
 fn dependencies_are_checked_since_4_0() {
-    let mut env = active(Release::V4_4_0, 22);
+    let mut env = active_env(Release::V4_4_0, 22);
     let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
     assert!(reason(outcome).contains("depends on metadata.version level 23"));
-    let both = [
+    let updates = [
         ("metadata.version", 33, UpgradeType::Upgrade),
         ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),
     ];
-    assert_eq!(update(&mut env, &both, Execution::Apply), UPDATED);
+    assert_eq!(update(&mut env, &updates, Execution::Apply), UPDATED);
 }

@@ -53,18 +53,18 @@ fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Valu
         .iter()
         .find(|batch| batch["control"] == Value::Bool(false))?;
     let records = batch["records"].as_array()?;
-    let typed = |record: &Value| {
+    let type_and_data = |record: &Value| {
         (
             record["type"].as_str().unwrap().to_owned(),
             record["data"].clone(),
         )
     };
-    let all: Vec<_> = records.iter().map(typed).collect();
-    let bootstrap_records = all
+    let records: Vec<_> = records.iter().map(type_and_data).collect();
+    let bootstrap_records = records
         .iter()
         .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
         .count();
-    (bootstrap_records == count).then_some(all)
+    (bootstrap_records == count).then_some(records)
 }
 
 fn source(text: &str) -> BootstrapSource {
@@ -89,8 +89,8 @@ fn between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
 }
 
 #[test]
-fn activations_of_real_kafka() {
-    let mut checked: BTreeMap<String, usize> = BTreeMap::new();
+fn activations_match_recordings_of_real_kafka() {
+    let mut counts_by_release: BTreeMap<String, usize> = BTreeMap::new();
     for (name, recording) in recordings() {
         let phases = recording["phases"]
             .as_array()
@@ -100,11 +100,11 @@ fn activations_of_real_kafka() {
             let Some(line) = node["activation"][0].as_str() else {
                 continue;
             };
-            let logged = line.split_once("] ").unwrap().1;
-            if !logged.contains("appears to be empty") {
+            let log_message = line.split_once("] ").unwrap().1;
+            if !log_message.contains("appears to be empty") {
                 continue;
             }
-            let count: usize = between(logged, "Appending ", " bootstrap")
+            let count: usize = between(log_message, "Appending ", " bootstrap")
                 .unwrap()
                 .parse()
                 .unwrap();
@@ -120,11 +120,11 @@ fn activations_of_real_kafka() {
                 continue;
             };
             let release: Release = node["version"].as_str().unwrap().parse().unwrap();
-            let source = source(between(logged, "from bootstrap source '", "'").unwrap());
+            let source = source(between(log_message, "from bootstrap source '", "'").unwrap());
             let rules = release.rules();
             let bootstrap =
                 BootstrapMetadata::from_records(bootstrap_records.clone(), source).unwrap();
-            // Only this record shows the server's `min.insync.replicas`.
+            // Only the ConfigRecord shows the server's `min.insync.replicas`.
             let min_insync_replicas = committed
                 .iter()
                 .find(|(kind, _)| kind == "CONFIG_RECORD")
@@ -141,14 +141,14 @@ fn activations_of_real_kafka() {
             };
             env.lead(1).unwrap();
             let activation = &env.controller.activations()[0];
-            let transaction = logged.contains("in metadata transaction");
+            let transaction = log_message.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
             assert_eq!(activation.shape == Shape::MayBeSplit, transaction, "{name}");
-            let version = between(logged, "at metadata.version ", " from").unwrap();
+            let version = between(log_message, "at metadata.version ", " from").unwrap();
             assert_eq!(activation.metadata_version, version, "{name}");
             assert_eq!(
-                logged.contains("ZK migration state"),
+                log_message.contains("ZK migration state"),
                 activation.message.contains("ZooKeeper migration state"),
                 "{name}"
             );
@@ -165,11 +165,11 @@ fn activations_of_real_kafka() {
                     assert_eq!(config.value.as_deref(), data["value"].as_str(), "{name}");
                 }
             }
-            *checked.entry(release.to_string()).or_default() += 1;
+            *counts_by_release.entry(release.to_string()).or_default() += 1;
         }
     }
     assert!(
-        checked.len() >= 6 && checked.values().sum::<usize>() >= 150,
-        "{checked:?}"
+        counts_by_release.len() >= 6 && counts_by_release.values().sum::<usize>() >= 150,
+        "{counts_by_release:?}"
     );
 }

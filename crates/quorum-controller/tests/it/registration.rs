@@ -60,7 +60,7 @@ fn registration_record(incarnation: [u8; 16]) -> VersionedRecord {
 }
 
 #[test]
-fn registers_once_the_published_version_knows_registrations() {
+fn registers_once_the_metadata_version_supports_registration() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();
@@ -70,7 +70,11 @@ fn registers_once_the_published_version_knows_registrations() {
     manager.on_publication(&publication(release, &[version(15)]));
     assert!(!manager.is_settled());
     let request = manager.poll_request().unwrap();
-    assert_eq!(manager.poll_request(), None, "one at a time");
+    assert_eq!(
+        manager.poll_request(),
+        None,
+        "only one request is in flight"
+    );
     let names: Vec<_> = request
         .features
         .iter()
@@ -97,7 +101,7 @@ fn registers_once_the_published_version_knows_registrations() {
     ));
     assert!(
         manager.poll_request().is_some(),
-        "another incarnation is not this one"
+        "the registration of another incarnation does not count"
     );
     manager.on_reply(Time::ZERO, &Ok(ControllerResponse::Done));
     manager.on_publication(&publication(
@@ -109,7 +113,7 @@ fn registers_once_the_published_version_knows_registrations() {
 }
 
 #[test]
-fn waits_until_it_may_send() {
+fn sends_no_request_before_start() {
     let release = Release::V3_9_2;
     let mut manager = manager(release);
     manager.on_publication(&publication(release, &[version(21)]));

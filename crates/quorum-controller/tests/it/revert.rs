@@ -39,7 +39,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     proptest::collection::vec(step, 1..40)
 }
 
-/// A simple reader of batches: it buffers transactions, and ignores aborted ones.
+/// The reference model: applies all records in order, and rolls back aborted transactions.
 fn naive_replay(rules: &Rules, batches: &[Batch]) -> MetadataImage {
     let dialect = Dialect::of(rules);
     let mut image = MetadataImage::empty();
@@ -127,11 +127,11 @@ proptest! {
 
 /// With the bug RECORD-AFTER-CHECKPOINT, a revert loses the record at the end offset of the checkpoint.
 #[test]
-fn the_record_after_a_checkpoint_survives_a_renunciation_only_without_the_bug() {
-    let buggy = Release::V4_4_0.rules();
-    let fixed = buggy.without("RECORD-AFTER-CHECKPOINT").unwrap();
-    for (rules, level) in [(buggy, 0), (fixed, 1)] {
-        let mut env = TestEnv::with(&rules, config(), vec![version(33)]);
+fn a_revert_keeps_the_first_record_after_a_checkpoint_only_with_the_fix() {
+    let buggy_rules = Release::V4_4_0.rules();
+    let fixed_rules = buggy_rules.without("RECORD-AFTER-CHECKPOINT").unwrap();
+    for (rules, level) in [(buggy_rules, 0), (fixed_rules, 1)] {
+        let mut env = TestEnv::with_config(&rules, config(), vec![version(33)]);
         env.raft.replicate(1, &[version(33)]);
         env.raft.commit(1);
         let id = OffsetAndEpoch::new(1, 1);

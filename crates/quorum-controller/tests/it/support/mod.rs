@@ -1,4 +1,4 @@
-//! A raft client with its own log, and a controller that uses it.
+//! Test helpers: a fake Raft client with an in-memory log, and an environment that runs a controller on that client.
 
 use std::sync::Arc;
 
@@ -16,14 +16,14 @@ use quorum_controller::{
 use raft_log::batch::{Batch, BatchBuilder};
 use raft_log::checkpoint::{CheckpointWriter, KRaftRecords, snapshot_file_name};
 use records::control::{ControlRecord, LeaderChangeMessage};
-use records::metadata::VersionedRecord;
+use records::metadata::{BeginTransactionRecord, VersionedRecord};
 use records::{NodeId, OffsetAndEpoch};
 use releases::{Release, Rules};
 
 pub(crate) const NODE: NodeId = NodeId(1);
 pub(crate) const PATH: &str = "data/bootstrap.checkpoint";
 
-/// A raft client that leads when the test says so, stores all appends, and commits on request.
+/// A raft client that stores all appends. The test controls leadership and commits.
 #[derive(Clone, Debug)]
 pub(crate) struct FakeRaft {
     pub leader_and_epoch: LeaderAndEpoch,
@@ -32,9 +32,9 @@ pub(crate) struct FakeRaft {
     /// Number of batches that the controller has received.
     delivered: usize,
     /// The epoch of each `resign` call.
-    pub resigned: Vec<i32>,
+    pub resigned_epochs: Vec<i32>,
     /// The `next_offset` of each `close_reader` call.
-    pub closed: Vec<i64>,
+    pub closed_offsets: Vec<i64>,
     /// The next append fails with this error.
     pub next_append_error: Option<AppendError>,
     pub kraft_version: i16,
@@ -47,8 +47,8 @@ impl FakeRaft {
             log: Vec::new(),
             prepared: None,
             delivered: 0,
-            resigned: Vec::new(),
-            closed: Vec::new(),
+            resigned_epochs: Vec::new(),
+            closed_offsets: Vec::new(),
             next_append_error: None,
             kraft_version: 0,
         }
@@ -98,7 +98,7 @@ impl FakeRaft {
             .collect()
     }
 
-    pub(crate) fn names(&self) -> Vec<&'static str> {
+    pub(crate) fn record_names(&self) -> Vec<&'static str> {
         self.records()
             .iter()
             .map(|(_, record)| record.record.name())
@@ -108,11 +108,7 @@ impl FakeRaft {
 
 pub(crate) fn records_of(batch: &Batch) -> Vec<(i64, VersionedRecord)> {
     let records = batch.data_records().unwrap();
-    records
-        .into_iter()
-        .enumerate()
-        .map(|(i, r)| (batch.base_offset() + i as i64, r))
-        .collect()
+    (batch.base_offset()..).zip(records).collect()
 }
 
 pub(crate) fn data_batch(base_offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batch {
@@ -157,7 +153,7 @@ impl RaftClient for FakeRaft {
         Ok(())
     }
     fn resign(&mut self, epoch: i32) -> Result<(), ResignError> {
-        self.resigned.push(epoch);
+        self.resigned_epochs.push(epoch);
         Ok(())
     }
     fn log_end_offset(&self) -> i64 {
@@ -188,7 +184,7 @@ impl RaftClient for FakeRaft {
         vec![NODE]
     }
     fn close_reader(&mut self, _listener: ListenerId, next_offset: i64) {
-        self.closed.push(next_offset);
+        self.closed_offsets.push(next_offset);
     }
 }
 
@@ -208,7 +204,7 @@ pub(crate) fn config() -> ControllerConfig {
     }
 }
 
-pub(crate) fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
+pub(crate) fn legacy_file(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     LegacyBootstrap {
         path: PATH.to_owned(),
         records,
@@ -219,19 +215,23 @@ pub(crate) fn version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
 }
 
+pub(crate) fn begin() -> VersionedRecord {
+    VersionedRecord::new(0, BeginTransactionRecord::default())
+}
+
 pub(crate) fn elr() -> VersionedRecord {
     feature_record("eligible.leader.replicas.version", 1)
 }
 
 /// The record names of a minimal bootstrap transaction.
-pub(crate) const TRANSACTION: [&str; 3] = [
+pub(crate) const BOOTSTRAP_TXN: [&str; 3] = [
     "BeginTransactionRecord",
     "FeatureLevelRecord",
     "EndTransactionRecord",
 ];
 
 /// An active controller whose bootstrap at this metadata.version level is committed.
-pub(crate) fn active(release: Release, level: i16) -> TestEnv {
+pub(crate) fn active_env(release: Release, level: i16) -> TestEnv {
     let mut env = TestEnv::new(release, vec![version(level)]);
     env.lead(1).unwrap();
     env.commit_all().unwrap();
@@ -248,15 +248,16 @@ pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationRefusal {
 impl TestEnv {
     /// A controller with the bootstrap records of a legacy file.
     pub(crate) fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
-        Self::with(&release.rules(), config(), records)
+        Self::with_config(&release.rules(), config(), records)
     }
 
-    pub(crate) fn with(
+    pub(crate) fn with_config(
         rules: &Rules,
         config: ControllerConfig,
         records: Vec<VersionedRecord>,
     ) -> Self {
-        let bootstrap = BootstrapMetadata::at_start(rules, Some(legacy(records)), None).unwrap();
+        let bootstrap =
+            BootstrapMetadata::at_start(rules, Some(legacy_file(records)), None).unwrap();
         let controller = Controller::new(config, rules.clone(), bootstrap);
         TestEnv {
             controller,

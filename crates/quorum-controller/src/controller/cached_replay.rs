@@ -38,7 +38,7 @@ impl Controller {
     ) -> CommitOutcome {
         while let Some((count, bytes)) = self.cache.shared_prefix(batches) {
             let (shared, rest) = batches.split_at(count);
-            if let Err(fault) = self.cached(&bytes, (), |controller| {
+            if let Err(fault) = self.replay_cached(&bytes, (), |controller| {
                 controller.commit_batches(now, shared)
             })? {
                 return Ok(Err(fault));
@@ -58,9 +58,9 @@ impl Controller {
     ) -> Result<(), FatalFault> {
         let files = self
             .cache
-            .begins_with(&reader.bytes)
+            .can_bulk_load(&reader.bytes)
             .then(|| self.cache.files().clone());
-        self.cached(
+        self.replay_cached(
             &reader.bytes,
             (reader.snapshot_id, reader.file.clone()),
             |controller| {
@@ -84,11 +84,11 @@ impl Controller {
         let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
         let hash = self.rules.replication.partition_hash;
         // Only the tables with partitions as keys differ between releases.
-        let common = files.cached(&reader.bytes, (), || {
+        let base_state = files.cached(&reader.bytes, (), || {
             ControlState::from_topics_and_acls(&decoded)
         });
         let state = files.cached(&reader.bytes, hash, || {
-            common.with_partition_tables(&decoded, hash)
+            base_state.with_partition_tables(&decoded, hash)
         });
         self.offsets.begin_load_snapshot(reader.snapshot_id).ok()?;
         self.offsets.state_mut().clone_from(&state);
@@ -103,9 +103,14 @@ impl Controller {
         Some(self)
     }
 
-    /// Runs `replay`, or takes its effects from the cache. The key lists all that the replay of a standby reads, and the value all
-    /// that it writes.
-    fn cached<K, V>(&mut self, bytes: &Bytes, input: K, replay: impl FnOnce(&mut Self) -> V) -> V
+    /// Runs `replay`, or takes its effects from the cache. The cache key must contain every setting that a standby reads during
+    /// replay, and the cached value every field that the standby changes.
+    fn replay_cached<K, V>(
+        &mut self,
+        bytes: &Bytes,
+        input: K,
+        replay: impl FnOnce(&mut Self) -> V,
+    ) -> V
     where
         K: PartialEq + Send + Sync + 'static,
         V: Clone + Send + Sync + 'static,
@@ -212,14 +217,14 @@ mod tests {
                 .bulk_load(Time::ZERO, &reader, &files)
                 .unwrap();
             replayed.replay_snapshot(Time::ZERO, &reader).unwrap();
-            let [found, expected] = [&decoded, &replayed].map(|controller| {
+            let [actual, expected] = [&decoded, &replayed].map(|controller| {
                 let state = controller.offsets.state();
                 let broker_indexes = |id| {
                     (
-                        state.in_sync.partitions(id),
-                        state.in_sync.leads(id),
-                        state.eligible.partitions(id),
-                        state.in_directory(directory(id)),
+                        state.isr_index.partitions(id),
+                        state.isr_index.has_leaderships(id),
+                        state.elr_index.partitions(id),
+                        state.partitions_in_directory(directory(id)),
                     )
                 };
                 (
@@ -230,7 +235,7 @@ mod tests {
                     [-1, 1, 2, 3, 4, 5].map(broker_indexes),
                 )
             });
-            assert_eq!(found, expected);
+            assert_eq!(actual, expected);
         }
     }
 }
