@@ -1,6 +1,6 @@
 //! The controller's RPCs: the kafka-protocol crate reads the same bytes, and typed requests round-trip.
 
-use kafka_protocol::messages as theirs;
+use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::Encodable;
 use protocol::controller::*;
 use protocol::wire::controller_rpc::*;
@@ -15,7 +15,7 @@ use crate::library::{Reencode, reencoder};
 fn reference_codec(api: ControllerApi, side: Side) -> Option<Reencode> {
     macro_rules! pairs {
         ($($api:ident: $request:ident, $response:ident;)*) => {
-            match api { $(ControllerApi::$api => Some(reencoder::<theirs::$request, theirs::$response>(side)),)* _ => None }
+            match api { $(ControllerApi::$api => Some(reencoder::<reference::$request, reference::$response>(side)),)* _ => None }
         };
     }
     pairs! {
@@ -41,7 +41,7 @@ fn reference_codec(api: ControllerApi, side: Side) -> Option<Reencode> {
 
 pub(crate) fn requests() -> Vec<ControllerRequest> {
     let (id, name) = (Uuid::from_bytes([7; 16]), || "orders".to_owned());
-    let in_sync = IsrChange {
+    let isr_change = IsrChange {
         partition: 1,
         leader_epoch: 2,
         partition_epoch: 3,
@@ -77,7 +77,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
             topics: vec![AlteredTopic {
                 name: String::new(),
                 id,
-                partitions: vec![in_sync],
+                partitions: vec![isr_change],
             }],
         }),
         ControllerRequest::UpdateFeatures(UpdateFeatures {
@@ -124,7 +124,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
 }
 
 /// One request for each variant that [`requests`] lacks.
-pub(crate) fn content_requests() -> Vec<ControllerRequest> {
+pub(crate) fn additional_requests() -> Vec<ControllerRequest> {
     let text = |text: &str| text.to_owned();
     let dry_run = Execution::ValidateOnly;
     let mut topic = ConfiguredTopic::new(NewTopic {
@@ -182,16 +182,16 @@ fn alter_configs(operations: &[ConfigOperation]) -> ControllerRequest {
 
 #[test]
 fn debug_output_has_no_passwords() {
-    let shown = format!("{:?}", content_requests());
-    assert!(shown.contains("ScramUpsertion") && shown.contains("ConfigChange"));
+    let debug_output = format!("{:?}", additional_requests());
+    assert!(debug_output.contains("ScramUpsertion") && debug_output.contains("ConfigChange"));
     assert!(
-        !shown.contains("hunter2") && !shown.contains("salt"),
-        "{shown}"
+        !debug_output.contains("hunter2") && !debug_output.contains("salt"),
+        "{debug_output}"
     );
 }
 
 #[test]
-fn a_request_keeps_its_form_in_transit() {
+fn a_round_trip_preserves_the_request_variant() {
     let rules = Release::V4_4_0.rules();
     let shorthands = requests()
         .into_iter()
@@ -201,14 +201,14 @@ fn a_request_keeps_its_form_in_transit() {
         .map(Box::new)
     {
         let payload = protocol::payload::Payload::Controller { number: 1, request };
-        let read = protocol::transit::through_bytes(payload.clone(), &rules, &rules);
-        assert_eq!(read, Ok(payload));
+        let decoded = protocol::transit::through_bytes(payload.clone(), &rules, &rules);
+        assert_eq!(decoded, Ok(payload));
     }
 }
 
 #[test]
 fn requests_round_trip_and_match_kafka_protocol() {
-    let requests = [requests(), content_requests()].concat();
+    let requests = [requests(), additional_requests()].concat();
     let apis: Vec<_> = requests.iter().filter_map(ControllerApi::of).collect();
     assert_eq!(apis.len(), requests.len());
     assert!(ControllerApi::ALL.iter().all(|api| apis.contains(api)));
@@ -225,8 +225,8 @@ fn requests_round_trip_and_match_kafka_protocol() {
                 continue;
             };
             let bytes = wire::encode(&Message::Controller(form.clone()), version).unwrap();
-            let read = wire::decode(Api::from(api).request(), version, &bytes);
-            assert_eq!(read, Ok(Message::Controller(form.clone())));
+            let decoded = wire::decode(Api::from(api).request(), version, &bytes);
+            assert_eq!(decoded, Ok(Message::Controller(form.clone())));
             if version == newest {
                 let general = request.general_form().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
@@ -248,9 +248,9 @@ fn assert_round_trip(api: ControllerApi, response: &impl Encodable) {
     for version in controller_api_versions(Line::V4_1, api as i16).unwrap() {
         let mut bytes = Vec::new();
         response.encode(&mut bytes, version).unwrap();
-        let read = wire::decode(Api::from(api).response(), version, &bytes.clone().into());
+        let decoded = wire::decode(Api::from(api).response(), version, &bytes.clone().into());
         assert_eq!(
-            wire::encode(&read.unwrap(), version).unwrap(),
+            wire::encode(&decoded.unwrap(), version).unwrap(),
             bytes,
             "{api:?} {version}"
         );
@@ -259,7 +259,7 @@ fn assert_round_trip(api: ControllerApi, response: &impl Encodable) {
 
 #[test]
 fn acl_partition_quota_and_scram_responses_round_trip() {
-    use theirs::{
+    use reference::{
         alter_client_quotas_response as quotas, alter_user_scram_credentials_response as scram,
         create_acls_response as created, create_partitions_response as partitions,
         delete_acls_response as deleted,
@@ -267,59 +267,59 @@ fn acl_partition_quota_and_scram_responses_round_trip() {
     let results = vec![created::AclCreationResult::default()];
     assert_round_trip(
         ControllerApi::CreateAcls,
-        &theirs::CreateAclsResponse::default().with_results(results),
+        &reference::CreateAclsResponse::default().with_results(results),
     );
     let filter = deleted::DeleteAclsFilterResult::default()
         .with_matching_acls(vec![deleted::DeleteAclsMatchingAcl::default()]);
     assert_round_trip(
         ControllerApi::DeleteAcls,
-        &theirs::DeleteAclsResponse::default().with_filter_results(vec![filter]),
+        &reference::DeleteAclsResponse::default().with_filter_results(vec![filter]),
     );
     let results = vec![partitions::CreatePartitionsTopicResult::default()];
     assert_round_trip(
         ControllerApi::CreatePartitions,
-        &theirs::CreatePartitionsResponse::default().with_results(results),
+        &reference::CreatePartitionsResponse::default().with_results(results),
     );
     let entry = quotas::EntryData::default().with_entity(vec![quotas::EntityData::default()]);
     assert_round_trip(
         ControllerApi::AlterClientQuotas,
-        &theirs::AlterClientQuotasResponse::default().with_entries(vec![entry]),
+        &reference::AlterClientQuotasResponse::default().with_entries(vec![entry]),
     );
     let results = vec![scram::AlterUserScramCredentialsResult::default()];
     assert_round_trip(
         ControllerApi::AlterUserScramCredentials,
-        &theirs::AlterUserScramCredentialsResponse::default().with_results(results),
+        &reference::AlterUserScramCredentialsResponse::default().with_results(results),
     );
 }
 
-/// The library writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
+/// The kafka-protocol crate writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
 #[test]
 fn topic_config_and_election_responses_round_trip() {
-    use theirs::{
+    use reference::{
         alter_partition_reassignments_response as moved, elect_leaders_response as elected,
     };
-    let deleted = theirs::delete_topics_response::DeletableTopicResult::default();
+    let deleted = reference::delete_topics_response::DeletableTopicResult::default();
     assert_round_trip(
         ControllerApi::DeleteTopics,
-        &theirs::DeleteTopicsResponse::default().with_responses(vec![deleted]),
+        &reference::DeleteTopicsResponse::default().with_responses(vec![deleted]),
     );
     let altered =
-        theirs::incremental_alter_configs_response::AlterConfigsResourceResponse::default();
+        reference::incremental_alter_configs_response::AlterConfigsResourceResponse::default();
     assert_round_trip(
         ControllerApi::IncrementalAlterConfigs,
-        &theirs::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]),
+        &reference::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]),
     );
     let topic = elected::ReplicaElectionResult::default()
         .with_partition_result(vec![elected::PartitionResult::default()]);
     assert_round_trip(
         ControllerApi::ElectLeaders,
-        &theirs::ElectLeadersResponse::default().with_replica_election_results(vec![topic]),
+        &reference::ElectLeadersResponse::default().with_replica_election_results(vec![topic]),
     );
     let topic = moved::ReassignableTopicResponse::default()
         .with_partitions(vec![moved::ReassignablePartitionResponse::default()]);
     assert_round_trip(
         ControllerApi::AlterPartitionReassignments,
-        &theirs::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]),
+        &reference::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]),
     );
 }
 
@@ -332,8 +332,8 @@ fn content_that_the_model_lacks_is_an_error() {
             .is_ok()
     );
     form.rack = Some("a".to_owned());
-    let read = ControllerMessage::BrokerRegistrationRequest(form).into_request();
-    assert_eq!(read.unwrap_err().0, "a rack");
+    let decoded = ControllerMessage::BrokerRegistrationRequest(form).into_request();
+    assert_eq!(decoded.unwrap_err().0, "a rack");
 }
 
 #[test]

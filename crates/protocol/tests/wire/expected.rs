@@ -51,10 +51,10 @@ fn node_3() -> NodeEndpoint {
 /// The newest recording of a sample.
 fn decode_sample(kind: &str, name: &str) -> Message {
     let all = recorded::all().into_iter();
-    let found = all.filter(|r| r.kind.to_string() == kind && r.name == name && r.written.is_ok());
-    let newest = found.max_by_key(|r| r.version);
+    let samples = all.filter(|r| r.kind.to_string() == kind && r.name == name && r.encoded.is_ok());
+    let newest = samples.max_by_key(|r| r.version);
     let newest = newest.unwrap_or_else(|| panic!("{kind} \"{name}\" is not recorded"));
-    let (_, bytes, _) = newest.written.expect("filtered");
+    let (_, bytes, _) = newest.encoded.expect("filtered");
     wire::decode(newest.kind, newest.version, &bytes).unwrap()
 }
 

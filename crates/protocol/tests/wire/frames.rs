@@ -1,4 +1,4 @@
-//! Headers and sizes.
+//! Tests frame headers and size prefixes.
 
 use bytes::{Bytes, BytesMut};
 use protocol::message::{ApiKey, ApiVersionsResponse, Errors, Request, Response};
@@ -21,7 +21,7 @@ fn request() -> Frame<RequestHeader> {
 }
 
 #[test]
-fn frames_come_out_whole_and_one_by_one() {
+fn frames_are_reassembled_from_single_bytes() {
     let frame = request().encode().unwrap();
     let both = [&frame[..], &frame[..]].concat();
     let limit = FrameLimit::default();
@@ -39,7 +39,7 @@ fn frames_come_out_whole_and_one_by_one() {
 }
 
 #[test]
-fn a_frame_over_the_limit_is_refused_at_its_size() {
+fn an_oversized_frame_is_rejected_by_its_size_prefix() {
     let limit = FrameLimit(1000);
     assert_eq!(limit.check([0, 0, 3, 0xe8]), Ok(1000));
     let error = limit.check([0, 0, 3, 0xe9]).unwrap_err();
@@ -97,8 +97,8 @@ fn the_header_of_api_versions_has_no_tagged_fields() {
         bytes[..],
         [0, 0, 0, 12, 0, 0, 0, 1, 0, 35, 1, 0, 0, 0, 0, 0]
     );
-    let read = Frame::<ResponseHeader>::decode(api, 4, &bytes.slice(4..));
-    assert_eq!(read.unwrap(), frame);
+    let decoded = Frame::<ResponseHeader>::decode(api, 4, &bytes.slice(4..));
+    assert_eq!(decoded.unwrap(), frame);
 }
 
 #[test]

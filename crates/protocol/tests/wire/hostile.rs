@@ -17,7 +17,7 @@ const MAX_PER_BYTE: u64 = 40;
 const FIXED_OVERHEAD: u64 = 4096;
 
 /// Decodes a message and checks the allocated memory.
-fn read(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
+fn decode_bounded(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
     let limit = FIXED_OVERHEAD + MAX_PER_BYTE * bytes.len() as u64;
@@ -38,7 +38,7 @@ fn read(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError>
 fn samples() -> Vec<(Kind, i16, Bytes)> {
     let mut samples: Vec<(Kind, i16, Bytes)> = Vec::new();
     for recorded in recorded::all() {
-        let Ok((_, bytes, _)) = recorded.written else {
+        let Ok((_, bytes, _)) = recorded.encoded else {
             continue;
         };
         let (kind, version) = (recorded.kind, recorded.version);
@@ -52,7 +52,7 @@ fn samples() -> Vec<(Kind, i16, Bytes)> {
 }
 
 #[test]
-fn memory_is_counted() {
+fn the_allocation_counter_is_active() {
     let info = allocation_counter::measure(|| drop(Vec::<u8>::with_capacity(100_000)));
     assert!(info.bytes_max >= 100_000);
 }
@@ -60,9 +60,9 @@ fn memory_is_counted() {
 #[test]
 fn truncated_messages_are_rejected() {
     for (kind, version, bytes) in samples() {
-        read(kind, version, &bytes).unwrap();
+        decode_bounded(kind, version, &bytes).unwrap();
         for len in 0..bytes.len() {
-            let error = read(kind, version, &bytes.slice(..len)).unwrap_err();
+            let error = decode_bounded(kind, version, &bytes.slice(..len)).unwrap_err();
             // Most errors are at the end of the bytes. A count may also be too large for the bytes that follow.
             assert!(
                 matches!(
@@ -79,7 +79,7 @@ fn truncated_messages_are_rejected() {
 fn trailing_bytes_are_rejected() {
     for (kind, version, bytes) in samples() {
         let longer = Bytes::from([&bytes[..], &[0]].concat());
-        let error = read(kind, version, &longer).unwrap_err();
+        let error = decode_bounded(kind, version, &longer).unwrap_err();
         let DecodeError::Malformed(records::DecodeError::TrailingBytes {
             position, found, ..
         }) = error
@@ -98,7 +98,7 @@ fn mutated_bytes_do_not_panic() {
                 let mut changed = bytes.to_vec();
                 changed[at] = value;
                 // The changed bytes may still be a valid message.
-                let _ = read(kind, version, &changed.into());
+                let _ = decode_bounded(kind, version, &changed.into());
             }
         }
     }
@@ -118,7 +118,7 @@ fn huge_lengths_do_not_allocate() {
         for at in 0..bytes.len() {
             for length in lengths {
                 let crafted = [&bytes[..at], length, &bytes[at + 1..]].concat();
-                let _ = read(kind, version, &crafted.into());
+                let _ = decode_bounded(kind, version, &crafted.into());
             }
         }
     }
@@ -132,7 +132,7 @@ fn random_bytes_do_not_panic() {
             // Small values often make plausible lengths.
             let byte = prop_oneof![3 => 0..6_u8, 1 => any::<u8>()];
             let result = runner.run(&vec(byte, 0..200), |bytes| {
-                let _ = read(kind, version, &bytes.into());
+                let _ = decode_bounded(kind, version, &bytes.into());
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
@@ -149,7 +149,7 @@ fn many_small_elements_are_bounded() {
     bytes.extend([1, 1, 0, 0, 0].repeat(20_000));
     bytes.push(0);
     let api = protocol::wire::Api::from(protocol::message::ApiKey::EndQuorumEpoch);
-    let error = read(api.request(), 1, &bytes.into()).unwrap_err();
+    let error = decode_bounded(api.request(), 1, &bytes.into()).unwrap_err();
     assert_eq!(
         error.to_string(),
         "EndQuorumEpochRequest.topics: expected one element, found 0"
@@ -176,7 +176,7 @@ fn random_frames_do_not_panic() {
 fn errors_include_the_position() {
     let api = protocol::wire::Api::from(protocol::message::ApiKey::Vote);
     let error_text = |bytes: &'static [u8]| {
-        let error = read(api.request(), 0, &Bytes::from_static(bytes));
+        let error = decode_bounded(api.request(), 0, &Bytes::from_static(bytes));
         error.unwrap_err().to_string()
     };
     assert_eq!(

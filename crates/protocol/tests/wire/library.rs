@@ -1,25 +1,27 @@
 //! Compares the encoding with the kafka-protocol crate, which was generated from Kafka's message definitions. That
-//! crate must read all bytes, and must write the same bytes again. Decoding them must give the original message.
+//! crate must read all bytes, and must write the same bytes again. Decoding them must give the original message,
+//! except for fields that the version lacks.
 
 use bytes::Bytes;
-use kafka_protocol::messages as theirs;
+use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::{Decodable, Encodable};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 use protocol::message::ApiKey;
 use protocol::wire::{self, Api, EncodeError, Kind, Side};
 
+use crate::round_trips::{downgraded, is_unrepresentable};
 use crate::{strategies, versions};
 
-/// Decodes bytes with the crate and encodes the result with it.
+/// Decodes bytes and encodes them again, both with kafka-protocol.
 fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Bytes, String> {
-    let read = T::decode(&mut bytes, version).map_err(|error| error.to_string())?;
+    let decoded = T::decode(&mut bytes, version).map_err(|error| error.to_string())?;
     if !bytes.is_empty() {
         return Err(format!("{} bytes are left", bytes.len()));
     }
     let mut out = Vec::new();
-    let written = read.encode(&mut out, version);
-    written.map_err(|error| error.to_string())?;
+    let encoded = decoded.encode(&mut out, version);
+    encoded.map_err(|error| error.to_string())?;
     Ok(out.into())
 }
 
@@ -37,40 +39,42 @@ pub(crate) fn reencoder<Req: Decodable + Encodable, Resp: Decodable + Encodable>
 fn reference_codec(kind: Kind) -> Reencode {
     let Api::Raft(api) = kind.api else {
         return reencoder::<
-            theirs::ControllerRegistrationRequest,
-            theirs::ControllerRegistrationResponse,
+            reference::ControllerRegistrationRequest,
+            reference::ControllerRegistrationResponse,
         >(kind.side);
     };
     let for_side = match api {
-        ApiKey::Fetch => reencoder::<theirs::FetchRequest, theirs::FetchResponse>,
-        ApiKey::ApiVersions => reencoder::<theirs::ApiVersionsRequest, theirs::ApiVersionsResponse>,
-        ApiKey::Vote => reencoder::<theirs::VoteRequest, theirs::VoteResponse>,
+        ApiKey::Fetch => reencoder::<reference::FetchRequest, reference::FetchResponse>,
+        ApiKey::ApiVersions => {
+            reencoder::<reference::ApiVersionsRequest, reference::ApiVersionsResponse>
+        }
+        ApiKey::Vote => reencoder::<reference::VoteRequest, reference::VoteResponse>,
         ApiKey::BeginQuorumEpoch => {
-            reencoder::<theirs::BeginQuorumEpochRequest, theirs::BeginQuorumEpochResponse>
+            reencoder::<reference::BeginQuorumEpochRequest, reference::BeginQuorumEpochResponse>
         }
         ApiKey::EndQuorumEpoch => {
-            reencoder::<theirs::EndQuorumEpochRequest, theirs::EndQuorumEpochResponse>
+            reencoder::<reference::EndQuorumEpochRequest, reference::EndQuorumEpochResponse>
         }
         ApiKey::DescribeQuorum => {
-            reencoder::<theirs::DescribeQuorumRequest, theirs::DescribeQuorumResponse>
+            reencoder::<reference::DescribeQuorumRequest, reference::DescribeQuorumResponse>
         }
         ApiKey::FetchSnapshot => {
-            reencoder::<theirs::FetchSnapshotRequest, theirs::FetchSnapshotResponse>
+            reencoder::<reference::FetchSnapshotRequest, reference::FetchSnapshotResponse>
         }
         ApiKey::AddRaftVoter => {
-            reencoder::<theirs::AddRaftVoterRequest, theirs::AddRaftVoterResponse>
+            reencoder::<reference::AddRaftVoterRequest, reference::AddRaftVoterResponse>
         }
         ApiKey::RemoveRaftVoter => {
-            reencoder::<theirs::RemoveRaftVoterRequest, theirs::RemoveRaftVoterResponse>
+            reencoder::<reference::RemoveRaftVoterRequest, reference::RemoveRaftVoterResponse>
         }
         ApiKey::UpdateRaftVoter => {
-            reencoder::<theirs::UpdateRaftVoterRequest, theirs::UpdateRaftVoterResponse>
+            reencoder::<reference::UpdateRaftVoterRequest, reference::UpdateRaftVoterResponse>
         }
     };
     for_side(kind.side)
 }
 
-/// The crate has no versions before Fetch 4, and ends at `AddRaftVoter` 0 and `ApiVersions` 4. The module `recorded`
+/// kafka-protocol has no versions before Fetch 4, and ends at `AddRaftVoter` 0 and `ApiVersions` 4. The module `recorded`
 /// compares the missing versions with Kafka's own bytes.
 fn is_supported_by_reference(api: Api, version: i16) -> bool {
     match api {
@@ -82,8 +86,8 @@ fn is_supported_by_reference(api: Api, version: i16) -> bool {
 }
 
 #[test]
-fn the_library_reads_and_writes_the_same_bytes() {
-    let mut compared = 0;
+fn kafka_protocol_reencodes_to_the_same_bytes() {
+    let mut comparison_count = 0;
     for kind in strategies::kinds() {
         for version in versions::supported(kind.api)
             .filter(|version| is_supported_by_reference(kind.api, *version))
@@ -91,18 +95,20 @@ fn the_library_reads_and_writes_the_same_bytes() {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
             let result = runner.run(&strategies::message(kind), |message| {
                 let bytes = match wire::encode(&message, version) {
-                    Err(EncodeError::Unsupported(_)) => return Ok(()),
+                    Err(EncodeError::Unsupported(_)) if is_unrepresentable(&message, version) => {
+                        return Ok(());
+                    }
                     bytes => bytes.map_err(|error| TestCaseError::fail(error.to_string()))?,
                 };
-                let reencode = reference_codec(kind)(bytes.clone(), version);
-                prop_assert_eq!(reencode.as_ref(), Ok(&bytes));
-                let read = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(wire::decode(kind, version, &reencode.unwrap()), read);
+                let reencoded = reference_codec(kind)(bytes.clone(), version);
+                prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
+                let decoded = wire::decode(kind, version, &bytes);
+                prop_assert_eq!(decoded, Ok(downgraded(&message, version)));
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
-            compared += 1;
+            comparison_count += 1;
         }
     }
-    assert!(compared > 60, "only {compared} kinds and versions");
+    assert_eq!(comparison_count, 72, "36 API versions, in both directions");
 }

@@ -1,7 +1,7 @@
 //! Tests the wire encoding against bytes recorded from Kafka and the schemas in `tests/facts`, with round trips, and
 //! with malformed input.
 
-#![allow(clippy::unwrap_used, reason = "tests end at what does not work")]
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod controller;
 mod expected;

@@ -17,28 +17,28 @@ use serde_json::Value;
 use crate::json;
 
 /// A line of the recording.
-pub(crate) struct Recorded {
+pub(crate) struct Sample {
     pub kind: Kind,
     pub version: i16,
     pub name: String,
     pub releases: Vec<String>,
     /// The header, the message and Kafka's JSON; or Kafka's error if the version cannot represent the message.
-    pub written: Result<(Bytes, Bytes, Value), String>,
+    pub encoded: Result<(Bytes, Bytes, Value), String>,
 }
 
-impl Recorded {
+impl Sample {
     /// The name of this line in the message of a failing test.
     pub(crate) fn label(&self) -> String {
         format!("{} {} \"{}\"", self.kind, self.version, self.name)
     }
 }
 
-pub(crate) fn all() -> Vec<Recorded> {
+pub(crate) fn all() -> Vec<Sample> {
     let lines = include_str!("../fixtures/wire/recorded.jsonl").lines();
     lines.map(recorded).collect()
 }
 
-fn recorded(line: &str) -> Recorded {
+fn recorded(line: &str) -> Sample {
     let line: Value = serde_json::from_str(line).unwrap();
     let text = |field: &str| line[field].as_str().unwrap_or_else(|| panic!("{field}"));
     let api = Api::all().find(|api| api.name() == text("api")).unwrap();
@@ -46,7 +46,7 @@ fn recorded(line: &str) -> Recorded {
         "request" => api.request(),
         _ => api.response(),
     };
-    let written = match line["refused"].as_str() {
+    let encoded = match line["refused"].as_str() {
         Some(reason) => Err(reason.to_owned()),
         None => Ok((
             unhex(text("header")),
@@ -55,12 +55,12 @@ fn recorded(line: &str) -> Recorded {
         )),
     };
     let releases = line["releases"].as_array().unwrap().iter();
-    Recorded {
+    Sample {
         kind,
         version: line["version"].as_i64().unwrap() as i16,
         name: text("name").to_owned(),
         releases: releases.map(|r| r.as_str().unwrap().to_owned()).collect(),
-        written,
+        encoded,
     }
 }
 
@@ -74,7 +74,7 @@ fn unhex(text: &str) -> Bytes {
 fn recorded_bytes_round_trip() {
     let mut count = 0;
     for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.written else {
+        let Ok((_, bytes, _)) = &recorded.encoded else {
             continue;
         };
         let label = recorded.label();
@@ -87,9 +87,9 @@ fn recorded_bytes_round_trip() {
                 || recorded.kind.api.name() == "Fetch" && recorded.version < 12,
             "{label}"
         );
-        let again = wire::encode_keeping(&message, recorded.version, &unknown)
+        let reencoded = wire::encode_keeping(&message, recorded.version, &unknown)
             .unwrap_or_else(|error| panic!("{label}: {error}"));
-        assert_eq!(&again[..], &bytes[..], "{label}");
+        assert_eq!(&reencoded[..], &bytes[..], "{label}");
         count += 1;
     }
     assert!(count > 300, "only {count} messages were compared");
@@ -98,11 +98,11 @@ fn recorded_bytes_round_trip() {
 #[test]
 fn fields_have_the_names_and_values_that_kafka_shows() {
     for recorded in all() {
-        if let Ok((_, bytes, kafka_json)) = &recorded.written {
-            let ours = json::from_wire(recorded.kind, recorded.version, bytes);
+        if let Ok((_, bytes, kafka_json)) = &recorded.encoded {
+            let actual = json::from_wire(recorded.kind, recorded.version, bytes);
             assert_eq!(
                 &normalize_vote_fields(kafka_json),
-                &ours,
+                &actual,
                 "{}",
                 recorded.label()
             );
@@ -114,8 +114,8 @@ fn fields_have_the_names_and_values_that_kafka_shows() {
 fn normalize_vote_fields(json: &Value) -> Value {
     let text = json.to_string();
     let text = text.replace("candidateEpoch", "replicaEpoch");
-    let candidates = text.contains("preferredCandidates");
-    let text = if candidates {
+    let is_end_quorum_epoch = text.contains("preferredCandidates");
+    let text = if is_end_quorum_epoch {
         text
     } else {
         text.replace("candidateDirectoryId", "replicaDirectoryId")
@@ -127,16 +127,16 @@ fn normalize_vote_fields(json: &Value) -> Value {
 #[test]
 fn headers_are_the_same_bytes() {
     for recorded in all() {
-        let Ok((header, bytes, _)) = &recorded.written else {
+        let Ok((header, bytes, _)) = &recorded.encoded else {
             continue;
         };
         let (api, version, label) = (recorded.kind.api, recorded.version, recorded.label());
         let (message, unknown_tagged_fields) =
             wire::decode_keeping(recorded.kind, version, bytes).unwrap();
         let size = (header.len() + bytes.len()) as i32;
-        let whole = [&size.to_be_bytes()[..], header, bytes].concat();
-        let payload = Bytes::copy_from_slice(&whole[4..]);
-        let (written, round_trips) = match recorded.kind.side {
+        let expected_frame = [&size.to_be_bytes()[..], header, bytes].concat();
+        let payload = Bytes::copy_from_slice(&expected_frame[4..]);
+        let (encoded, round_trips) = match recorded.kind.side {
             Side::Request => {
                 let frame = Frame {
                     header: RequestHeader {
@@ -149,8 +149,8 @@ fn headers_are_the_same_bytes() {
                     message,
                     unknown_tagged_fields,
                 };
-                let read = Frame::<RequestHeader>::decode(&payload).unwrap();
-                (frame.encode().unwrap(), read == frame)
+                let decoded = Frame::<RequestHeader>::decode(&payload).unwrap();
+                (frame.encode().unwrap(), decoded == frame)
             }
             Side::Response => {
                 let frame = Frame {
@@ -161,11 +161,11 @@ fn headers_are_the_same_bytes() {
                     message,
                     unknown_tagged_fields,
                 };
-                let read = Frame::<ResponseHeader>::decode(api, version, &payload).unwrap();
-                (frame.encode(version).unwrap(), read == frame)
+                let decoded = Frame::<ResponseHeader>::decode(api, version, &payload).unwrap();
+                (frame.encode(version).unwrap(), decoded == frame)
             }
         };
-        assert_eq!(&written[..], &whole[..], "{label}");
+        assert_eq!(&encoded[..], &expected_frame[..], "{label}");
         assert!(round_trips, "{label}: read another frame");
     }
 }
@@ -175,9 +175,9 @@ fn headers_are_the_same_bytes() {
 #[test]
 fn unrepresentable_values_are_rejected() {
     let newest = newest();
-    let mut refused = 0;
+    let mut rejection_count = 0;
     for recorded in all() {
-        let Err(reason) = &recorded.written else {
+        let Err(reason) = &recorded.encoded else {
             continue;
         };
         let message = &newest[&(recorded.kind, recorded.name.clone())].1;
@@ -190,17 +190,17 @@ fn unrepresentable_values_are_rejected() {
                 "{}: {result:?}",
                 recorded.label()
             );
-            refused += 1;
+            rejection_count += 1;
         }
     }
-    assert_eq!(refused, 3);
+    assert_eq!(rejection_count, 3);
 }
 
 /// The newest version of each sample.
 fn newest() -> BTreeMap<(Kind, String), (i16, Message)> {
     let mut newest = BTreeMap::new();
     for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.written else {
+        let Ok((_, bytes, _)) = &recorded.encoded else {
             continue;
         };
         let message = wire::decode(recorded.kind, recorded.version, bytes).unwrap();
@@ -219,7 +219,7 @@ fn an_older_version_is_written_as_kafka_writes_it() {
     let newest = newest();
     let mut count = 0;
     for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.written else {
+        let Ok((_, bytes, _)) = &recorded.encoded else {
             continue;
         };
         let (_, message) = &newest[&(recorded.kind, recorded.name.clone())];
@@ -230,14 +230,14 @@ fn an_older_version_is_written_as_kafka_writes_it() {
         if is_omitted || recorded.name.contains("unknown") {
             continue;
         }
-        let ours = wire::encode(message, recorded.version)
+        let actual = wire::encode(message, recorded.version)
             .unwrap_or_else(|error| panic!("{}: {error}", recorded.label()));
         // This sample was given to Kafka with the minimum 1. A server omits a feature with the minimum 0 (KAFKA-17492).
         if recorded.name == "kraft.version from 0" && recorded.version == 3 {
-            assert_eq!(ours[..], [0, 0, 1, 0, 0, 0, 0, 0]);
+            assert_eq!(actual[..], [0, 0, 1, 0, 0, 0, 0, 0]);
             continue;
         }
-        assert_eq!(&ours[..], &bytes[..], "{}", recorded.label());
+        assert_eq!(&actual[..], &bytes[..], "{}", recorded.label());
         count += 1;
     }
     assert!(count > 200, "only {count} messages were compared");
@@ -245,7 +245,7 @@ fn an_older_version_is_written_as_kafka_writes_it() {
 
 /// The recording must contain exactly the versions that the releases support.
 #[test]
-fn releases_speak_the_recorded_versions() {
+fn releases_support_the_recorded_versions() {
     let mut supported: BTreeMap<(String, Api), BTreeSet<i16>> = BTreeMap::new();
     for recorded in all() {
         for release in recorded.releases {

@@ -18,20 +18,20 @@ use records::wire::{Described as _, Layout};
 use records::{NodeId, Uuid};
 use releases::controller_api_versions;
 
-use crate::controller::{content_requests, requests};
+use crate::controller::{additional_requests, requests};
 use crate::{recorded, strategies};
 
 pub(crate) type Outcome = Result<ControllerResponse, RequestError>;
 
 pub(crate) const ID: Uuid = Uuid::from_bytes([7; 16]);
 
-/// The correlation id differs from the request number, as it does when each connection has its own counter.
+/// Encodes a response without its size prefix. The correlation id deliberately differs from the payload's.
 pub(crate) fn frame(version: i16, message: Message) -> Bytes {
     let frame = response_frame(version, 99, message).unwrap();
     frame.slice(SIZE_BYTES..)
 }
 
-pub(crate) fn read(
+pub(crate) fn round_trip(
     request: &ControllerRequest,
     version: i16,
     response: ControllerMessage,
@@ -46,15 +46,26 @@ pub(crate) fn read(
     }
 }
 
+#[track_caller]
+pub(crate) fn assert_round_trip(
+    request: &ControllerRequest,
+    version: i16,
+    response: ControllerResponse,
+) {
+    let message = ControllerMessage::of_request(request, version).unwrap();
+    let decoded = round_trip(request, version, message.response(&response).unwrap());
+    assert_eq!(decoded, Ok(Ok(response)));
+}
+
 /// Uses the name of the code as the reason, so that the error round-trips in versions without an error message.
-pub(crate) fn refused<T>(error: ErrorCode) -> Result<T, ApiError> {
+pub(crate) fn api_error<T>(error: ErrorCode) -> Result<T, ApiError> {
     Err(ApiError::new(error, error.name()))
 }
 
-/// Each kind of request in each version of its API, with its form.
+/// Each kind of request in each version of its API, with its wire message.
 pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
     let mut cases = Vec::new();
-    for request in [requests(), content_requests()].concat() {
+    for request in [requests(), additional_requests()].concat() {
         let api = ControllerApi::of(&request).unwrap();
         let newest = *controller_api_versions(Line::V4_4, api as i16)
             .unwrap()
@@ -92,7 +103,7 @@ fn for_version(mut request: ControllerRequest, version: i16) -> ControllerReques
     request
 }
 
-fn created(version: i16, partitions: usize) -> TopicProperties {
+fn topic_properties(version: i16, partitions: usize) -> TopicProperties {
     let sources = [
         ("cleanup.policy", ConfigSource::Topic),
         ("flush.ms", ConfigSource::Node),
@@ -113,47 +124,51 @@ fn created(version: i16, partitions: usize) -> TopicProperties {
     }
 }
 
-/// A response of the model in which each part has the outcome `part`.
-pub(crate) fn result(
+/// A response of the model in which each part has the outcome `item_result`.
+pub(crate) fn sample_response(
     request: &ControllerRequest,
     version: i16,
-    part: &Result<(), ApiError>,
+    item_result: &Result<(), ApiError>,
 ) -> ControllerResponse {
     use ControllerRequest as Req;
     use ControllerResponse as Resp;
-    let (name, part) = (|| "orders".to_owned(), || part.clone());
-    let named = |names: [&str; 2]| names.map(|name| (name.to_owned(), part())).to_vec();
+    let (name, item_result) = (|| "orders".to_owned(), || item_result.clone());
+    let results_for =
+        |names: [&str; 2]| names.map(|name| (name.to_owned(), item_result())).to_vec();
     let partitions = |items: [i32; 2]| {
         let outcome_of = |partition| PartitionOutcome {
             partition,
-            outcome: part(),
+            outcome: item_result(),
         };
         items.map(outcome_of).to_vec()
     };
     let topic = |partitions| {
-        let (name, outcome) = (name(), part().map(|()| created(version, partitions)));
+        let (name, outcome) = (
+            name(),
+            item_result().map(|()| topic_properties(version, partitions)),
+        );
         Resp::TopicsCreated(vec![CreatedTopic { name, outcome }])
     };
     match request {
         Req::CreateTopics(_) => topic(3),
         Req::CreateConfiguredTopics(_) => topic(1),
-        Req::DeleteTopics(_) => Resp::TopicsDeleted(vec![(name(), part())]),
-        Req::CreatePartitions(_) => Resp::PartitionsCreated(named(["b", "a"])),
-        Req::AlterScramCredentials(_) => Resp::ScramCredentialsAltered(named(["b", "a"])),
+        Req::DeleteTopics(_) => Resp::TopicsDeleted(vec![(name(), item_result())]),
+        Req::CreatePartitions(_) => Resp::PartitionsCreated(results_for(["b", "a"])),
+        Req::AlterScramCredentials(_) => Resp::ScramCredentialsAltered(results_for(["b", "a"])),
         Req::SetConfigs(body) => Resp::Configs {
             resource: body.resource.clone(),
-            outcome: part(),
+            outcome: item_result(),
         },
         Req::AlterConfigs(body) => {
-            Resp::ConfigsAltered(vec![(body.resources[0].0.clone(), part())])
+            Resp::ConfigsAltered(vec![(body.resources[0].0.clone(), item_result())])
         }
         Req::AlterClientQuotas(body) => {
-            Resp::ClientQuotasAltered(vec![(body.entries[0].0.clone(), part())])
+            Resp::ClientQuotasAltered(vec![(body.entries[0].0.clone(), item_result())])
         }
-        Req::CreateAcls(_) => Resp::AclsCreated(vec![part()]),
+        Req::CreateAcls(_) => Resp::AclsCreated(vec![item_result()]),
         Req::DeleteAcls(_) => {
             let acl = Acl::new((2, name(), 3), ("User:b".to_owned(), "*".to_owned(), 5, 2));
-            Resp::AclsDeleted(vec![part().map(|()| vec![acl])])
+            Resp::AclsDeleted(vec![item_result().map(|()| vec![acl])])
         }
         Req::ElectLeaders(_) => Resp::LeadersElected(vec![(name(), partitions([0, 2]))]),
         Req::Reassign(body) => Resp::Reassigned {
@@ -164,7 +179,7 @@ pub(crate) fn result(
             Resp::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
         }
         Req::AlterPartition(_) => {
-            let outcome = part().map(|()| PartitionState {
+            let outcome = item_result().map(|()| PartitionState {
                 leader: 11,
                 leader_epoch: 2,
                 isr: vec![11, 12],
@@ -180,7 +195,7 @@ pub(crate) fn result(
             )])
         }
         Req::UpdateFeatures(_) if version < 2 => {
-            Resp::Features([(name(), part().map_err(RequestError::Refused))].into())
+            Resp::Features([(name(), item_result().map_err(RequestError::Refused))].into())
         }
         _ => result_without_parts(request),
     }
@@ -209,10 +224,10 @@ fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
 #[test]
 fn results_round_trip() {
     for (request, version, form) in cases() {
-        for part in [Ok(()), refused(ErrorCode::InvalidConfig)] {
-            let result = result(&request, version, &part);
-            let read = read(&request, version, form.response(&result).unwrap());
-            assert_eq!(read, Ok(Ok(result)), "{} {version}", request.name());
+        for item_result in [Ok(()), api_error(ErrorCode::InvalidConfig)] {
+            let result = sample_response(&request, version, &item_result);
+            let decoded = round_trip(&request, version, form.response(&result).unwrap());
+            assert_eq!(decoded, Ok(Ok(result)), "{} {version}", request.name());
         }
     }
 }
@@ -220,25 +235,21 @@ fn results_round_trip() {
 #[test]
 fn controlled_shutdown_is_inferred_only_while_waiting_to_stop() {
     let is_heartbeat = |request: &_| matches!(request, ControllerRequest::BrokerHeartbeat(_));
-    for (wish, stops) in [
+    for (requested_state, is_stopping) in [
         (RequestedBrokerState::Serve, false),
         (RequestedBrokerState::ShutDown, true),
     ] {
         let mut request = requests().into_iter().find(is_heartbeat).unwrap();
         if let ControllerRequest::BrokerHeartbeat(heartbeat) = &mut request {
-            heartbeat.wish = wish;
+            heartbeat.wish = requested_state;
         }
         let result = ControllerResponse::Heartbeat(HeartbeatReply {
             is_caught_up: false,
-            is_fenced: stops,
+            is_fenced: is_stopping,
             in_controlled_shutdown: false,
-            should_shut_down: stops,
+            should_shut_down: is_stopping,
         });
-        let form = ControllerMessage::of_request(&request, 1).unwrap();
-        assert_eq!(
-            read(&request, 1, form.response(&result).unwrap()),
-            Ok(Ok(result))
-        );
+        assert_round_trip(&request, 1, result);
     }
 }
 
@@ -251,29 +262,38 @@ fn topics_are_in_the_order_of_the_request() {
         replication_factor: 2,
     };
     let deleted = |order: [usize; 3]| {
-        let outcomes = [Ok(()), refused(ErrorCode::UnknownTopicOrPartition), Ok(())];
-        let items = order.map(|at| (names[at].clone(), outcomes[at].clone()));
+        let outcomes = [
+            Ok(()),
+            api_error(ErrorCode::UnknownTopicOrPartition),
+            Ok(()),
+        ];
+        let items = order.map(|index| (names[index].clone(), outcomes[index].clone()));
         ControllerResponse::TopicsDeleted(items.to_vec())
     };
     let created_in_order = |order: [usize; 3]| {
-        let items = order.map(|at| CreatedTopic {
-            name: names[at].clone(),
-            outcome: Ok(created(6, at)),
+        let items = order.map(|index| CreatedTopic {
+            name: names[index].clone(),
+            outcome: Ok(topic_properties(6, index)),
         });
         ControllerResponse::TopicsCreated(items.to_vec())
     };
     let check = |request: ControllerRequest, sent, expected| {
         let form = ControllerMessage::of_request(&request, 6).unwrap();
         assert_eq!(
-            read(&request, 6, form.response(&sent).unwrap()),
+            round_trip(&request, 6, form.response(&sent).unwrap()),
             Ok(Ok(expected))
         );
     };
     let delete = |order: &[usize]| {
-        ControllerRequest::DeleteTopics(order.iter().map(|at| names[*at].clone()).collect())
+        ControllerRequest::DeleteTopics(order.iter().map(|index| names[*index].clone()).collect())
     };
     let create = |order: &[usize]| {
-        ControllerRequest::CreateTopics(order.iter().map(|at| new(names[*at].clone())).collect())
+        ControllerRequest::CreateTopics(
+            order
+                .iter()
+                .map(|index| new(names[*index].clone()))
+                .collect(),
+        )
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
     check(
@@ -281,7 +301,7 @@ fn topics_are_in_the_order_of_the_request() {
         created_in_order([2, 0, 1]),
         created_in_order([0, 1, 2]),
     );
-    // Kafka answers once for a repeated name, and the model does so for new topics.
+    // Kafka returns one result for a repeated name. The model deduplicates names only when creating topics.
     check(
         delete(&[0, 1, 0, 2]),
         deleted([2, 0, 1]),
@@ -301,7 +321,7 @@ fn a_feature_update_has_its_own_reply() {
         let ControllerRequest::UpdateFeatures(update) = request.clone() else {
             continue;
         };
-        let (number, result) = (3, result(&request, version, &Ok(())));
+        let (number, result) = (3, sample_response(&request, version, &Ok(())));
         let frame = frame(
             version,
             Message::Controller(form.response(&result).unwrap()),
@@ -357,10 +377,10 @@ pub(crate) fn decode_features(
 
 #[test]
 fn finalized_features_omit_kraft_version() {
-    let kept = BTreeMap::from([("metadata.version".to_owned(), 21)]);
+    let levels_without_kraft = BTreeMap::from([("metadata.version".to_owned(), 21)]);
     for version in 0..=5 {
         for epoch in [None, Some(0), Some(12)] {
-            let levels = kept
+            let levels = levels_without_kraft
                 .clone()
                 .into_iter()
                 .chain([("kraft.version".to_owned(), 1)]);
@@ -369,7 +389,7 @@ fn finalized_features_omit_kraft_version() {
                 0..3 => FinalizedFeatures::default(),
                 _ => FinalizedFeatures {
                     epoch,
-                    levels: kept.clone(),
+                    levels: levels_without_kraft.clone(),
                 },
             };
             assert_eq!(
@@ -389,14 +409,14 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     for recorded in recorded::all() {
         let (kind, version) = (recorded.kind, recorded.version);
         let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
-            (kind.api, kind.side, &recorded.written)
+            (kind.api, kind.side, &recorded.encoded)
         else {
             continue;
         };
         let requested = strategies::message(kind.api.request()).new_tree(&mut runner);
-        let (read, unknown) = wire::decode_keeping(kind, version, bytes).unwrap();
+        let (decoded, unknown) = wire::decode_keeping(kind, version, bytes).unwrap();
         let (Message::Request(request), Message::Response(response)) =
-            (requested.unwrap().current(), read)
+            (requested.unwrap().current(), decoded)
         else {
             panic!("{}", recorded.label());
         };

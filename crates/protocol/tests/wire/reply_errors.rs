@@ -12,7 +12,10 @@ use protocol::wire::frame::{Frame, ResponseHeader, SIZE_BYTES};
 use protocol::wire::{Api, Message};
 use records::NodeId;
 
-use crate::replies::{Outcome, cases, decode_features, frame, read, refused, result};
+use crate::replies::{
+    Outcome, api_error, assert_round_trip, cases, decode_features, frame, round_trip,
+    sample_response,
+};
 
 /// The first request of an API, in the newest version.
 fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
@@ -23,7 +26,7 @@ fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
 
 fn decode_failure(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
     let (request, version, form) = case(api);
-    read(
+    round_trip(
         &request,
         version,
         form.error_response(code, Some("why")).unwrap(),
@@ -31,12 +34,12 @@ fn decode_failure(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault
 }
 
 #[track_caller]
-fn assert_fault(read: Result<impl Debug, WireFault>, text: &str) {
-    let fault = read.unwrap_err().to_string();
+fn assert_fault(result: Result<impl Debug, WireFault>, text: &str) {
+    let fault = result.unwrap_err().to_string();
     assert!(fault.contains(text), "{fault}");
 }
 
-/// Kafka repeats the code in each partition, which is the only place for it in version 0 of `ELECT_LEADERS`.
+/// Builds an error response. Version 0 of `ELECT_LEADERS` has no top-level code, so each partition carries the code.
 fn failure_response(
     (request, version, form): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
@@ -44,7 +47,9 @@ fn failure_response(
     if !matches!((request, version), (ControllerRequest::ElectLeaders(_), 0)) {
         return form.error_response(code, Some("why")).unwrap();
     }
-    let mut response = form.response(&result(request, 0, &Ok(()))).unwrap();
+    let mut response = form
+        .response(&sample_response(request, 0, &Ok(())))
+        .unwrap();
     if let ControllerMessage::ElectLeadersResponse(body) = &mut response {
         for partition in &mut body.replica_election_results[0].partition_result {
             partition.error_code = code;
@@ -54,13 +59,13 @@ fn failure_response(
 }
 
 #[test]
-fn a_code_is_kept_or_is_a_fault() {
+fn error_codes_are_preserved_or_fail_to_decode() {
     for case in cases() {
         let (request, version, _) = &case;
         let codes = Errors::ALL.iter().copied().chain([Errors(999)]);
         for code in codes.filter(|code| *code != Errors::NONE) {
             let label = format!("{} {version} {code}", request.name());
-            let kept = match read(request, *version, failure_response(&case, code)) {
+            let decoded_code = match round_trip(request, *version, failure_response(&case, code)) {
                 Ok(Err(error)) => error_code(&error),
                 Ok(Ok(response)) => response.first_error().expect(&label).error.into(),
                 Err(fault) => {
@@ -75,7 +80,7 @@ fn a_code_is_kept_or_is_a_fault() {
                     continue;
                 }
             };
-            assert_eq!(kept, code, "{label}");
+            assert_eq!(decoded_code, code, "{label}");
         }
     }
 }
@@ -84,7 +89,7 @@ fn a_code_is_kept_or_is_a_fault() {
 fn any_request_can_fail_as_a_whole() {
     for case in cases() {
         let error = |code| {
-            read(&case.0, case.1, failure_response(&case, code))
+            round_trip(&case.0, case.1, failure_response(&case, code))
                 .unwrap()
                 .unwrap_err()
         };
@@ -111,7 +116,7 @@ fn a_request_that_is_too_large_fails_as_a_whole() {
                 | Req::DeleteAcls(_)
                 | Req::AlterScramCredentials(_)
         );
-        let outcome = read(
+        let outcome = round_trip(
             &case.0,
             case.1,
             failure_response(&case, Errors::POLICY_VIOLATION),
@@ -124,7 +129,7 @@ fn a_request_that_is_too_large_fails_as_a_whole() {
 fn errors_keep_their_variant_and_message() {
     use ControllerApi as Rpc;
     let refusal = |code| RequestError::Refused(ApiError::new(code, "why"));
-    let stale = refused::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
+    let stale = api_error::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
     let (reason, controller) = ("INVALID_REGISTRATION".to_owned(), NodeId(3));
     for (api, error) in [
         (Rpc::CreateTopics, RequestError::Unknown("why".to_owned())),
@@ -160,82 +165,80 @@ fn errors_keep_their_variant_and_message() {
 
 #[test]
 fn item_errors_do_not_fail_the_request() {
-    let check = |request: &ControllerRequest, version, result: ControllerResponse| {
-        let form = ControllerMessage::of_request(request, version).unwrap();
-        assert_eq!(
-            read(request, version, form.response(&result).unwrap()),
-            Ok(Ok(result))
-        );
-    };
     let (request, version, _) = case(ControllerApi::CreatePartitions);
-    let parts = [("a", refused(ErrorCode::UnknownServerError)), ("b", Ok(()))];
+    let parts = [
+        ("a", api_error(ErrorCode::UnknownServerError)),
+        ("b", Ok(())),
+    ];
     let parts = parts
         .map(|(name, outcome)| (name.to_owned(), outcome))
         .to_vec();
-    check(
+    assert_round_trip(
         &request,
         version,
         ControllerResponse::PartitionsCreated(parts),
     );
 
-    // A leader with a newer epoch than the controller's gets this code for its partition.
+    // A leader with a newer epoch than the controller's gets `NOT_CONTROLLER` for its partition.
     let (request, version, _) = case(ControllerApi::AlterPartition);
-    check(
+    assert_round_trip(
         &request,
         version,
-        result(&request, version, &refused(ErrorCode::NotController)),
+        sample_response(&request, version, &api_error(ErrorCode::NotController)),
     );
 
     let invalid = Acl::new((0, None, 3), (None, None, 1, 1));
-    let result = ControllerResponse::AclsDeleted(vec![refused(ErrorCode::InvalidRequest)]);
-    check(&ControllerRequest::DeleteAcls(vec![invalid]), 3, result);
+    let result = ControllerResponse::AclsDeleted(vec![api_error(ErrorCode::InvalidRequest)]);
+    assert_round_trip(&ControllerRequest::DeleteAcls(vec![invalid]), 3, result);
 }
 
 /// Changes a successful response of an API, and expects a fault with this text.
-macro_rules! assert_changed_is_fault {
+macro_rules! assert_mutation_fails {
     ($api:ident, $response:ident, |$body:ident| $change:expr, $text:literal) => {{
         let (request, version, form) = case(ControllerApi::$api);
-        let mut response = form.response(&result(&request, version, &Ok(()))).unwrap();
+        let mut response = form
+            .response(&sample_response(&request, version, &Ok(())))
+            .unwrap();
         if let ControllerMessage::$response($body) = &mut response {
             $change;
         }
-        assert_fault(read(&request, version, response), $text);
+        assert_fault(round_trip(&request, version, response), $text);
     }};
 }
 
 #[test]
-fn a_missing_or_foreign_result_is_a_fault() {
-    assert_changed_is_fault!(
+fn a_missing_or_unrequested_result_is_a_fault() {
+    assert_mutation_fails!(
         DeleteTopics,
         DeleteTopicsResponse,
         |form| form.responses.clear(),
         "none for \"orders\""
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         DeleteTopics,
         DeleteTopicsResponse,
         |form| form.responses.push(form.responses[0].clone()),
         "one result"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| form.topics.push(CreatedTopicForm::default()),
         "only parts"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateAcls,
         CreateAclsResponse,
         |form| form.results.clear(),
         "none for 0"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         ElectLeaders,
         ElectLeadersResponse,
         |form| form.replica_election_results[0].partition_result.pop(),
         "none for"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         AssignReplicasToDirs,
         AssignReplicasToDirsResponse,
         |form| form.directories.clear(),
@@ -243,7 +246,7 @@ fn a_missing_or_foreign_result_is_a_fault() {
     );
     let (request, ..) = case(ControllerApi::UpdateFeatures);
     let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
-    assert_fault(read(&request, 1, empty), "none for");
+    assert_fault(round_trip(&request, 1, empty), "none for");
 }
 
 #[test]
@@ -251,61 +254,61 @@ fn unrepresentable_content_is_a_fault() {
     fn config(form: &mut CreateTopicsResponse) -> &mut CreatedConfig {
         &mut form.topics[0].configs.as_mut().unwrap()[0]
     }
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| config(form).name.push('x'),
         "CreateTopicsResponse.topics.configs.name"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| config(form).config_source = 6,
         "configSource"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| config(form).read_only = true,
         "readOnly"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| config(form).is_sensitive = true,
         "isSensitive"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| form.topics[0].num_partitions = -1,
         "numPartitions"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreateTopics,
         CreateTopicsResponse,
         |form| form.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED,
         "topicConfigErrorCode"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         DeleteTopics,
         DeleteTopicsResponse,
         |form| form.responses[0].name = None,
         "a name"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         DeleteAcls,
         DeleteAclsResponse,
         |form| form.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR,
         "matchingAcls"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         CreatePartitions,
         CreatePartitionsResponse,
         |form| form.results[0].error_code = Errors::REQUEST_TIMED_OUT,
         "REQUEST_TIMED_OUT"
     );
-    assert_changed_is_fault!(
+    assert_mutation_fails!(
         BrokerHeartbeat,
         BrokerHeartbeatResponse,
         |form| form.throttle_time_ms = 5,
@@ -326,7 +329,9 @@ fn features_with_an_error_or_a_range_are_a_fault() {
 #[test]
 fn unknown_tagged_fields_are_a_fault() {
     let (request, version, form) = case(ControllerApi::DeleteTopics);
-    let response = form.response(&result(&request, version, &Ok(()))).unwrap();
+    let response = form
+        .response(&sample_response(&request, version, &Ok(())))
+        .unwrap();
     let (api, bytes) = (
         form.kind().api,
         frame(version, Message::Controller(response)),
@@ -335,14 +340,14 @@ fn unknown_tagged_fields_are_a_fault() {
         number: 1,
         request: Box::new(request),
     };
-    for within in ["header", "", "responses[0]"] {
+    for struct_path in ["header", "", "responses[0]"] {
         let mut frame = Frame::<ResponseHeader>::decode(api, version, &bytes).unwrap();
-        match within {
+        match struct_path {
             "header" => frame.header.unknown_tagged_fields.push(9, "x".into()),
-            _ => frame.unknown_tagged_fields.push(within, 9, "x".into()),
+            _ => frame.unknown_tagged_fields.push(struct_path, 9, "x".into()),
         }
         let frame = frame.encode(version).unwrap().slice(SIZE_BYTES..);
-        let text = format!("{within}.taggedFields: expected a known tag, found 9");
+        let text = format!("{struct_path}.taggedFields: expected a known tag, found 9");
         assert_fault(reply(&request, api, version, &frame), &text);
     }
     for length in 0..bytes.len() {
@@ -355,7 +360,10 @@ fn the_response_of_another_api_is_a_fault() {
     let (_, version, form) = case(ControllerApi::UnregisterBroker);
     let response = form.response(&ControllerResponse::Done).unwrap();
     let other = ControllerRequest::UnregisterController(NodeId(3));
-    assert_fault(read(&other, version, response), "unregisterController");
+    assert_fault(
+        round_trip(&other, version, response),
+        "unregisterController",
+    );
 
     let vote = frame(
         0,

@@ -107,7 +107,8 @@ fn reported_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVe
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }
 
-fn downgraded(message: &Message, version: i16) -> Message {
+/// The message that a receiver should decode after `message` was sent in `version`.
+pub(crate) fn downgraded(message: &Message, version: i16) -> Message {
     let mut message = message.clone();
     match &mut message {
         Message::Request(request) => downgrade_request(request, version),
@@ -118,7 +119,7 @@ fn downgraded(message: &Message, version: i16) -> Message {
 }
 
 /// Whether Kafka's schemas refuse the message.
-fn is_unrepresentable(message: &Message, version: i16) -> bool {
+pub(crate) fn is_unrepresentable(message: &Message, version: i16) -> bool {
     match message {
         Message::Request(Request::Vote(vote)) => version < 2 && vote.pre_vote,
         Message::Request(Request::AddRaftVoter(add)) => version < 1 && !add.ack_when_committed,
@@ -141,11 +142,11 @@ fn messages_round_trip() {
                     Err(error) => return Err(TestCaseError::fail(error.to_string())),
                 };
                 prop_assert!(!is_unrepresentable(&message, version));
-                let read = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(read.as_ref(), Ok(&downgraded(&message, version)));
+                let decoded = wire::decode(kind, version, &bytes);
+                prop_assert_eq!(decoded.as_ref(), Ok(&downgraded(&message, version)));
                 // Encoding the decoded message again must give the same bytes.
-                let again = wire::encode(&read.unwrap(), version);
-                prop_assert_eq!(again.as_ref(), Ok(&bytes));
+                let reencoded = wire::encode(&decoded.unwrap(), version);
+                prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
@@ -191,12 +192,15 @@ fn unsupported_versions_are_rejected() {
         let range = versions::supported(kind.api);
         for version in [range.start() - 1, range.end() + 1, i16::MIN, i16::MAX] {
             let none = bytes::Bytes::new();
-            let read = wire::decode(kind, version, &none);
-            assert!(matches!(read, Err(wire::DecodeError::NoSuchVersion { .. })));
+            let decoded = wire::decode(kind, version, &none);
+            assert!(matches!(
+                decoded,
+                Err(wire::DecodeError::NoSuchVersion { .. })
+            ));
             let mut runner = TestRunner::new(ProptestConfig::with_cases(1));
             let result = runner.run(&strategies::message(kind), |message| {
-                let written = wire::encode(&message, version);
-                let refused = matches!(written, Err(EncodeError::NoSuchVersion { .. }));
+                let encoded = wire::encode(&message, version);
+                let refused = matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
                 prop_assert!(refused);
                 Ok(())
             });

@@ -99,7 +99,7 @@ fn format_range(versions: (i16, i16)) -> String {
     }
 }
 
-/// A struct that several messages share exists in the versions of the field that contains it.
+/// Appends a row for each field, recursively. The versions of a field are limited to `parent_range`.
 fn push_rows(shape: &StructSchema, parent: &str, parent_range: (i16, i16), rows: &mut Vec<String>) {
     for field in shape.fields {
         let path = format!("{parent}{}", field.name.to_lowercase());
@@ -136,7 +136,7 @@ fn schemas_match_the_released_jars() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
             let expected = facts.remove(&kind).unwrap_or_default();
-            // `FACTS` omits the fields of controller RPCs. The `controller` tests compare them with another implementation.
+            // `FACTS` omits the fields of these controller RPCs. The `controller` tests compare them with another implementation.
             if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }

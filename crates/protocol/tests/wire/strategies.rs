@@ -75,7 +75,7 @@ fn key() -> impl Strategy<Value = ReplicaKey> {
     (any::<i32>(), uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
 }
 
-/// Never (-1, -1), which means "absent" on the wire.
+/// Generates snapshot ids other than (-1, -1), which means "absent" on the wire.
 fn offset_and_epoch() -> impl Strategy<Value = OffsetAndEpoch> {
     (0..i64::MAX, -1..i32::MAX).prop_map(|(offset, epoch)| OffsetAndEpoch { offset, epoch })
 }

@@ -6,20 +6,27 @@ use protocol::wire::{self, Api, EncodeError, Message, UnknownTaggedFields};
 
 use crate::recorded;
 
+fn follower_fetch(version: i16) -> Bytes {
+    let key = ("FetchRequest", version, "follower");
+    let mut samples = recorded::all().into_iter();
+    let fetch = samples.find(|sample| (sample.kind.name(), sample.version, &*sample.name) == key);
+    fetch.unwrap().encoded.unwrap().1
+}
+
 fn vote() -> (Message, i16) {
     let mut all = recorded::all().into_iter();
     let vote = all
         .find(|r| r.kind.to_string() == "VoteRequest" && r.version == 2)
         .unwrap();
-    let (_, bytes, _) = vote.written.unwrap();
+    let (_, bytes, _) = vote.encoded.unwrap();
     (wire::decode(vote.kind, 2, &bytes).unwrap(), 2)
 }
 
 #[test]
 fn unknown_fields_keep_their_paths() {
-    let mut found = 0;
+    let mut struct_count = 0;
     for recorded in recorded::all() {
-        let Ok((_, bytes, _)) = &recorded.written else {
+        let Ok((_, bytes, _)) = &recorded.encoded else {
             continue;
         };
         let (_, unknown) = wire::decode_keeping(recorded.kind, recorded.version, bytes).unwrap();
@@ -30,17 +37,17 @@ fn unknown_fields_keep_their_paths() {
             assert_eq!(fields[0].data, Bytes::from_static(&[0, 0xff]));
             assert_eq!(fields[1].tag, fields[0].tag - 100 + 16384);
             tags.push(fields[0].tag);
-            found += 1;
+            struct_count += 1;
         }
         tags.sort_unstable();
         let expected: Vec<u32> = (100..).take(tags.len()).collect();
         assert_eq!(tags, expected, "{}", recorded.label());
     }
-    assert!(found > 60, "only {found} structs");
+    assert!(struct_count > 60, "only {struct_count} structs");
 }
 
 #[test]
-fn a_field_goes_to_the_struct_it_names() {
+fn an_unknown_field_in_a_nested_struct_round_trips() {
     let (message, version) = vote();
     let mut unknown = UnknownTaggedFields::none();
     unknown.push("topics[0].partitions[0]", 7, Bytes::from_static(b"seven"));
@@ -54,15 +61,12 @@ fn a_field_goes_to_the_struct_it_names() {
 /// Kafka rejects a tag that its schema defines only for later versions, and so do we.
 #[test]
 fn a_tag_of_another_version_is_refused() {
-    let fetch = recorded::all().into_iter().find(|r| {
-        r.kind == Api::from(ApiKey::Fetch).request() && r.version == 18 && r.name == "follower"
-    });
-    let (_, bytes, _) = fetch.unwrap().written.unwrap();
+    let bytes = follower_fetch(18);
     let kind = Api::from(ApiKey::Fetch).request();
-    let Message::Request(Request::Fetch(read)) = wire::decode(kind, 18, &bytes).unwrap() else {
+    let Message::Request(Request::Fetch(decoded)) = wire::decode(kind, 18, &bytes).unwrap() else {
         panic!("a fetch request");
     };
-    assert_eq!(read.high_watermark, 40);
+    assert_eq!(decoded.high_watermark, 40);
     let error = wire::decode(kind, 17, &bytes).unwrap_err();
     let text = error.to_string();
     assert!(
@@ -78,8 +82,8 @@ fn misplaced_tags_are_rejected() {
     let (message, version) = vote();
     let reason = |message: &Message, version, fields: &[(&str, u32)]| {
         let mut unknown = UnknownTaggedFields::none();
-        for (within, tag) in fields {
-            unknown.push(within, *tag, Bytes::new());
+        for (struct_path, tag) in fields {
+            unknown.push(struct_path, *tag, Bytes::new());
         }
         match wire::encode_keeping(message, version, &unknown) {
             Err(EncodeError::UnknownTag { reason, .. }) => reason,
@@ -87,31 +91,18 @@ fn misplaced_tags_are_rejected() {
         }
     };
     let no_such_struct = "no such struct with tagged fields";
-    assert_eq!(
-        reason(&message, version, &[("topics[1]", 5)]),
-        no_such_struct
-    );
-    assert_eq!(
-        reason(&message, version, &[("topics[0].topicName", 5)]),
-        no_such_struct
-    );
-    assert_eq!(
-        reason(&message, version, &[("", 5), ("", 5)]),
-        "tags must ascend"
-    );
-    assert_eq!(
-        reason(&message, version, &[("", 6), ("", 5)]),
-        "tags must ascend"
-    );
+    for path in ["topics[1]", "topics[0].topicName"] {
+        assert_eq!(reason(&message, version, &[(path, 5)]), no_such_struct);
+    }
+    for fields in [[("", 5), ("", 5)], [("", 6), ("", 5)]] {
+        assert_eq!(reason(&message, version, &fields), "tags must ascend");
+    }
 
-    let fetch = recorded::all().into_iter().find(|r| {
-        r.kind == Api::from(ApiKey::Fetch).request() && r.version == 17 && r.name == "follower"
-    });
-    let (_, bytes, _) = fetch.unwrap().written.unwrap();
+    let bytes = follower_fetch(17);
     let fetch = wire::decode(Api::from(ApiKey::Fetch).request(), 17, &bytes).unwrap();
-    let known = "the schema has a field of this tag";
+    let tag_in_schema = "the schema has a field of this tag";
     let partition = "topics[0].partitions[0]";
-    assert_eq!(reason(&fetch, 17, &[(partition, 1)]), known);
+    assert_eq!(reason(&fetch, 17, &[(partition, 1)]), tag_in_schema);
     assert_eq!(
         reason(&fetch, 11, &[("", 9)]),
         no_such_struct,

@@ -1,4 +1,4 @@
-//! The existing versions, and the version that two releases use between each other.
+//! Tests API keys and version negotiation between releases.
 
 use std::ops::RangeInclusive;
 
@@ -17,7 +17,7 @@ fn rules(release: &str) -> RaftRules {
 }
 
 #[test]
-fn the_newest_version_that_both_speak() {
+fn negotiation_picks_the_newest_common_version() {
     let version = |api: Api, local: &str, remote: &str| {
         let (local, remote) = (rules(local), rules(remote));
         let version = version_for(api, &local, &remote);
