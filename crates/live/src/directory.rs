@@ -17,7 +17,7 @@ pub(crate) const LOCK: &str = ".lock";
 /// The marker file is inside the log's folder, so that both are copied and removed together. Kafka ignores it.
 const MARKER_FILE: &str = "kraftsim-live";
 
-/// The real disk, for the one process that has the lock.
+/// A locked log directory on the real disk. Appending to a segment also updates the marker file.
 pub(crate) struct Directory {
     disk: StdDisk,
     _lock: File,
@@ -25,7 +25,7 @@ pub(crate) struct Directory {
     marker: Option<File>,
 }
 
-/// Java locks files with `fcntl`, which does not see the `flock` of the standard library.
+/// Locks `file` with `fcntl`, as Java does. Kafka would not notice a lock taken with the standard library's `flock`.
 fn try_lock(file: &File) -> io::Result<()> {
     fcntl_lock(file, FlockOperation::NonBlockingLockExclusive).map_err(|error| match error {
         rustix::io::Errno::AGAIN | rustix::io::Errno::ACCESS => {
@@ -42,14 +42,14 @@ fn log_end(entries: &[Entry]) -> Option<String> {
         .rev()
         .find_map(|entry| match (FileKind::of_name(&entry.name), entry.kind) {
             (FileKind::Segment, EntryKind::File { size: size @ 1.. }) => {
-                Some(position(&entry.name, size))
+                Some(log_position(&entry.name, size))
             }
             _ => None,
         })
 }
 
-/// All positions have the same length, and their order as text is that of the log.
-fn position(segment: &str, size: u64) -> String {
+/// Formats a log position with a fixed width, so that string order equals log order.
+fn log_position(segment: &str, size: u64) -> String {
     format!("{segment} {size:020}\n")
 }
 
@@ -85,11 +85,11 @@ impl Directory {
         };
         let end = log_end(&entries);
         let has_records = end.is_some() || entries.iter().any(is_snapshot);
-        let end = end.unwrap_or_else(|| position(&format!("{:020}.log", 0), 0));
+        let end = end.unwrap_or_else(|| log_position(&format!("{:020}.log", 0), 0));
         let marker = read_if_exists(&mut disk, &directory.marker_path)?;
-        let is_own =
+        let is_covered_by_marker =
             marker.is_some_and(|marker| marker.len() == end.len() && end.as_bytes() <= &marker[..]);
-        if has_records && !is_own && !allows_foreign_log {
+        if has_records && !is_covered_by_marker && !allows_foreign_log {
             return Err(LiveError::ForeignLog {
                 dir: dir.to_owned(),
             });
@@ -101,17 +101,17 @@ impl Directory {
 
     /// The marker is written before the log grows, so that `kill -9` cannot leave the log ahead of it. It is not synced: after a power
     /// loss, the log may be mistaken for one that Kafka wrote.
-    fn write_marker(&mut self, position: &str) -> disk::Result<()> {
+    fn write_marker(&mut self, log_position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
             let file = if let Some(file) = &mut self.marker {
                 file
             } else {
                 let file = open(&self.marker_path)?;
-                file.set_len(position.len() as u64)?;
+                file.set_len(log_position.len() as u64)?;
                 self.marker.insert(file)
             };
             file.rewind()?;
-            file.write_all(position.as_bytes())
+            file.write_all(log_position.as_bytes())
         };
         write().map_err(|error| DiskError::Failed {
             operation: Operation::Append,
@@ -141,7 +141,7 @@ impl Disk for Directory {
     fn append(&mut self, file: &str, bytes: &Bytes) -> disk::Result<()> {
         if FileKind::of_name(path::file_name(file)) == FileKind::Segment {
             let size = self.disk.size(file)?.unwrap_or(0) + bytes.len() as u64;
-            self.write_marker(&position(path::file_name(file), size))?;
+            self.write_marker(&log_position(path::file_name(file), size))?;
         }
         self.disk.append(file, bytes)
     }

@@ -1,4 +1,4 @@
-//! The start of a live node, and its loop.
+//! Starts a live node and runs its event loop.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -23,17 +23,17 @@ use tracing::{debug, info, trace};
 use crate::directory::Directory;
 use crate::error::LiveError;
 use crate::limits::MAX_CONNECTIONS;
-use crate::network::Network;
+use crate::network::NetworkPolicy;
 use crate::properties::SocketLimits;
 use crate::recording::{Start, Writer};
-use crate::sockets::{self, Event, Outgoing, Responder};
+use crate::sockets::{self, Event, OutgoingConnection, Responder};
 
-/// Time for the last messages of a process to reach their sockets.
+/// The delay before exit, which lets pending messages reach their sockets.
 const LINGER: Duration = Duration::from_millis(50);
-/// `Time::MAX` does not fit into an `Instant`.
+/// Caps each sleep, because `Time::MAX` does not fit into an `Instant`.
 const MAX_SLEEP: Time = Time::from_secs(3_600);
 
-/// The guards that a user can turn off.
+/// Overrides for the safety checks at startup.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Options {
@@ -43,11 +43,11 @@ pub struct Options {
     pub allow_foreign_log: bool,
 }
 
-/// A node that has its port and its directory, and has not started yet.
+/// A node that has bound its port and locked its directory, but has not started yet.
 pub struct LiveNode {
     config: ServerConfig,
     runtime: Runtime,
-    network: Network,
+    network: NetworkPolicy,
     listener: TcpListener,
     directory: Directory,
 }
@@ -56,9 +56,9 @@ impl LiveNode {
     /// Checks the configuration, binds the listener, and locks the directory.
     pub fn open(config: ServerConfig, options: Options) -> Result<Self, LiveError> {
         let network = if options.allow_remote {
-            Network::Any
+            NetworkPolicy::Any
         } else {
-            Network::Loopback
+            NetworkPolicy::Loopback
         };
         let address = network.listener(&config)?;
         let directory = Directory::open(&config.metadata_log_dir, options.allow_foreign_log)?;
@@ -113,7 +113,7 @@ impl LiveNode {
             info!(address = %self.listener.local_addr().map_err(LiveError::Runtime)?, "listens");
             tokio::spawn(sockets::accept(
                 self.listener,
-                SocketLimits::of(&self.config),
+                SocketLimits::from_config(&self.config),
                 events.clone(),
             ));
             let driver = Driver {
@@ -152,7 +152,7 @@ struct Driver {
     directory: Directory,
     recording: Option<Writer>,
     started_at: Instant,
-    network: Network,
+    network: NetworkPolicy,
     events: mpsc::Sender<Event>,
     request_count: u64,
     responders: BTreeMap<u64, Responder>,
@@ -164,18 +164,18 @@ impl Driver {
         Time::from_micros(self.started_at.elapsed().as_micros() as u64)
     }
 
-    /// The node and its disk operations run on the one thread of the runtime. Sockets get their turn between two steps.
+    /// Runs the event loop until the node exits. The runtime is single-threaded, so socket tasks run only between steps.
     async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> Result<Ended, LiveError> {
         loop {
             let now = self.now();
-            let (at, _) = self.server.next_due(&self.node, now);
+            let (deadline, _) = self.server.next_due(&self.node, now);
             let wait = async {
-                if at <= now {
+                if deadline <= now {
                     tokio::task::yield_now().await;
                 } else {
                     sleep_until(
                         self.started_at
-                            + Duration::from_micros(at.min(now + MAX_SLEEP).as_micros()),
+                            + Duration::from_micros(deadline.min(now + MAX_SLEEP).as_micros()),
                     )
                     .await;
                 }
@@ -184,18 +184,18 @@ impl Driver {
                 event = inbox.recv() => event,
                 () = wait => None,
             };
-            let mut ended = event
+            let mut exit = event
                 .map(|event| self.receive(event))
                 .transpose()?
                 .flatten();
             let now = self.now();
-            let (at, due) = self.server.next_due(&self.node, now);
-            if ended.is_none() && at <= now {
-                ended = self.step(&due)?;
+            let (deadline, input) = self.server.next_due(&self.node, now);
+            if exit.is_none() && deadline <= now {
+                exit = self.step(&input)?;
             }
-            if let Some(ended) = ended {
+            if let Some(exit) = exit {
                 sleep(LINGER).await;
-                return Ok(ended);
+                return Ok(exit);
             }
         }
     }
@@ -236,31 +236,30 @@ impl Driver {
         Ok(step.ended)
     }
 
-    /// A channel without a receiver belongs to a connection that has ended, so its frames are dropped.
+    /// Performs the I/O for `output`. Frames for closed connections are dropped.
     fn apply_output(&mut self, output: Output) {
         match output {
-            Output::Respond(number, response) => {
-                let responder = self.responders.remove(&number);
+            Output::Respond(id, response) => {
+                let responder = self.responders.remove(&id);
                 drop(responder.map(|responder| responder.send(response)));
             }
-            Output::Connect(number, to) => {
+            Output::Connect(id, to) => {
                 let (sender, requests) = mpsc::unbounded_channel();
-                let connection = Outgoing {
-                    number,
+                let connection = OutgoingConnection {
+                    id,
                     requests,
                     events: self.events.clone(),
                 };
                 let task = tokio::spawn(connection.run(self.network, to));
-                self.connections
-                    .insert(number, (sender, task.abort_handle()));
+                self.connections.insert(id, (sender, task.abort_handle()));
             }
-            Output::Send(number, frame) => drop(
+            Output::Send(id, frame) => drop(
                 self.connections
-                    .get(&number)
+                    .get(&id)
                     .map(|(sender, _)| sender.send(frame)),
             ),
-            Output::Disconnect(number) => {
-                if let Some((_, task)) = self.connections.remove(&number) {
+            Output::Disconnect(id) => {
+                if let Some((_, task)) = self.connections.remove(&id) {
                     task.abort();
                 }
             }

@@ -1,10 +1,10 @@
-//! Why a live node does not start, or cannot continue.
+//! The errors that prevent a live node from starting or continuing.
 
 use std::io;
 
 use node::StartRefusal;
 
-/// A problem outside the model. [`Self::advice`] says what to do about it.
+/// A configuration, startup or I/O error. [`Self::advice`] suggests a fix.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LiveError {

@@ -1,8 +1,8 @@
 //! Runs a controller node on tokio, with real sockets, the real disk and the real clock. It is not for production.
 //!
-//! This crate only moves bytes and keeps time. The protocol is in [`server`], and the node is the one that the simulator runs.
+//! This crate provides only I/O and timers. The protocol is in [`server`], and the node is the one that the simulator runs.
 //!
-//! Reading order: [`Options`], [`LiveNode`] (the start and the loop), `sockets`, `network` (which addresses are allowed),
+//! Reading order: [`Options`], [`LiveNode`] (startup and the event loop), `sockets`, `network` (which addresses are allowed),
 //! `directory` (locking, and detecting a log that Kafka wrote), `properties` (the supported settings), [`recording`].
 
 mod directory;

@@ -1,4 +1,4 @@
-//! Which addresses a live node may use.
+//! Validates listener settings, and restricts a live node to loopback addresses unless remote access is allowed.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
@@ -8,19 +8,19 @@ use protocol::Address;
 
 use crate::error::LiveError;
 
-pub(crate) const PLUG_INS: [&str; 3] = [
+pub(crate) const PLUGIN_KEYS: [&str; 3] = [
     "authorizer.class.name",
     "create.topic.policy.class.name",
     "alter.config.policy.class.name",
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Network {
+pub(crate) enum NetworkPolicy {
     Loopback,
     Any,
 }
 
-/// Decides without DNS, because a query would already leave the machine.
+/// The loopback addresses of `host`; empty for other hosts. Avoids DNS, because a lookup could send traffic off the machine.
 fn loopback_addresses(host: &str) -> Vec<IpAddr> {
     if host.eq_ignore_ascii_case("localhost") {
         return vec![Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
@@ -31,8 +31,8 @@ fn loopback_addresses(host: &str) -> Vec<IpAddr> {
         .collect()
 }
 
-impl Network {
-    /// The socket addresses to try. Peers can name any address, so this is checked for each connection.
+impl NetworkPolicy {
+    /// The socket addresses to try. Peers can name any address, so the loopback restriction is checked for each connection.
     pub(crate) async fn resolve(
         self,
         Address { host, port }: &Address,
@@ -43,8 +43,8 @@ impl Network {
                 .into_iter()
                 .map(|ip| SocketAddr::new(ip, *port))
                 .collect()),
-            Network::Any => Ok(tokio::net::lookup_host((&**host, *port)).await?.collect()),
-            Network::Loopback => Err(io::Error::new(
+            NetworkPolicy::Any => Ok(tokio::net::lookup_host((&**host, *port)).await?.collect()),
+            NetworkPolicy::Loopback => Err(io::Error::new(
                 io::ErrorKind::PermissionDenied,
                 "it is not a loopback address; see --allow-remote",
             )),
@@ -63,7 +63,7 @@ impl Network {
                 .get(*key)
                 .is_some_and(|name| !name.trim().is_empty())
         };
-        if let Some(key) = PLUG_INS.into_iter().find(is_set) {
+        if let Some(key) = PLUGIN_KEYS.into_iter().find(is_set) {
             return unsupported(key, "clusters without an authorizer or a policy");
         }
         let [listener] = config.controller_listeners().collect::<Vec<_>>()[..] else {
@@ -76,7 +76,7 @@ impl Network {
             return unsupported("listeners", "the ports 1 to 65535");
         };
         let host = match listener.host.as_deref() {
-            _ if self == Network::Loopback && listener.binds_everywhere() => "127.0.0.1",
+            _ if self == NetworkPolicy::Loopback && listener.binds_everywhere() => "127.0.0.1",
             host => host.unwrap_or("0.0.0.0"),
         };
         let voters = config
@@ -95,9 +95,9 @@ impl Network {
             .chain(advertised)
             .chain(voters)
             .chain(servers);
-        match hosts
-            .find(|(_, host)| self == Network::Loopback && loopback_addresses(host).is_empty())
-        {
+        match hosts.find(|(_, host)| {
+            self == NetworkPolicy::Loopback && loopback_addresses(host).is_empty()
+        }) {
             Some((key, host)) => Err(LiveError::NotLoopback {
                 key,
                 host: host.escape_debug().to_string(),
@@ -114,12 +114,12 @@ mod tests {
     #[tokio::test]
     async fn only_loopback_is_resolved_without_the_flag() {
         for host in ["127.0.0.1", "127.9.9.9", "::1", "LocalHost"] {
-            let found = Network::Loopback
+            let addresses = NetworkPolicy::Loopback
                 .resolve(&Address::new(host, 9))
                 .await
                 .unwrap();
             assert!(
-                !found.is_empty() && found.iter().all(|address| address.ip().is_loopback()),
+                !addresses.is_empty() && addresses.iter().all(|address| address.ip().is_loopback()),
                 "{host}"
             );
         }
@@ -131,13 +131,13 @@ mod tests {
             "127.0.0.1.invalid",
             "",
         ] {
-            let refused = Network::Loopback
+            let error = NetworkPolicy::Loopback
                 .resolve(&Address::new(host, 9))
                 .await
                 .unwrap_err();
-            assert_eq!(refused.kind(), io::ErrorKind::PermissionDenied, "{host}");
+            assert_eq!(error.kind(), io::ErrorKind::PermissionDenied, "{host}");
         }
-        let allowed = Network::Any
+        let allowed = NetworkPolicy::Any
             .resolve(&Address::new("192.0.2.1", 9))
             .await
             .unwrap();

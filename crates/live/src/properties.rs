@@ -1,4 +1,4 @@
-//! Which properties have an effect on a live node.
+//! Determines which server properties a live node applies and which it ignores.
 
 use std::time::Duration;
 
@@ -7,13 +7,13 @@ use releases::topic_configs::TopicConfig;
 use releases::{Definitions, is_known_key, may_be_secret, may_name};
 
 use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
-use crate::network::PLUG_INS;
+use crate::network::PLUGIN_KEYS;
 
 const REQUEST_BYTES: &str = "socket.request.max.bytes";
 const IDLE_MS: &str = "connections.max.idle.ms";
 
-/// The keys that the node reads, if its release defines them. A key that is missing here is reported, so that none is silently lost.
-const HONOURED: &[&str] = &[
+/// The keys that the node reads, if its release defines them. `is_supported` handles the special cases.
+const SUPPORTED_KEYS: &[&str] = &[
     "advertised.listeners",
     "auto.leader.rebalance.enable",
     "broker.id",
@@ -56,14 +56,14 @@ const HONOURED: &[&str] = &[
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SocketLimits {
     pub(crate) request_bytes: usize,
-    pub(crate) idle: Duration,
+    pub(crate) idle_timeout: Duration,
 }
 
 impl SocketLimits {
-    pub(crate) fn of(config: &ServerConfig) -> Self {
+    pub(crate) fn from_config(config: &ServerConfig) -> Self {
         SocketLimits {
             request_bytes: request_bytes(config).unwrap_or(MAX_REQUEST_BYTES),
-            idle: idle(config).unwrap_or(MAX_IDLE),
+            idle_timeout: idle_timeout(config).unwrap_or(MAX_IDLE),
         }
     }
 }
@@ -73,30 +73,32 @@ fn request_bytes(config: &ServerConfig) -> Option<usize> {
         .filter(|bytes| *bytes <= MAX_REQUEST_BYTES)
 }
 
-fn idle(config: &ServerConfig) -> Option<Duration> {
-    let idle = Duration::from_millis(whole_number(config.lines.get(IDLE_MS)?.trim())?);
-    (idle <= MAX_IDLE).then_some(idle)
+fn idle_timeout(config: &ServerConfig) -> Option<Duration> {
+    let idle_timeout = Duration::from_millis(whole_number(config.lines.get(IDLE_MS)?.trim())?);
+    (idle_timeout <= MAX_IDLE).then_some(idle_timeout)
 }
 
 fn is_defined(config: &ServerConfig, key: &str) -> bool {
     Definitions::of(config.release).get(key).is_some()
 }
 
-fn is_honoured(config: &ServerConfig, key: &str) -> bool {
+fn is_supported(config: &ServerConfig, key: &str) -> bool {
     let is_topic_default = || {
         TopicConfig::of_release(config.release)
             .any(|topic| topic.synonyms.iter().any(|synonym| synonym.name == key))
     };
     match key {
         REQUEST_BYTES => request_bytes(config).is_some(),
-        IDLE_MS => idle(config).is_some(),
+        IDLE_MS => idle_timeout(config).is_some(),
         "controller.quorum.bootstrap.servers" => {
             !config.quorum_bootstrap_servers.is_empty() || config.lines[key].trim().is_empty()
         }
         _ if key == "config.providers" || key.starts_with("config.providers.") => true,
         _ => {
             is_defined(config, key)
-                && (HONOURED.contains(&key) || PLUG_INS.contains(&key) || is_topic_default())
+                && (SUPPORTED_KEYS.contains(&key)
+                    || PLUGIN_KEYS.contains(&key)
+                    || is_topic_default())
         }
     }
 }
@@ -105,15 +107,16 @@ fn is_honoured(config: &ServerConfig, key: &str) -> bool {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct IgnoredProperties {
-    /// Their keys, in alphabetical order.
+    /// The ignored keys, in alphabetical order.
     pub names: Vec<String>,
-    /// The number of ignored lines that are not named because they may continue a password: malformed lines, and unknown keys if the
+    /// The number of ignored lines that are withheld because they may be part of a password: malformed lines, and unknown keys if the
     /// file has a secret.
     pub unnamed: usize,
 }
 
 impl IgnoredProperties {
     /// Every property that the node is not known to honour.
+    #[deprecated = "RENAME from_config"]
     pub fn of(config: &ServerConfig) -> Self {
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);
@@ -121,7 +124,7 @@ impl IgnoredProperties {
         for (key, value) in config
             .lines
             .iter()
-            .filter(|(key, _)| !is_honoured(config, key))
+            .filter(|(key, _)| !is_supported(config, key))
         {
             let has_value = !value.trim_matches('=').is_empty();
             if may_name(key, has_secret || !has_value) {
@@ -141,14 +144,14 @@ mod tests {
     use super::*;
 
     fn config(release: Release, extra: &[(&str, &str)]) -> ServerConfig {
-        let needed = [
+        let required = [
             ("process.roles", "controller"),
             ("node.id", "1"),
             ("controller.quorum.voters", "1@localhost:9093"),
             ("controller.listener.names", "CONTROLLER"),
             ("listeners", "CONTROLLER://localhost:9093"),
         ];
-        ServerConfig::parse(&release.rules(), needed.iter().chain(extra).copied()).unwrap()
+        ServerConfig::parse(&release.rules(), required.iter().chain(extra).copied()).unwrap()
     }
 
     #[test]
@@ -179,17 +182,20 @@ mod tests {
             Release::V4_4_0,
             &[(REQUEST_BYTES, "100"), (IDLE_MS, "3000")],
         );
-        let limits = SocketLimits::of(&lower);
-        assert_eq!((limits.request_bytes, limits.idle.as_secs()), (100, 3));
+        let limits = SocketLimits::from_config(&lower);
+        assert_eq!(
+            (limits.request_bytes, limits.idle_timeout.as_secs()),
+            (100, 3)
+        );
         assert_eq!(IgnoredProperties::of(&lower), IgnoredProperties::default());
-        for idle in ["600001", "-1"] {
+        for idle_timeout in ["600001", "-1"] {
             let higher = config(
                 Release::V4_4_0,
-                &[(REQUEST_BYTES, "104857600"), (IDLE_MS, idle)],
+                &[(REQUEST_BYTES, "104857600"), (IDLE_MS, idle_timeout)],
             );
-            let limits = SocketLimits::of(&higher);
+            let limits = SocketLimits::from_config(&higher);
             assert_eq!(
-                (limits.request_bytes, limits.idle),
+                (limits.request_bytes, limits.idle_timeout),
                 (MAX_REQUEST_BYTES, MAX_IDLE)
             );
             assert_eq!(
@@ -203,7 +209,7 @@ mod tests {
     fn every_honoured_key_is_defined_by_kafka() {
         let configs =
             [Release::V3_7_2, Release::V3_9_2, Release::V4_4_0].map(|release| config(release, &[]));
-        for key in HONOURED {
+        for key in SUPPORTED_KEYS {
             assert!(
                 configs.iter().any(|config| is_defined(config, key)),
                 "{key}"

@@ -23,7 +23,7 @@ use crate::error::LiveError;
 use crate::limits::MAX_RECORDED_FILE_BYTES;
 
 const VERSION: u64 = 1;
-/// The first line is the longest: its files in base64, and the configuration.
+/// The line length limit. It must fit the first line, which holds the configuration and all files in base64.
 const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 
 /// Everything that determines how a node starts.
@@ -32,14 +32,14 @@ const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 pub struct Start {
     #[serde(rename = "kraftsim-live")]
     version: u64,
-    /// False in the recordings of 0.1.1, which responded differently to unusual requests.
+    /// Whether the server parsed requests as leniently as Kafka. False in recordings made by kraftsim 0.1.1.
     #[serde(default)]
     lenient: bool,
     /// The name of the release.
     pub kafka: String,
-    /// The known bugs that were added.
+    /// The known bugs that were enabled.
     pub with: Vec<String>,
-    /// The known bugs that were removed.
+    /// The known bugs that were disabled.
     pub without: Vec<String>,
     /// The content of `server.properties`.
     pub properties: BTreeMap<String, String>,
@@ -72,7 +72,7 @@ impl Start {
         }
     }
 
-    /// The files that the node found, by their paths.
+    /// The path and content of each file that existed at startup.
     pub fn files(&self) -> Result<Vec<(String, Bytes)>, RecordingError> {
         let files = self
             .files
@@ -147,7 +147,7 @@ impl Writer {
         ))
     }
 
-    /// There is no buffer, so that `kill -9` loses no step whose outputs were sent.
+    /// Writes one JSON line without buffering, so that `kill -9` loses no step whose outputs were sent.
     fn write_line(&mut self, value: &impl Serialize) -> Result<(), LiveError> {
         let mut line = serde_json::to_vec(value).expect("all keys are strings");
         line.push(b'\n');

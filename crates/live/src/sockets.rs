@@ -1,4 +1,4 @@
-//! One task for each connection. They pass frames to the loop of the node and back.
+//! Runs one task per TCP connection. The tasks exchange frames with the node's event loop.
 
 use std::io;
 use std::sync::Arc;
@@ -14,10 +14,10 @@ use tokio::time::{Duration, sleep, timeout};
 use tracing::{debug, warn};
 
 use crate::limits::{MAX_CONNECTIONS, MAX_IDLE, MAX_RESPONSE_BYTES};
-use crate::network::Network;
+use crate::network::NetworkPolicy;
 use crate::properties::SocketLimits;
 
-/// `accept` fails again at once while the process has too many open files.
+/// The pause after a failed `accept`, which avoids a busy loop when file descriptors run out.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
 
 pub(crate) type Responder = oneshot::Sender<Result<Bytes, Rejection>>;
@@ -90,22 +90,22 @@ async fn serve(
     let mut buffer = BytesMut::new();
     while timeout(
         MAX_IDLE,
-        serve_one(&mut stream, &mut buffer, limits, events),
+        serve_request(&mut stream, &mut buffer, limits, events),
     )
     .await??
     {}
     Ok(())
 }
 
-/// Returns whether there was a request.
-async fn serve_one(
+/// Serves one request. Returns `false` if the peer has closed the connection.
+async fn serve_request(
     stream: &mut TcpStream,
     buffer: &mut BytesMut,
     limits: SocketLimits,
     events: &mpsc::Sender<Event>,
 ) -> io::Result<bool> {
     let read = read_frame(stream, buffer, limits.request_bytes);
-    let Some(request) = timeout(limits.idle, read).await?? else {
+    let Some(request) = timeout(limits.idle_timeout, read).await?? else {
         return Ok(false);
     };
     let (responder, response) = oneshot::channel();
@@ -113,24 +113,24 @@ async fn serve_one(
         .send(Event::Request(request, responder))
         .await
         .map_err(|_| io::ErrorKind::BrokenPipe)?;
-    let response = timeout(limits.idle, response)
+    let response = timeout(limits.idle_timeout, response)
         .await?
         .map_err(|_| io::ErrorKind::BrokenPipe)?;
     let response =
         response.map_err(|rejection| io::Error::new(io::ErrorKind::InvalidData, rejection))?;
-    timeout(limits.idle, stream.write_all(&response)).await??;
+    timeout(limits.idle_timeout, stream.write_all(&response)).await??;
     Ok(true)
 }
 
-/// A connection of the node to another one.
-pub(crate) struct Outgoing {
-    pub(crate) number: u64,
+/// A connection from this node to a peer.
+pub(crate) struct OutgoingConnection {
+    pub(crate) id: u64,
     pub(crate) requests: mpsc::UnboundedReceiver<Bytes>,
     pub(crate) events: mpsc::Sender<Event>,
 }
 
-impl Outgoing {
-    pub(crate) async fn run(mut self, network: Network, to: Address) {
+impl OutgoingConnection {
+    pub(crate) async fn run(mut self, network: NetworkPolicy, to: Address) {
         let address = to.to_string();
         match self.exchange(network, &to).await {
             Err(error)
@@ -140,7 +140,7 @@ impl Outgoing {
                 ) =>
             {
                 warn!("no connection to {}: {error}", address.escape_debug());
-                // Raft would try again, and so warn, every 20 ms.
+                // Back off, because Raft retries every 20 ms and would flood the log with warnings.
                 sleep(Duration::from_secs(1)).await;
             }
             Err(error) => debug!("no connection to {}: {error}", address.escape_debug()),
@@ -149,11 +149,11 @@ impl Outgoing {
         // Sending fails only if the node has already stopped.
         let _ = self
             .events
-            .send(Event::Input(Input::Disconnected(self.number)))
+            .send(Event::Input(Input::Disconnected(self.id)))
             .await;
     }
 
-    async fn exchange(&mut self, network: Network, to: &Address) -> io::Result<()> {
+    async fn exchange(&mut self, network: NetworkPolicy, to: &Address) -> io::Result<()> {
         let mut stream = TcpStream::connect(&network.resolve(to).await?[..]).await?;
         stream.set_nodelay(true)?;
         let mut buffer = BytesMut::new();
@@ -165,7 +165,7 @@ impl Outgoing {
                 },
                 response = read_frame(&mut stream, &mut buffer, MAX_RESPONSE_BYTES) => {
                     let frame = response?.ok_or(io::ErrorKind::UnexpectedEof)?;
-                    let event = Event::Input(Input::Response(self.number, frame));
+                    let event = Event::Input(Input::Response(self.id, frame));
                     self.events.send(event).await.map_err(|_| io::ErrorKind::BrokenPipe)?;
                 }
             }
@@ -182,7 +182,7 @@ mod tests {
     const LIMIT: usize = 40;
 
     /// The frames of a stream, and whether a bad size ends it.
-    fn expected(mut bytes: &[u8]) -> (Vec<Bytes>, bool) {
+    fn expected_frames(mut bytes: &[u8]) -> (Vec<Bytes>, bool) {
         let mut frames = Vec::new();
         while let Some((size, rest)) = bytes.split_first_chunk() {
             let size = u32::from_be_bytes(*size) as usize;
@@ -218,7 +218,7 @@ mod tests {
                 }
             };
             outcome_counts[usize::from(is_refused)] += 1;
-            assert_eq!((frames, is_refused), expected(&bytes), "{bytes:?}");
+            assert_eq!((frames, is_refused), expected_frames(&bytes), "{bytes:?}");
         }
         assert!(
             outcome_counts.iter().all(|count| *count > 100),

@@ -25,8 +25,8 @@ use server::{Input, Output, Server};
 const UNSUPPORTED_VERSION: i16 = 35;
 const ENVELOPE: i16 = 58;
 const DESCRIBE_CLUSTER: i16 = 60;
-/// Texts, times, the served APIs, and values that depend on the offset at which a record was written.
-const NOT_COMPARED: [&str; 6] = [
+/// Fields that are not compared: messages, timestamps, the served APIs, and values that depend on the offset at which a record was written.
+const IGNORED_FIELDS: [&str; 6] = [
     "errorMessage",
     "lastFetchTimestamp",
     "lastCaughtUpTimestamp",
@@ -96,7 +96,7 @@ struct Fields {
 
 impl Fields {
     fn add(&mut self, value: impl std::fmt::Debug) {
-        if !self.path.iter().any(|name| NOT_COMPARED.contains(name)) {
+        if !self.path.iter().any(|name| IGNORED_FIELDS.contains(name)) {
             self.values
                 .push(format!("{}={value:?}", self.path.join(".")));
         }
@@ -145,18 +145,18 @@ impl Visitor for Fields {
     fn string(&mut self, value: &str) {
         self.add(value);
     }
-    /// Batches contain times.
+    /// Records only emptiness, because batches contain timestamps.
     fn bytes(&mut self, value: &[u8]) {
         self.add(value.is_empty());
     }
-    /// The ids of new topics are random.
+    /// Records only whether the id is zero, because topic ids are random.
     fn uuid(&mut self, value: Uuid) {
         self.add(value == Uuid::ZERO);
     }
 }
 
-/// The compact bytes at a position, and what follows them.
-fn compact(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
+/// Returns the `COMPACT_BYTES` value at `position`, and the rest of the frame.
+fn split_compact_bytes(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
     let (mut reader, at) = (Reader::shared(frame, position), Path::Root("envelope"));
     let length = reader.uvarint(&at).unwrap().saturating_sub(1);
     (
@@ -165,7 +165,7 @@ fn compact(frame: &Bytes, position: usize) -> (Bytes, Bytes) {
     )
 }
 
-fn forwarded(envelope: &Bytes) -> Bytes {
+fn forwarded_request(envelope: &Bytes) -> Bytes {
     let client_id = i16::from_be_bytes([envelope[8], envelope[9]]);
     let (mut reader, at) = (
         Reader::shared(envelope, 10 + usize::try_from(client_id).unwrap_or(0)),
@@ -176,7 +176,7 @@ fn forwarded(envelope: &Bytes) -> Bytes {
         let size = reader.uvarint(&at).unwrap();
         reader.take(&at, size.into()).unwrap();
     }
-    compact(envelope, reader.position()).0
+    split_compact_bytes(envelope, reader.position()).0
 }
 
 fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
@@ -187,15 +187,18 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
         api_key, version, ..
     } = RequestPrefix::decode(request).unwrap();
     let mut values = match api_key {
-        ENVELOPE => match compact(response, 5) {
+        ENVELOPE => match split_compact_bytes(response, 5) {
             (inner, error) if inner.is_empty() => vec![format!("{error:?}")],
             (inner, error) => [
-                fields(&forwarded(request), Some(&inner)),
+                fields(&forwarded_request(request), Some(&inner)),
                 vec![format!("{error:?}")],
             ]
             .concat(),
         },
-        DESCRIBE_CLUSTER => vec![format!("{:?}", (&response[4..11], compact(response, 11).1))],
+        DESCRIBE_CLUSTER => vec![format!(
+            "{:?}",
+            (&response[4..11], split_compact_bytes(response, 11).1)
+        )],
         _ => {
             let api = Api::of_code(api_key).unwrap();
             let is_api_versions = api == Api::Raft(ApiKey::ApiVersions);
@@ -221,7 +224,7 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
     values
 }
 
-/// A sole voter.
+/// A single-voter controller with an in-memory disk and a simulated clock.
 struct Harness {
     server: Server,
     node: Node,
@@ -270,9 +273,9 @@ impl Harness {
         harness
     }
 
-    /// Runs until the request with the number 0 has its response. The node's own requests come back to it.
-    fn run(&mut self, mut inputs: Vec<Input>, length: Time) -> Vec<Option<Bytes>> {
-        let (end, mut responses) = (self.now + length, Vec::new());
+    /// Runs until request 0 gets a response (`None` if rejected) or `timeout` elapses. Outgoing requests are looped back.
+    fn run(&mut self, mut inputs: Vec<Input>, timeout: Time) -> Vec<Option<Bytes>> {
+        let (end, mut responses) = (self.now + timeout, Vec::new());
         while responses.is_empty() {
             let (at, input) = match inputs.pop() {
                 Some(input) => (self.now, input),
@@ -305,7 +308,7 @@ impl Harness {
     }
 }
 
-fn bytes(hex: &Value) -> Option<Bytes> {
+fn decode_hex(hex: &Value) -> Option<Bytes> {
     let hex = hex.as_str()?;
     Some(
         (0..hex.len())
@@ -316,7 +319,7 @@ fn bytes(hex: &Value) -> Option<Bytes> {
 }
 
 /// The requests whose response or effect on the leadership is not Kafka's, with both responses.
-fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
+fn find_differences(server: Server, count: usize) -> BTreeMap<String, String> {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../../tests/fixtures/unusual-requests.jsonl.gz"
@@ -325,18 +328,22 @@ fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
     let lines: Vec<Value> = lines
         .map(|line| serde_json::from_str(&line.unwrap()).unwrap())
         .collect();
-    let described = lines
+    let describe_cluster = lines
         .iter()
         .find(|line| line["name"] == "DescribeCluster: version 2")
         .unwrap();
     // After the port of the only node come its rack, whether it is fenced, the authorized operations, and two lists of tags.
-    let described = bytes(&described["response"]).unwrap();
-    let port = i32::from_be_bytes(*described[described.len() - 12..].first_chunk().unwrap());
+    let describe_cluster = decode_hex(&describe_cluster["response"]).unwrap();
+    let port = i32::from_be_bytes(
+        *describe_cluster[describe_cluster.len() - 12..]
+            .first_chunk()
+            .unwrap(),
+    );
     let mut harness = Harness::start(server, &lines[0], port);
-    let mut found = BTreeMap::new();
+    let mut differences = BTreeMap::new();
     for line in &lines[1..=count] {
         let name = line["name"].as_str().unwrap();
-        let request = bytes(&line["request"]).unwrap();
+        let request = decode_hex(&line["request"]).unwrap();
         let epoch = harness.node.replica().epoch();
         let responses = harness.run(
             vec![Input::Request(0, request.clone())],
@@ -345,45 +352,45 @@ fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
         assert_eq!(responses.len(), 1, "{name}");
         harness.run(Vec::new(), Time::from_millis(1));
         let resigns = !harness.node.is_active() || harness.node.replica().epoch() != epoch;
-        let ours = (fields(&request, responses[0].as_ref()), resigns);
+        let actual = (fields(&request, responses[0].as_ref()), resigns);
         let kafka = (
-            fields(&request, bytes(&line["response"]).as_ref()),
+            fields(&request, decode_hex(&line["response"]).as_ref()),
             line["resigns"] == true,
         );
-        if ours != kafka {
-            found.insert(
+        if actual != kafka {
+            differences.insert(
                 name.to_owned(),
-                format!("Kafka {kafka:?}, kraftsim {ours:?}"),
+                format!("Kafka {kafka:?}, kraftsim {actual:?}"),
             );
         }
     }
-    found
+    differences
 }
 
 #[test]
 fn only_the_documented_responses_differ_from_kafka() {
-    let mut found = differences(Server::default(), 1_370);
+    let mut differences = find_differences(Server::default(), 1_370);
     let page = include_str!("../../../docs/live.md");
     for (kind, names) in KNOWN_DIFFERENCES {
         for name in *names {
-            assert!(found.remove(*name).is_some(), "{name} agrees now");
+            assert!(differences.remove(*name).is_some(), "{name} agrees now");
         }
         assert!(
             page.contains(&format!("| {kind} | {} |", names.len())),
             "{kind}"
         );
     }
-    assert!(found.is_empty(), "{found:#?}");
+    assert!(differences.is_empty(), "{differences:#?}");
 }
 
 #[test]
-fn the_server_for_older_recordings_differs() {
-    let found = differences(Server::strict(), 200);
+fn strict_mode_differs_from_kafka() {
+    let differences = find_differences(Server::strict(), 200);
     for name in [
         "Envelope: RequestPrincipal is null",
         "Envelope: bytes after the last field",
         "ApiVersions: the software 'a b'",
     ] {
-        assert!(found.contains_key(name), "{name}");
+        assert!(differences.contains_key(name), "{name}");
     }
 }

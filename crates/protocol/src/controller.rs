@@ -30,7 +30,7 @@ pub use topics::{
 #[doc(hidden)]
 pub use crate::compat::{BrokerWish, InSync, PartitionStanding};
 
-/// The number of a request, in the order of arrival.
+/// A request id, assigned in order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RequestId(pub u64);
 
@@ -82,6 +82,7 @@ pub enum ControllerRequest {
 
 impl ControllerRequest {
     /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
+    #[deprecated = "RENAME to_general_variant"]
     pub fn general_form(&self) -> Option<ControllerRequest> {
         match self {
             Self::CreateTopics(topics) => Some(Self::CreateConfiguredTopics(topics[..].into())),
@@ -93,31 +94,27 @@ impl ControllerRequest {
     /// Kafka's name of the operation.
     pub fn name(&self) -> &'static str {
         match self {
-            ControllerRequest::RegisterController(_) => "registerController",
-            ControllerRequest::UpdateFeatures(_) => "updateFeatures",
-            ControllerRequest::RegisterBroker(_) => "registerBroker",
-            ControllerRequest::UnregisterBroker(_) => "unregisterBroker",
-            ControllerRequest::BrokerHeartbeat(_) => "processBrokerHeartbeat",
-            ControllerRequest::CreateTopics(_) | ControllerRequest::CreateConfiguredTopics(_) => {
-                "createTopics"
-            }
-            ControllerRequest::DeleteTopics(_) => "deleteTopics",
-            ControllerRequest::SetConfigs(_) | ControllerRequest::AlterConfigs(_) => {
-                "incrementalAlterConfigs"
-            }
-            ControllerRequest::ElectLeaders(_) => "electLeaders",
-            ControllerRequest::AlterPartition(_) => "alterPartition",
-            ControllerRequest::Reassign(_) => "alterPartitionReassignments",
-            ControllerRequest::AssignReplicas(_) => "assignReplicasToDirs",
-            ControllerRequest::AllocateProducerIds { .. } => "allocateProducerIds",
-            ControllerRequest::UnregisterController(_) => "unregisterController",
-            ControllerRequest::WriteRecords(_) => "writeRecords",
-            ControllerRequest::MeetBug => "meetBug",
-            ControllerRequest::CreatePartitions(_) => "createPartitions",
-            ControllerRequest::CreateAcls(_) => "createAcls",
-            ControllerRequest::DeleteAcls(_) => "deleteAcls",
-            ControllerRequest::AlterScramCredentials(_) => "alterUserScramCredentials",
-            ControllerRequest::AlterClientQuotas(_) => "alterClientQuotas",
+            Self::RegisterController(_) => "registerController",
+            Self::UpdateFeatures(_) => "updateFeatures",
+            Self::RegisterBroker(_) => "registerBroker",
+            Self::UnregisterBroker(_) => "unregisterBroker",
+            Self::BrokerHeartbeat(_) => "processBrokerHeartbeat",
+            Self::CreateTopics(_) | Self::CreateConfiguredTopics(_) => "createTopics",
+            Self::DeleteTopics(_) => "deleteTopics",
+            Self::SetConfigs(_) | Self::AlterConfigs(_) => "incrementalAlterConfigs",
+            Self::ElectLeaders(_) => "electLeaders",
+            Self::AlterPartition(_) => "alterPartition",
+            Self::Reassign(_) => "alterPartitionReassignments",
+            Self::AssignReplicas(_) => "assignReplicasToDirs",
+            Self::AllocateProducerIds { .. } => "allocateProducerIds",
+            Self::UnregisterController(_) => "unregisterController",
+            Self::WriteRecords(_) => "writeRecords",
+            Self::MeetBug => "meetBug",
+            Self::CreatePartitions(_) => "createPartitions",
+            Self::CreateAcls(_) => "createAcls",
+            Self::DeleteAcls(_) => "deleteAcls",
+            Self::AlterScramCredentials(_) => "alterUserScramCredentials",
+            Self::AlterClientQuotas(_) => "alterClientQuotas",
         }
     }
 }
@@ -126,13 +123,13 @@ impl ControllerRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerRegistration {
     pub controller_id: NodeId,
-    /// A random id; each start of the process draws a new one.
+    /// A random id that is regenerated at each process start.
     pub incarnation_id: Uuid,
     /// Whether the controller is ready for a migration from `ZooKeeper` (3.9).
     pub zk_migration_ready: bool,
-    /// Listeners of the controller. The order is kept in the records.
+    /// Listeners of the controller. The metadata records preserve this order.
     pub endpoints: Vec<Endpoint>,
-    /// Supported features. The order is kept in the records.
+    /// Supported features. The metadata records preserve this order.
     pub features: Vec<(String, VersionRange)>,
 }
 
@@ -186,7 +183,7 @@ pub struct FeatureUpdate {
     pub upgrade_type: UpgradeType,
 }
 
-/// Feature changes of an administrator.
+/// An admin request to change feature levels.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UpdateFeatures {
     /// The updates in the order of the request. If a feature appears several times, its last update applies.
@@ -334,7 +331,7 @@ pub enum RequestError {
     /// The operation would write too many records.
     #[error("the operation would write more than {limit} records")]
     PolicyViolation { limit: usize },
-    /// An unexpected error occurred, and the controller has renounced.
+    /// An unexpected error occurred, and the controller has resigned leadership.
     #[error("unexpected: {0}")]
     Unknown(String),
 }

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 
-/// Whether messages are encoded and decoded on their way.
+/// Whether messages are encoded and decoded in transit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Wire {
     /// Messages arrive as the original values. This is faster.

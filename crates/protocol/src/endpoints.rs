@@ -37,7 +37,7 @@ pub struct Address {
 }
 
 impl Address {
-    /// `host:port`.
+    /// Creates the address `host:port`.
     pub fn new(host: &str, port: u16) -> Self {
         Address {
             host: host.into(),
@@ -87,7 +87,7 @@ impl Endpoints {
         Endpoints(entries.into())
     }
 
-    /// Makes the endpoints of the local node from its configuration. Kafka uses a Scala map there, which keeps the
+    /// Makes the endpoints of the local node from its configuration. Kafka uses a Scala map for them, which keeps the
     /// order of up to four entries (`4.4:core/…/server/SharedServer.scala`).
     pub fn in_order(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
         Endpoints(addresses.into_iter().collect())

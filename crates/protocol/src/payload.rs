@@ -1,4 +1,4 @@
-//! What one process sends to another, as typed values.
+//! The typed messages that processes exchange, and their addressing.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ pub use crate::compat::ToldFeatures;
 use crate::controller::{
     ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
 };
-use crate::message::{Errors, Request, Response};
+use crate::message::{ApiKey, Errors, Request, Response};
 use crate::message_digest;
 
 /// Identifies a request of one process by its kind and correlation id.
@@ -43,7 +43,7 @@ pub struct Sender<'a> {
 /// The versions that the sender of a request uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Versions<'a> {
-    /// The newest versions that both sides support. These are the rules of the sender's release.
+    /// The newest versions that both sides support. Holds the rules of the sender's release.
     Newest(&'a RaftRules),
     Exactly(i16),
 }
@@ -131,6 +131,7 @@ impl Payload {
     }
 
     /// The id of the request that this message answers; `None` for a request.
+    #[deprecated = "RENAME in_reply_to"]
     pub fn answers(&self) -> Option<RequestId> {
         match self {
             Payload::RaftResponse { correlation_id, .. } => Some(RequestId::Raft(*correlation_id)),
@@ -147,11 +148,11 @@ impl Payload {
         }
     }
 
-    /// The name of its kind in scenarios, such as `fetch-response`.
+    /// The message type as named in scenario files, such as `fetch-response`.
     pub fn kind(&self) -> &'static str {
         match self {
-            Payload::RaftRequest { request, .. } => kind::of_request(request),
-            Payload::RaftResponse { response, .. } => kind::of_response(response),
+            Payload::RaftRequest { request, .. } => request_kind(request),
+            Payload::RaftResponse { response, .. } => response_kind(response),
             Payload::Registration { .. } => "controller-registration-request",
             Payload::RegistrationReply { .. } => "controller-registration-response",
             Payload::UpdateFeatures { .. } => "update-features-request",
@@ -165,6 +166,7 @@ impl Payload {
 
     /// A more specific name, if there is one. `data-fetch-response` is a fetch response with records that raft itself
     /// did not write.
+    #[deprecated = "RENAME subkind"]
     pub fn narrower_kind(&self) -> Option<&'static str> {
         match self {
             Payload::RaftResponse {
@@ -241,37 +243,33 @@ pub fn error_code(error: &RequestError) -> Errors {
     }
 }
 
-mod kind {
-    use crate::message::{ApiKey, Request, Response};
-
-    pub(super) fn of_request(request: &Request) -> &'static str {
-        match request.api() {
-            ApiKey::Fetch => "fetch-request",
-            ApiKey::ApiVersions => "api-versions-request",
-            ApiKey::Vote => "vote-request",
-            ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-request",
-            ApiKey::EndQuorumEpoch => "end-quorum-epoch-request",
-            ApiKey::DescribeQuorum => "describe-quorum-request",
-            ApiKey::FetchSnapshot => "fetch-snapshot-request",
-            ApiKey::AddRaftVoter => "add-raft-voter-request",
-            ApiKey::RemoveRaftVoter => "remove-raft-voter-request",
-            ApiKey::UpdateRaftVoter => "update-raft-voter-request",
-        }
+fn request_kind(request: &Request) -> &'static str {
+    match request.api() {
+        ApiKey::Fetch => "fetch-request",
+        ApiKey::ApiVersions => "api-versions-request",
+        ApiKey::Vote => "vote-request",
+        ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-request",
+        ApiKey::EndQuorumEpoch => "end-quorum-epoch-request",
+        ApiKey::DescribeQuorum => "describe-quorum-request",
+        ApiKey::FetchSnapshot => "fetch-snapshot-request",
+        ApiKey::AddRaftVoter => "add-raft-voter-request",
+        ApiKey::RemoveRaftVoter => "remove-raft-voter-request",
+        ApiKey::UpdateRaftVoter => "update-raft-voter-request",
     }
+}
 
-    pub(super) fn of_response(response: &Response) -> &'static str {
-        match response.api() {
-            ApiKey::Fetch => "fetch-response",
-            ApiKey::ApiVersions => "api-versions-response",
-            ApiKey::Vote => "vote-response",
-            ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-response",
-            ApiKey::EndQuorumEpoch => "end-quorum-epoch-response",
-            ApiKey::DescribeQuorum => "describe-quorum-response",
-            ApiKey::FetchSnapshot => "fetch-snapshot-response",
-            ApiKey::AddRaftVoter => "add-raft-voter-response",
-            ApiKey::RemoveRaftVoter => "remove-raft-voter-response",
-            ApiKey::UpdateRaftVoter => "update-raft-voter-response",
-        }
+fn response_kind(response: &Response) -> &'static str {
+    match response.api() {
+        ApiKey::Fetch => "fetch-response",
+        ApiKey::ApiVersions => "api-versions-response",
+        ApiKey::Vote => "vote-response",
+        ApiKey::BeginQuorumEpoch => "begin-quorum-epoch-response",
+        ApiKey::EndQuorumEpoch => "end-quorum-epoch-response",
+        ApiKey::DescribeQuorum => "describe-quorum-response",
+        ApiKey::FetchSnapshot => "fetch-snapshot-response",
+        ApiKey::AddRaftVoter => "add-raft-voter-response",
+        ApiKey::RemoveRaftVoter => "remove-raft-voter-response",
+        ApiKey::UpdateRaftVoter => "update-raft-voter-response",
     }
 }
 

@@ -38,15 +38,16 @@ const DEFAULT_SIZE_BYTES: u64 = 100;
 /// Encodes and decodes a message.
 ///
 /// If a version cannot represent a message at all, Kafka's sender does not send it, and makes the error response
-/// itself. Here the receiver makes this response, so the message passes unchanged. So do the controller's responses, whose
+/// itself. In the model the receiver does that, so the message passes unchanged. So do the controller's responses, whose
 /// errors hold more than a code and a text, and requests that have no RPC.
+#[deprecated = "RENAME round_trip"]
 pub fn through_bytes(
     payload: Payload,
     sender: &Rules,
     receiver: &Rules,
 ) -> Result<Payload, WireFault> {
     let Some((number, message)) = untyped(&payload) else {
-        return controller_request_through_bytes(payload, sender, receiver);
+        return round_trip_controller_request(payload, sender, receiver);
     };
     let api = message.kind().api;
     let Some(version) = version_between(api, sender, receiver) else {
@@ -65,7 +66,7 @@ pub fn through_bytes(
     }
 }
 
-fn controller_request_through_bytes(
+fn round_trip_controller_request(
     payload: Payload,
     sender: &Rules,
     receiver: &Rules,
@@ -128,6 +129,7 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
 }
 
 /// The correlation id and wire message of a Raft or controller registration payload; `None` for other payloads.
+#[deprecated = "RENAME to_wire_message"]
 pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
     match payload {
         Payload::RaftRequest {
@@ -165,7 +167,7 @@ fn round_trip_request(
     Ok((decoded.header.correlation_id, decoded.message))
 }
 
-/// The frame of a request of raft's client, with its size.
+/// Encodes a request with the client id `raft-client`, including the size prefix.
 pub fn request_frame(
     api: Api,
     version: i16,
@@ -217,6 +219,7 @@ pub fn response_frame(
 }
 
 /// Converts a wire message with the correlation id `number` to a payload.
+#[deprecated = "RENAME from_wire_message"]
 pub fn typed(number: i32, message: Message) -> Result<Payload, Unmodelled> {
     Ok(match message {
         Message::Controller(message) => Payload::Controller {

@@ -54,7 +54,7 @@ pub(crate) fn request_schema(prefix: RequestPrefix) -> Option<(&'static StructSc
     Some((schema, Layout::of(prefix.version, first_flexible)))
 }
 
-/// Each API key that a release serves here, with its versions.
+/// The API keys and version ranges that this server supports for a release.
 pub fn served_apis(rules: &Rules) -> impl Iterator<Item = (i16, RangeInclusive<i16>)> {
     let keys = Api::all()
         .map(Api::code)
@@ -92,7 +92,7 @@ pub(crate) fn api_versions(
     let layout = api_versions_layout(prefix.version);
     if check(rules, prefix).is_err() && (mode == Mode::Strict || lenient::has_header(frame, layout))
     {
-        // A newer client learns in version 0 which version it can try next (KIP-511).
+        // Respond in version 0 with the supported range, so that a newer client can retry (KIP-511).
         let supported_range = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
         let response = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, supported_range);
         return Ok(prefix.response(&response, api_versions_layout(0))?);

@@ -11,46 +11,45 @@ use records::Uuid;
 use records::wire::{Layout, message};
 
 use crate::io::Rejection;
-use crate::lenient::Normalized;
+use crate::lenient::NormalizedRequest;
 
-const SECURITY_DISABLED: Errors = Errors(54);
 /// The last version of `Fetch` without topic ids. Raft compares the id, so it refuses such a request.
 const LAST_FETCH_BY_NAME: i16 = 12;
-/// From `PLAINTEXT` to `SASL_SSL`.
+/// The valid security protocol ids, from `PLAINTEXT` to `SASL_SSL`.
 const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
 
 message! {
     /// The request of `DESCRIBE_QUORUM`, for any partitions.
-    pub struct RequestedQuorums {
+    pub struct DescribeQuorumRequest {
         topics: Vec<RequestedTopic> = "topics", since 0;
     }
 
-    /// A topic of that request.
+    /// A topic in a [`DescribeQuorumRequest`].
     pub struct RequestedTopic {
         name: String = "topicName", since 0;
         partitions: Vec<RequestedPartition> = "partitions", since 0;
     }
 
-    /// A partition of that request.
+    /// A partition in a [`DescribeQuorumRequest`].
     pub struct RequestedPartition {
         index: i32 = "partitionIndex", since 0;
     }
 
     /// The response of `DESCRIBE_QUORUM` without a quorum, so that its lists of replicas and nodes are empty.
-    pub struct UnknownQuorums {
+    pub struct DescribeQuorumErrorResponse {
         error_code: Errors = "errorCode", since 0;
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         topics: Vec<UnknownTopic> = "topics", since 0;
         nodes: Vec<i32> = "nodes", since 2;
     }
 
-    /// A topic of that response.
+    /// A topic in a [`DescribeQuorumErrorResponse`].
     pub struct UnknownTopic {
         name: String = "topicName", since 0;
         partitions: Vec<UnknownPartition> = "partitions", since 0;
     }
 
-    /// A partition of that response.
+    /// A partition in a [`DescribeQuorumErrorResponse`].
     pub struct UnknownPartition {
         index: i32 = "partitionIndex", since 0;
         error_code: Errors = "errorCode", since 0;
@@ -65,10 +64,10 @@ message! {
 
 /// The error response to a Raft request that does not name exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`); `None`
 /// for any other request.
-pub(crate) fn other_partition(
+pub(crate) fn wrong_partition_response(
     node: &Node,
     prefix: RequestPrefix,
-    Normalized { frame, cluster_id }: &Normalized,
+    NormalizedRequest { frame, cluster_id }: &NormalizedRequest,
     decoded: &Result<Frame<RequestHeader>, DecodeError>,
 ) -> Result<Option<Bytes>, Rejection> {
     let Some(Api::Raft(api)) = Api::of_code(prefix.api_key) else {
@@ -81,7 +80,7 @@ pub(crate) fn other_partition(
     };
     let has_wrong_count = field.ends_with(".topics") || field.ends_with(".partitions");
     let error = match api {
-        ApiKey::DescribeQuorum => return unknown_quorums(prefix, frame).map(Some),
+        ApiKey::DescribeQuorum => return unknown_partitions_response(prefix, frame).map(Some),
         _ if cluster_id
             .as_deref()
             .is_some_and(|id| id != &*node.replica().config().cluster_id) =>
@@ -97,9 +96,9 @@ pub(crate) fn other_partition(
     Ok(Some(frame))
 }
 
-fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Rejection> {
+fn unknown_partitions_response(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Rejection> {
     let layout = Layout::flexible(prefix.version);
-    let requested: RequestedQuorums = RequestPrefix::request(frame, layout)?;
+    let requested: DescribeQuorumRequest = RequestPrefix::request(frame, layout)?;
     let unknown = |requested: &RequestedPartition| UnknownPartition {
         index: requested.index,
         error_code: Errors::UNKNOWN_TOPIC_OR_PARTITION,
@@ -111,21 +110,21 @@ fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Reject
         name: topic.name,
         ..UnknownTopic::default()
     });
-    let response = UnknownQuorums {
+    let response = DescribeQuorumErrorResponse {
         topics: topics.collect(),
-        ..UnknownQuorums::default()
+        ..DescribeQuorumErrorResponse::default()
     };
     Ok(prefix.response(&response, layout)?)
 }
 
 /// The top-level error and its message if Kafka rejects a controller request outright; otherwise `None`.
-pub(crate) fn refusal(
+pub(crate) fn validation_error(
     node: &Node,
     request: &Message,
 ) -> Result<Option<(Errors, &'static str)>, Rejection> {
     match request {
         Message::Controller(ControllerMessage::CreateAclsRequest(body)) => {
-            without_authorizer(body.creations.iter().flat_map(|acl| {
+            acl_error(body.creations.iter().flat_map(|acl| {
                 [
                     acl.resource_type,
                     acl.resource_pattern_type,
@@ -135,7 +134,7 @@ pub(crate) fn refusal(
             }))
         }
         Message::Controller(ControllerMessage::DeleteAclsRequest(body)) => {
-            without_authorizer(body.filters.iter().flat_map(|filter| {
+            acl_error(body.filters.iter().flat_map(|filter| {
                 [
                     filter.resource_type_filter,
                     filter.pattern_type_filter,
@@ -145,21 +144,22 @@ pub(crate) fn refusal(
             }))
         }
         Message::Controller(ControllerMessage::BrokerRegistrationRequest(body)) => {
-            Ok(bad_listener(node, &body.listeners))
+            Ok(listener_error(node, &body.listeners))
         }
-        // The model would delete such a topic by its name. Kafka refuses only that part of the request.
+        // The model would ignore the id of a topic that also has a name. Kafka refuses only that topic.
         Message::Controller(ControllerMessage::DeleteTopicsRequest(body)) => Ok(body
             .topics
             .iter()
             .any(|topic| topic.name.is_some() && topic.topic_id != Uuid::ZERO)
             .then_some((Errors::INVALID_REQUEST, "a topic has both a name and an id"))),
-        Message::ControllerRegistrationRequest(body) => Ok(bad_listener(node, &body.listeners)),
+        Message::ControllerRegistrationRequest(body) => Ok(listener_error(node, &body.listeners)),
         _ => Ok(None),
     }
 }
 
-/// A live node has no authorizer. The code `UNKNOWN` already fails in `4.4:clients/…/CreateAclsRequest.java` and `DeleteAclsRequest.java`.
-fn without_authorizer(
+/// Refuses an ACL request, because a live node has no authorizer. An `UNKNOWN` enum code makes the request malformed, as in
+/// `4.4:clients/…/CreateAclsRequest.java` and `DeleteAclsRequest.java`.
+fn acl_error(
     mut codes: impl Iterator<Item = i8>,
 ) -> Result<Option<(Errors, &'static str)>, Rejection> {
     if codes.any(|code| code == 0) {
@@ -170,13 +170,13 @@ fn without_authorizer(
         }));
     }
     Ok(Some((
-        SECURITY_DISABLED,
+        Errors::SECURITY_DISABLED,
         "this controller has no authorizer",
     )))
 }
 
-/// An invalid listener must not reach the log: an unknown protocol is a fatal fault for each node that applies the record.
-fn bad_listener(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
+/// The error for an invalid listener, if any. In the log, an unknown protocol would crash every node that applies the record.
+fn listener_error(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
     let is_bad = |listener: &RegisteredListener| {
         listener.host.trim().is_empty()
             || listener.port == 0

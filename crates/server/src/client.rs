@@ -1,4 +1,4 @@
-//! The node's own requests: connections, the choice of versions, and timeouts (`4.4:clients/…/clients/NetworkClient.java`).
+//! Sends outgoing requests, and handles connections, versions and timeouts (`4.4:clients/…/clients/NetworkClient.java`).
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -17,13 +17,13 @@ use crate::io::{Output, Step};
 
 /// The version of `ApiVersions` that every release has.
 const HANDSHAKE_VERSION: i16 = 3;
-/// `4.4:core/…/server/ControllerServer.scala`.
+/// The timeout of a controller registration. Source: `4.4:core/…/server/ControllerServer.scala`.
 const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
 
 #[derive(Debug, Default)]
 pub(crate) struct Client {
     connections: BTreeMap<u64, Connection>,
-    last_number: u64,
+    last_connection_id: u64,
 }
 
 /// The key of a connection. Registrations have their own connection, so that they never delay a fetch.
@@ -39,7 +39,7 @@ struct Connection {
     target: Target,
     /// The API versions that the peer serves; `None` until the handshake is complete.
     versions: Option<Vec<ApiVersionForm>>,
-    /// In the order of their responses.
+    /// Queued and in-flight requests, oldest first.
     requests: VecDeque<PendingRequest>,
 }
 
@@ -48,8 +48,8 @@ struct PendingRequest {
     id: RequestId,
     payload: Payload,
     deadline: Time,
-    /// The API, the version and the correlation id with which it was sent.
-    sent: Option<(Api, i16, i32)>,
+    /// The API, the version and the correlation id of the request; `None` until it is sent.
+    sent_header: Option<(Api, i16, i32)>,
 }
 
 impl Client {
@@ -81,89 +81,97 @@ impl Client {
         } else {
             REGISTRATION_TIMEOUT
         };
-        let known = self
+        let existing_id = self
             .connections
             .iter()
             .find(|(_, connection)| connection.target == target)
-            .map(|(number, _)| *number);
-        let number = known.unwrap_or_else(|| self.connect(target, step));
+            .map(|(connection_id, _)| *connection_id);
+        let connection_id = existing_id.unwrap_or_else(|| self.connect(target, step));
         let connection = self
             .connections
-            .get_mut(&number)
-            .expect("it was found or opened");
+            .get_mut(&connection_id)
+            .expect("the connection was found or opened");
         connection.requests.push_back(PendingRequest {
             id,
             payload,
             deadline: now + timeout,
-            sent: None,
+            sent_header: None,
         });
-        connection.flush(node, now, number, step);
+        connection.flush(node, now, connection_id, step);
     }
 
     fn connect(&mut self, target: Target, step: &mut Step) -> u64 {
-        self.last_number += 1;
+        self.last_connection_id += 1;
         let handshake = Message::Request(Request::ApiVersions);
         let handshake =
             transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, handshake);
-        step.outputs
-            .push(Output::Connect(self.last_number, target.address.clone()));
+        step.outputs.push(Output::Connect(
+            self.last_connection_id,
+            target.address.clone(),
+        ));
         step.outputs.push(Output::Send(
-            self.last_number,
-            handshake.expect("it has only constants"),
+            self.last_connection_id,
+            handshake.expect("the handshake has only constants"),
         ));
         let connection = Connection {
             target,
             versions: None,
             requests: VecDeque::new(),
         };
-        self.connections.insert(self.last_number, connection);
-        self.last_number
+        self.connections.insert(self.last_connection_id, connection);
+        self.last_connection_id
     }
 
-    /// A frame that is not the expected response closes its connection.
+    /// Handles a response frame. An unexpected frame closes the connection.
     pub(crate) fn receive(
         &mut self,
         node: &mut Node,
         now: Time,
-        number: u64,
+        connection_id: u64,
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let Some(connection) = self.connections.get_mut(&number) else {
+        let Some(connection) = self.connections.get_mut(&connection_id) else {
             return;
         };
         if connection.versions.is_none() {
             connection.versions = handshake_response(frame);
             if connection.versions.is_some() {
-                return connection.flush(node, now, number, step);
+                return connection.flush(node, now, connection_id, step);
             }
         } else if let Some((response, version)) = connection.response(frame) {
             return step.deliver(
                 node,
                 now,
-                (connection.target.node, number),
+                (connection.target.node, connection_id),
                 version,
                 response,
             );
         }
-        self.close(node, now, number, step);
+        self.close(node, now, connection_id, step);
     }
 
     pub(crate) fn expire(&mut self, node: &mut Node, now: Time, step: &mut Step) {
-        while let Some((&number, _)) = self
+        while let Some((&connection_id, _)) = self
             .connections
             .iter()
             .find(|(_, connection)| connection.deadline() <= now)
         {
-            self.close(node, now, number, step);
+            self.close(node, now, connection_id, step);
         }
     }
 
-    pub(crate) fn close(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
-        let Some(connection) = self.connections.remove(&number) else {
+    pub(crate) fn close(
+        &mut self,
+        node: &mut Node,
+        now: Time,
+        connection_id: u64,
+        step: &mut Step,
+    ) {
+        let Some(connection) = self.connections.remove(&connection_id) else {
             return;
         };
-        step.outputs.push(Output::Disconnect(number));
+        step.outputs.push(Output::Disconnect(connection_id));
         for request in connection.requests {
             node.request_failed(now, request.id, Errors::BROKER_NOT_AVAILABLE);
         }
@@ -208,30 +216,30 @@ impl Connection {
             .map_or(Time::MAX, |request| request.deadline)
     }
 
-    /// Sends the requests that wait, once the versions are known.
-    fn flush(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
+    /// Sends the queued requests if the handshake is complete.
+    fn flush(&mut self, node: &mut Node, now: Time, connection_id: u64, step: &mut Step) {
         let Some(peer_versions) = &self.versions else {
             return;
         };
         self.requests.retain_mut(|request| {
-            if request.sent.is_none() {
+            if request.sent_header.is_none() {
                 match request.encode(node, peer_versions) {
                     Some(frame) => {
-                        step.sent(self.target.node, request.payload.kind());
-                        step.outputs.push(Output::Send(number, frame));
+                        step.record_sent(self.target.node, request.payload.kind());
+                        step.outputs.push(Output::Send(connection_id, frame));
                     }
                     None => node.request_failed(now, request.id, Errors::UNSUPPORTED_VERSION),
                 }
             }
-            request.sent.is_some()
+            request.sent_header.is_some()
         });
     }
 
     fn response(&mut self, frame: &Bytes) -> Option<(Payload, i16)> {
-        let (api, version, correlation_id) = self.requests.front()?.sent?;
-        let read = Frame::<ResponseHeader>::decode(api, version, frame).ok()?;
-        let response = transit::typed(correlation_id, read.message).ok();
-        let response = response.filter(|_| read.header.correlation_id == correlation_id)?;
+        let (api, version, correlation_id) = self.requests.front()?.sent_header?;
+        let decoded = Frame::<ResponseHeader>::decode(api, version, frame).ok()?;
+        let response = transit::typed(correlation_id, decoded.message).ok();
+        let response = response.filter(|_| decoded.header.correlation_id == correlation_id)?;
         self.requests.pop_front();
         Some((response, version))
     }
@@ -242,15 +250,15 @@ impl PendingRequest {
     fn encode(&mut self, node: &Node, peer_versions: &[ApiVersionForm]) -> Option<Bytes> {
         let (correlation_id, message) = transit::untyped(&self.payload)?;
         let api = message.kind().api;
-        let own = apis::versions(node.rules(), api.code())?;
+        let local_versions = apis::versions(node.rules(), api.code())?;
         let peer_versions = peer_versions
             .iter()
             .find(|entry| entry.api_key == api.code())?;
-        let version = own.rev().find(|version| {
+        let version = local_versions.rev().find(|version| {
             (peer_versions.min_version..=peer_versions.max_version).contains(version)
         })?;
         let frame = transit::request_frame(api, version, correlation_id, message).ok()?;
-        self.sent = Some((api, version, correlation_id));
+        self.sent_header = Some((api, version, correlation_id));
         Some(frame)
     }
 }

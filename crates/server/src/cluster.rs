@@ -12,10 +12,8 @@ use crate::io::{Mode, Rejection};
 pub(crate) const API_KEY: i16 = 60;
 const BROKERS: i8 = 1;
 const CONTROLLERS: i8 = 2;
-/// Without an authorizer, a bit for each operation on a cluster: `CREATE`, and those from `ALTER` to `IDEMPOTENT_WRITE`.
+/// The bit mask of the cluster operations allowed without an authorizer: `CREATE`, and `ALTER` to `IDEMPOTENT_WRITE`.
 const ALL_OPERATIONS: i32 = 0b1_1111_1010_0000;
-const MISMATCHED_ENDPOINT_TYPE: Errors = Errors(114);
-const UNSUPPORTED_ENDPOINT_TYPE: Errors = Errors(115);
 
 message! {
     /// The request of `DESCRIBE_CLUSTER`.
@@ -57,7 +55,7 @@ pub(crate) fn describe(
     let request: DescribeClusterRequest = RequestPrefix::request(frame, layout)?;
     let version = node.image().features().metadata_version();
     let features = node.rules().features;
-    let failed = |error_code, message: &str| DescribeClusterResponse {
+    let error_response = |error_code, message: &str| DescribeClusterResponse {
         error_code,
         error_message: Some(message.to_owned()),
         ..DescribeClusterResponse::default()
@@ -67,7 +65,7 @@ pub(crate) fn describe(
             features.supports(version, Capability::ControllerRegistration)
         }) =>
         {
-            failed(
+            error_response(
                 Errors::UNSUPPORTED_VERSION,
                 "this controller knows no metadata.version in which controllers register",
             )
@@ -79,15 +77,18 @@ pub(crate) fn describe(
             }
         }
         CONTROLLERS => controllers(node),
-        BROKERS if prefix.version == 0 => failed(
+        BROKERS if prefix.version == 0 => error_response(
             Errors::INVALID_REQUEST,
             "this is a controller, not a broker",
         ),
-        BROKERS => failed(
-            MISMATCHED_ENDPOINT_TYPE,
+        BROKERS => error_response(
+            Errors::MISMATCHED_ENDPOINT_TYPE,
             "this is a controller, not a broker",
         ),
-        _ => failed(UNSUPPORTED_ENDPOINT_TYPE, "the endpoint type is unknown"),
+        _ => error_response(
+            Errors::UNSUPPORTED_ENDPOINT_TYPE,
+            "the endpoint type is unknown",
+        ),
     };
     Ok(prefix.response(&response, layout)?)
 }

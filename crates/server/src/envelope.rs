@@ -15,8 +15,7 @@ use crate::io::Rejection;
 use crate::lenient;
 
 pub(crate) const API_KEY: i16 = 58;
-const PRINCIPAL_DESERIALIZATION_FAILURE: Errors = Errors(97);
-/// The keys that are in use in 4.4. Those between the ranges were for `ZooKeeper` clusters.
+/// The API keys of Kafka 4.4. Keys 4 to 7 were for `ZooKeeper` clusters.
 const KAFKA_APIS: [RangeInclusive<i16>; 2] = [0..=3, 8..=94];
 /// `AlterConfigs`, three APIs of delegation tokens, and `ListPartitionReassignments`.
 const FORWARDABLE_BUT_NOT_SERVED: [i16; 5] = [33, 38, 39, 40, 46];
@@ -48,7 +47,7 @@ pub(crate) fn decode(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
 }
 
 impl EnvelopeRequest {
-    /// Kafka's checks before it parses the body of the forwarded request, in their order.
+    /// Validates the envelope in the same order as Kafka, without parsing the body of the forwarded request.
     pub(crate) fn check(&self) -> Result<(), Errors> {
         let principal_v0 = self
             .principal
@@ -57,7 +56,7 @@ impl EnvelopeRequest {
         if !principal_v0
             .is_some_and(|bytes| lenient::has_fields(bytes, Principal::SCHEMA, Layout::flexible(0)))
         {
-            return Err(PRINCIPAL_DESERIALIZATION_FAILURE);
+            return Err(Errors::PRINCIPAL_DESERIALIZATION_FAILURE);
         }
         // The length of an IPv4 or IPv6 address.
         if !matches!(self.client_host.len(), 4 | 16) {
@@ -93,7 +92,7 @@ pub(crate) fn encode_response(
     Ok(prefix.response(&response, Layout::of(0, 0))?)
 }
 
-/// Source: `4.4:clients/…/common/protocol/ApiKeys.java`.
+/// Whether a broker may forward this API. Source: `4.4:clients/…/common/protocol/ApiKeys.java`.
 pub(crate) fn is_forwardable(api_key: i16) -> bool {
     match Api::of_code(api_key) {
         Some(Api::Raft(api)) => matches!(

@@ -1,4 +1,4 @@
-//! What passes between a server and its driver.
+//! The inputs and outputs of a server. The *driver* is the caller, which performs the actual I/O.
 
 use bytes::Bytes;
 use determinism::{Digest, Time};
@@ -7,7 +7,7 @@ use protocol::Address;
 use protocol::wire::{DecodeError, EncodeError};
 use records::NodeId;
 
-/// Everything that can change a server. Frames come without their size prefix.
+/// An event for the server to handle. Frames come without their size prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Input {
@@ -15,7 +15,7 @@ pub enum Input {
     Run(Thread),
     /// The node's requests that are overdue fail.
     Timeout,
-    /// A request, with a new number from the driver. Like Kafka, the driver reads no further request of that connection until it has
+    /// A request, with a unique id from the driver. Like Kafka, the driver reads no further request of that connection until it has
     /// the [`Output::Respond`].
     Request(u64, Bytes),
     /// A frame on the connection of an [`Output::Connect`].
@@ -27,12 +27,12 @@ pub enum Input {
 }
 
 impl Input {
-    /// A name, a number and a frame, which [`Self::of_parts`] turns into the same input.
+    /// Splits the input into its name, its request or connection id, and its frame, for recording.
     pub fn parts(&self) -> (&'static str, u64, &[u8]) {
         match self {
             Input::Run(thread) => (thread.name(), 0, &[]),
             Input::Timeout => ("timeout", 0, &[]),
-            Input::Request(number, frame) => ("request", *number, frame),
+            Input::Request(id, frame) => ("request", *id, frame),
             Input::Response(connection, frame) => ("response", *connection, frame),
             Input::Disconnected(connection) => ("disconnected", *connection, &[]),
             Input::Stop => ("stop", 0, &[]),
@@ -40,12 +40,13 @@ impl Input {
     }
 
     /// The inverse of [`Self::parts`]; `None` for an unknown name.
-    pub fn of_parts(name: &str, number: u64, frame: Bytes) -> Option<Self> {
+    #[deprecated = "RENAME from_parts"]
+    pub fn of_parts(name: &str, id: u64, frame: Bytes) -> Option<Self> {
         let others = [
             Input::Timeout,
-            Input::Request(number, frame.clone()),
-            Input::Response(number, frame),
-            Input::Disconnected(number),
+            Input::Request(id, frame.clone()),
+            Input::Response(id, frame),
+            Input::Disconnected(id),
             Input::Stop,
         ];
         let mut all = Thread::ALL.map(Input::Run).into_iter().chain(others);
@@ -53,13 +54,13 @@ impl Input {
     }
 }
 
-/// What the driver must do. Frames include their size prefix.
+/// An I/O action for the driver. Frames include their size prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Output {
-    /// Send the response to the request with this number, or else close its connection.
+    /// Send the response to the request with this id, or else close its connection.
     Respond(u64, Result<Bytes, Rejection>),
-    /// Open a connection, which has this number from now on.
+    /// Open a connection, which has this id from now on.
     Connect(u64, Address),
     /// Send a request as soon as the connection is open.
     Send(u64, Bytes),
@@ -68,30 +69,26 @@ pub enum Output {
 
 impl Output {
     pub(crate) fn digest(&self, digest: &mut Digest) {
-        let (kind, number, bytes): (u64, _, &[u8]) = match self {
-            Output::Respond(number, response) => {
-                (0, number, response.as_deref().unwrap_or_default())
+        let (kind, id, bytes): (u64, _, &[u8]) = match self {
+            Output::Respond(id, response) => (0, id, response.as_deref().unwrap_or_default()),
+            Output::Connect(id, to) => {
+                (4 << u16::BITS | u64::from(to.port), id, to.host.as_bytes())
             }
-            Output::Connect(number, to) => (
-                4 << u16::BITS | u64::from(to.port),
-                number,
-                to.host.as_bytes(),
-            ),
-            Output::Send(number, frame) => (1, number, frame),
-            Output::Disconnect(number) => (2, number, &[]),
+            Output::Send(id, frame) => (1, id, frame),
+            Output::Disconnect(id) => (2, id, &[]),
         };
         digest.write_u64(kind);
-        digest.write_u64(*number);
+        digest.write_u64(*id);
         digest.write_bytes(bytes);
     }
 }
 
-/// How unusual requests are treated.
+/// Whether requests are parsed and validated exactly as Kafka does.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Mode {
     #[default]
     Kafka,
-    /// As in 0.1.1, for its recordings.
+    /// The behaviour of kraftsim 0.1.1, needed to replay recordings made by that version.
     Strict,
 }
 
@@ -126,7 +123,7 @@ pub struct Traffic {
     pub is_received: bool,
     /// `None` if the message does not name the other side.
     pub peer: Option<NodeId>,
-    /// Its name in scenarios.
+    /// The message type as named in scenario files, such as `fetch-request`.
     pub kind: &'static str,
 }
 
@@ -136,19 +133,19 @@ pub struct Traffic {
 pub struct Step {
     pub outputs: Vec<Output>,
     pub traffic: Vec<Traffic>,
-    /// Covers the outputs, the new state of the node, and the last batch of its log.
+    /// A hash of the outputs, the new state of the node, and the last batch of its log.
     pub hash: u64,
     /// Set if the node has stopped or failed. The driver then applies the outputs, and exits.
     pub ended: Option<Ended>,
 }
 
 impl Step {
-    /// Gives the node a message that has arrived from a peer, over the connection with this number.
+    /// Gives the node a message that has arrived from a peer, over the connection with this id.
     pub(crate) fn deliver(
         &mut self,
         node: &mut Node,
         now: Time,
-        (peer, number): (Option<NodeId>, u64),
+        (peer, id): (Option<NodeId>, u64),
         version: i16,
         message: Payload,
     ) {
@@ -160,12 +157,12 @@ impl Step {
         let sender = Sender {
             node: peer.unwrap_or(NodeId(-1)),
             versions: Versions::Exactly(version),
-            connection: Connection(number),
+            connection: Connection(id),
         };
         node.deliver(now, sender, message);
     }
 
-    pub(crate) fn sent(&mut self, peer: Option<NodeId>, kind: &'static str) {
+    pub(crate) fn record_sent(&mut self, peer: Option<NodeId>, kind: &'static str) {
         self.traffic.push(Traffic {
             is_received: false,
             peer,

@@ -1,4 +1,4 @@
-//! Rewrites a request into what Kafka reads from it, because the decoders of `protocol` are stricter than Kafka's generated classes.
+//! Normalizes request frames before decoding, because the decoders of `protocol` are stricter than Kafka's generated classes.
 //!
 //! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8.
 
@@ -12,37 +12,40 @@ const PREFIX_BYTES: u64 = 8;
 const ERROR_PATH: Path<'static> = Path::Root("request");
 
 /// A request as Kafka reads it.
-pub(crate) struct Normalized {
+pub(crate) struct NormalizedRequest {
     pub(crate) frame: Bytes,
-    /// Kafka checks this field before the others, so it is needed even if those are refused.
+    /// Kafka checks this field before the others, so it is needed even if the rest of the request is invalid.
     pub(crate) cluster_id: Option<String>,
 }
 
 /// Normalizes a frame. If Kafka could not read it either, it is returned unchanged.
-pub(crate) fn read(frame: &Bytes, schema: &StructSchema, layout: Layout) -> Normalized {
-    let mut copy = Copier::of(frame, layout);
-    let is_valid = copy.header().and_then(|()| copy.fields(schema)).is_some();
-    Normalized {
+pub(crate) fn normalize(frame: &Bytes, schema: &StructSchema, layout: Layout) -> NormalizedRequest {
+    let mut copier = Copier::new(frame, layout);
+    let is_valid = copier
+        .header()
+        .and_then(|()| copier.fields(schema))
+        .is_some();
+    NormalizedRequest {
         frame: if is_valid {
-            copy.out.into()
+            copier.out.into()
         } else {
             frame.clone()
         },
-        cluster_id: copy.cluster_id,
+        cluster_id: copier.cluster_id,
     }
 }
 
 /// Whether the frame begins with a whole header.
 pub(crate) fn has_header(frame: &Bytes, layout: Layout) -> bool {
-    Copier::of(frame, layout).header().is_some()
+    Copier::new(frame, layout).header().is_some()
 }
 
 /// Whether the bytes begin with a whole struct.
 pub(crate) fn has_fields(bytes: &[u8], schema: &StructSchema, layout: Layout) -> bool {
-    Copier::of(bytes, layout).fields(schema).is_some()
+    Copier::new(bytes, layout).fields(schema).is_some()
 }
 
-/// Each method copies one value, and returns `None` if it is malformed.
+/// Copies a frame in canonical encoding. Each method copies one value, and returns `None` if it is malformed.
 struct Copier<'a> {
     input: Reader<'a>,
     layout: Layout,
@@ -52,7 +55,7 @@ struct Copier<'a> {
 }
 
 impl<'a> Copier<'a> {
-    fn of(frame: &'a [u8], layout: Layout) -> Self {
+    fn new(frame: &'a [u8], layout: Layout) -> Self {
         Copier {
             input: Reader::new(frame),
             layout,
@@ -63,10 +66,10 @@ impl<'a> Copier<'a> {
     }
 
     fn header(&mut self) -> Option<()> {
-        self.raw(PREFIX_BYTES)?;
+        self.copy_bytes(PREFIX_BYTES)?;
         // The client id has a plain length even in a flexible header.
         self.text(Encoding::Plain)?;
-        self.tagged(&[])
+        self.tagged_fields(&[])
     }
 
     fn is_in_version(&self, field: &FieldSchema) -> bool {
@@ -79,7 +82,7 @@ impl<'a> Copier<'a> {
                 self.field(field)?;
             }
         }
-        self.tagged(schema.fields)
+        self.tagged_fields(schema.fields)
     }
 
     fn field(&mut self, field: &FieldSchema) -> Option<()> {
@@ -90,22 +93,22 @@ impl<'a> Copier<'a> {
         Some(())
     }
 
-    fn tagged(&mut self, fields: &[FieldSchema]) -> Option<()> {
+    fn tagged_fields(&mut self, fields: &[FieldSchema]) -> Option<()> {
         if self.layout.encoding == Encoding::Plain {
             return Some(());
         }
         for _ in 0..self.varint()? {
             let tag = self.varint()?;
             let size = self.input.uvarint(&ERROR_PATH).ok()?;
-            let before = std::mem::take(&mut self.out);
+            let outer_bytes = std::mem::take(&mut self.out);
             match fields
                 .iter()
                 .find(|field| field.tag == Some(tag) && self.is_in_version(field))
             {
                 Some(field) => self.field(field)?,
-                None => self.raw(size.into())?,
+                None => self.copy_bytes(size.into())?,
             }
-            let content = std::mem::replace(&mut self.out, before);
+            let content = std::mem::replace(&mut self.out, outer_bytes);
             self.write_varint(content.len().try_into().ok()?);
             self.out.extend(content);
         }
@@ -114,16 +117,16 @@ impl<'a> Copier<'a> {
 
     fn value(&mut self, kind: FieldKind) -> Option<()> {
         match kind {
-            FieldKind::Bool | FieldKind::Int8 => self.raw(1),
-            FieldKind::Int16 | FieldKind::Uint16 => self.raw(2),
-            FieldKind::Int32 => self.raw(4),
-            FieldKind::Int64 | FieldKind::Float64 => self.raw(8),
-            FieldKind::Uuid => self.raw(16),
+            FieldKind::Bool | FieldKind::Int8 => self.copy_bytes(1),
+            FieldKind::Int16 | FieldKind::Uint16 => self.copy_bytes(2),
+            FieldKind::Int32 => self.copy_bytes(4),
+            FieldKind::Int64 | FieldKind::Float64 => self.copy_bytes(8),
+            FieldKind::Uuid => self.copy_bytes(16),
             FieldKind::String => self.text(self.layout.encoding),
-            FieldKind::Bytes => self.count().and_then(|count| self.raw(count.into())),
+            FieldKind::Bytes => self.count().and_then(|count| self.copy_bytes(count.into())),
             FieldKind::Array(element) => (0..self.count()?).try_for_each(|_| self.value(*element)),
             FieldKind::Nullable(FieldKind::Struct(schema)) => {
-                self.raw(1)?;
+                self.copy_bytes(1)?;
                 let is_null = self.out.last()?.cast_signed() < 0;
                 if is_null {
                     Some(())
@@ -172,7 +175,7 @@ impl<'a> Copier<'a> {
         }
     }
 
-    fn raw(&mut self, length: u64) -> Option<()> {
+    fn copy_bytes(&mut self, length: u64) -> Option<()> {
         self.out.extend(self.input.take(&ERROR_PATH, length).ok()?);
         Some(())
     }

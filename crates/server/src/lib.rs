@@ -1,9 +1,9 @@
 //! A controller [`node::Node`] behind Kafka's wire protocol. It does what Kafka's `ControllerApis` and `NetworkClient` do around
 //! raft and the quorum controller, and no I/O: a driver passes in frames and the time, and gets frames back.
 //!
-//! Reading order: [`Input`] and [`Output`], [`Server`], `apis` (what is served), `requests` (from a frame to the node and back),
-//! `lenient` and `checks` (what Kafka tolerates and refuses),
-//! `cluster` and `envelope` (two RPCs that never reach the node), `client` (the node's own requests).
+//! Reading order: [`Input`] and [`Output`], [`Server`], `apis` (supported versions), `requests` (incoming requests),
+//! `lenient` and `checks` (request normalization and validation),
+//! `cluster` and `envelope` (two RPCs that never reach the node), `client` (outgoing requests).
 
 mod apis;
 mod checks;

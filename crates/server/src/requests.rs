@@ -1,4 +1,4 @@
-//! The requests of other processes: from a frame to the node, and from its reply to a frame.
+//! Decodes incoming requests, routes them to the node, and encodes the node's replies.
 
 use std::collections::BTreeMap;
 
@@ -16,18 +16,20 @@ use crate::envelope::EnvelopeRequest;
 use crate::io::{Mode, Output, Rejection, Step};
 use crate::{apis, checks, cluster, envelope, lenient};
 
-/// The requests that wait for the node, by the driver's numbers.
+/// The incoming requests that await a reply from the node, by request id.
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
-    pending: BTreeMap<u64, Pending>,
+    pending: BTreeMap<u64, PendingRequest>,
     mode: Mode,
 }
 
 impl Mode {
-    fn read(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::Normalized {
+    fn normalize(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::NormalizedRequest {
         match apis::request_schema(prefix) {
-            Some((schema, layout)) if self == Mode::Kafka => lenient::read(frame, schema, layout),
-            _ => lenient::Normalized {
+            Some((schema, layout)) if self == Mode::Kafka => {
+                lenient::normalize(frame, schema, layout)
+            }
+            _ => lenient::NormalizedRequest {
                 frame: frame.clone(),
                 cluster_id: None,
             },
@@ -36,22 +38,22 @@ impl Mode {
 }
 
 #[derive(Debug)]
-struct Pending {
+struct PendingRequest {
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
     /// The controller request, whose topics and resources the response must repeat.
-    original: Option<ControllerMessage>,
+    controller_request: Option<ControllerMessage>,
     peer: Option<NodeId>,
 }
 
 /// Whether a request was answered at once or passed to the node.
-enum Routed {
-    Answered(Bytes),
-    ToNode(Box<(Pending, Payload)>),
+enum Route {
+    Respond(Bytes),
+    ToNode(Box<(PendingRequest, Payload)>),
 }
 
 impl Requests {
-    pub(crate) fn of(mode: Mode) -> Self {
+    pub(crate) fn new(mode: Mode) -> Self {
         Requests {
             pending: BTreeMap::new(),
             mode,
@@ -62,46 +64,50 @@ impl Requests {
         &mut self,
         node: &mut Node,
         now: Time,
-        number: u64,
+        request_id: u64,
         frame: &Bytes,
         step: &mut Step,
     ) {
         let (pending, payload) = match route(node, self.mode, frame) {
-            Ok(Routed::ToNode(routed)) => *routed,
-            Ok(Routed::Answered(response)) => {
-                return step.outputs.push(Output::Respond(number, Ok(response)));
+            Ok(Route::ToNode(routed)) => *routed,
+            Ok(Route::Respond(response)) => {
+                return step.outputs.push(Output::Respond(request_id, Ok(response)));
             }
-            Err(rejection) => return step.outputs.push(Output::Respond(number, Err(rejection))),
+            Err(rejection) => {
+                return step
+                    .outputs
+                    .push(Output::Respond(request_id, Err(rejection)));
+            }
         };
         let version = pending.prefix.version;
-        step.deliver(node, now, (pending.peer, number), version, payload);
-        self.pending.insert(number, pending);
+        step.deliver(node, now, (pending.peer, request_id), version, payload);
+        self.pending.insert(request_id, pending);
     }
 
-    pub(crate) fn respond(&mut self, number: u64, reply: &Payload, step: &mut Step) {
-        if let Some(pending) = self.pending.remove(&number) {
-            step.sent(pending.peer, reply.kind());
+    pub(crate) fn respond(&mut self, request_id: u64, reply: &Payload, step: &mut Step) {
+        if let Some(pending) = self.pending.remove(&request_id) {
+            step.record_sent(pending.peer, reply.kind());
             step.outputs
-                .push(Output::Respond(number, pending.response(reply)));
+                .push(Output::Respond(request_id, pending.response(reply)));
         }
     }
 }
 
-fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Routed, Rejection> {
+fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Route, Rejection> {
     let prefix = RequestPrefix::decode(frame)?;
     if prefix.api_key == ApiKey::ApiVersions.code() {
-        return apis::api_versions(node, mode, prefix, &mode.read(prefix, frame).frame)
-            .map(Routed::Answered);
+        return apis::api_versions(node, mode, prefix, &mode.normalize(prefix, frame).frame)
+            .map(Route::Respond);
     }
     apis::check(node.rules(), prefix)?;
-    let request = mode.read(prefix, frame);
+    let request = mode.normalize(prefix, frame);
     match prefix.api_key {
         cluster::API_KEY => {
-            cluster::describe(node, mode, prefix, &request.frame).map(Routed::Answered)
+            cluster::describe(node, mode, prefix, &request.frame).map(Route::Respond)
         }
         // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
         envelope::API_KEY => route_envelope(node, mode, prefix, &envelope::decode(&request.frame)?)
-            .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Routed::Answered)),
+            .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Route::Respond)),
         _ => route_request(node, mode, prefix, None, &request),
     }
 }
@@ -111,18 +117,18 @@ fn route_envelope(
     mode: Mode,
     outer: RequestPrefix,
     envelope: &EnvelopeRequest,
-) -> Result<Routed, Errors> {
-    let unparsable = match mode {
+) -> Result<Route, Errors> {
+    let parse_error = match mode {
         Mode::Kafka => envelope.check().map(|()| Errors::UNSUPPORTED_VERSION)?,
         Mode::Strict => Errors::INVALID_REQUEST,
     };
-    let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| unparsable)?;
+    let prefix = RequestPrefix::decode(&envelope.request).map_err(|_| parse_error)?;
     apis::check(node.rules(), prefix).map_err(|_| Errors::UNSUPPORTED_VERSION)?;
     if !envelope::is_forwardable(prefix.api_key) {
         return Err(Errors::INVALID_REQUEST);
     }
-    let request = mode.read(prefix, &envelope.request);
-    route_request(node, mode, prefix, Some(outer), &request).map_err(|_| unparsable)
+    let request = mode.normalize(prefix, &envelope.request);
+    route_request(node, mode, prefix, Some(outer), &request).map_err(|_| parse_error)
 }
 
 fn route_request(
@@ -130,45 +136,45 @@ fn route_request(
     mode: Mode,
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
-    request: &lenient::Normalized,
-) -> Result<Routed, Rejection> {
+    request: &lenient::NormalizedRequest,
+) -> Result<Route, Rejection> {
     let frame = Frame::<RequestHeader>::decode(&request.frame);
     if mode == Mode::Kafka
-        && let Some(response) = checks::other_partition(node, prefix, request, &frame)?
+        && let Some(response) = checks::wrong_partition_response(node, prefix, request, &frame)?
     {
-        return wrap_in_envelope(envelope, response).map(Routed::Answered);
+        return wrap_in_envelope(envelope, response).map(Route::Respond);
     }
     let message = frame?.message;
-    let original = match &message {
-        Message::Controller(original) => Some(original.clone()),
+    let controller_request = match &message {
+        Message::Controller(controller_request) => Some(controller_request.clone()),
         _ => None,
     };
-    let pending = Pending {
+    let pending = PendingRequest {
         prefix,
         envelope,
-        original,
+        controller_request,
         peer: sender(&message),
     };
-    if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.original
+    if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.controller_request
         && body.cluster_id != *node.replica().config().cluster_id
     {
         return pending
             .error(Errors::INCONSISTENT_CLUSTER_ID, "")
-            .map(Routed::Answered);
+            .map(Route::Respond);
     }
     if mode == Mode::Kafka
-        && let Some((error, text)) = checks::refusal(node, &message)?
+        && let Some((error, text)) = checks::validation_error(node, &message)?
     {
-        return pending.error(error, text).map(Routed::Answered);
+        return pending.error(error, text).map(Route::Respond);
     }
     match transit::typed(prefix.correlation_id, message) {
-        Ok(payload) => Ok(Routed::ToNode(Box::new((pending, payload)))),
+        Ok(payload) => Ok(Route::ToNode(Box::new((pending, payload)))),
         Err(unmodelled) => {
             tracing::warn!(api_key = prefix.api_key, "refuses a request: {unmodelled}");
             let text = format!("kraftsim live: {unmodelled}");
             pending
                 .error(Errors::INVALID_REQUEST, &text)
-                .map(Routed::Answered)
+                .map(Route::Respond)
         }
     }
 }
@@ -189,7 +195,7 @@ fn sender(request: &Message) -> Option<NodeId> {
     (id >= 0).then_some(NodeId(id))
 }
 
-impl Pending {
+impl PendingRequest {
     fn response(&self, reply: &Payload) -> Result<Bytes, Rejection> {
         if let Some(outer) = self.envelope.filter(|_| envelope::is_not_controller(reply)) {
             return envelope::encode_response(outer, Err(Errors::NOT_CONTROLLER));
@@ -199,9 +205,9 @@ impl Pending {
                 outcome: Ok(result),
                 ..
             } => self.frame(
-                self.original
+                self.controller_request
                     .as_ref()
-                    .and_then(|original| original.response(result))
+                    .and_then(|controller_request| controller_request.response(result))
                     .map(Message::Controller),
             ),
             Payload::ControllerReply {
@@ -222,9 +228,11 @@ impl Pending {
             return self.frame(Some(Message::ControllerRegistrationResponse(response)));
         }
         self.frame(
-            self.original
+            self.controller_request
                 .as_ref()
-                .and_then(|original| original.error_response(code, Some(message)))
+                .and_then(|controller_request| {
+                    controller_request.error_response(code, Some(message))
+                })
                 .map(Message::Controller),
         )
     }

@@ -8,7 +8,7 @@ use crate::client::Client;
 use crate::io::{Input, Mode, Step};
 use crate::requests::Requests;
 
-/// The connections and open requests of one node. The node itself belongs to the caller, so that an observer can own it.
+/// The connections and open requests of one node. The caller owns the node, and passes it to each method.
 #[derive(Debug, Default)]
 pub struct Server {
     requests: Requests,
@@ -22,7 +22,7 @@ impl Server {
     /// tolerates, and accepts some that Kafka refuses.
     pub fn strict() -> Self {
         Server {
-            requests: Requests::of(Mode::Strict),
+            requests: Requests::new(Mode::Strict),
             ..Server::default()
         }
     }

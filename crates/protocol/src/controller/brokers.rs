@@ -9,11 +9,11 @@ use super::Endpoint;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BrokerRegistration {
     pub broker_id: NodeId,
-    /// A random id; each start of the process draws a new one.
+    /// A random id that is regenerated at each process start.
     pub incarnation_id: Uuid,
-    /// Listeners of the broker. The order is kept in the records.
+    /// Listeners of the broker. The metadata records preserve this order.
     pub endpoints: Vec<Endpoint>,
-    /// Supported features. The order is kept in the records.
+    /// Supported features. The metadata records preserve this order.
     pub features: Vec<(String, VersionRange)>,
     /// Ids of the broker's log directories.
     pub log_dirs: Vec<Uuid>,
@@ -41,7 +41,7 @@ pub struct BrokerHeartbeat {
     pub broker_epoch: i64,
     /// The offset up to which the broker has read the metadata log.
     pub metadata_offset: i64,
-    /// The `wantFence` and `wantShutDown` flags of the request.
+    /// The requested state: the `wantFence` and `wantShutDown` flags of the request.
     pub wish: RequestedBrokerState,
     /// Log directories that have failed.
     pub offline_log_dirs: Vec<Uuid>,
@@ -53,7 +53,7 @@ pub struct BrokerHeartbeat {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[expect(
     clippy::struct_excessive_bools,
-    reason = "the four flags of Kafka's answer"
+    reason = "the four flags of Kafka's response"
 )]
 pub struct HeartbeatReply {
     /// Whether the broker has read its own registration.

@@ -1,4 +1,4 @@
-//! Requests of administrators about configurations.
+//! Admin requests for configurations.
 
 use std::fmt;
 
@@ -44,7 +44,7 @@ impl fmt::Display for ConfigResource {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetConfigs {
     pub resource: ConfigResource,
-    /// Keys and values. The order is kept in the records.
+    /// Keys and values. The metadata records preserve this order.
     pub values: Vec<(String, String)>,
 }
 

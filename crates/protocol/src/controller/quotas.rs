@@ -1,4 +1,4 @@
-//! Requests of administrators about client quotas.
+//! Admin requests for client quotas.
 
 use std::collections::BTreeMap;
 

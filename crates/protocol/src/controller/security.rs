@@ -1,4 +1,4 @@
-//! Requests of administrators about ACLs and SCRAM credentials.
+//! Admin requests for ACLs and SCRAM credentials.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ pub struct Acl<Text> {
     pub resource_name: Text,
     /// 2: all patterns that apply to the name (only in filters); 3: literal; 4: prefixed.
     pub pattern_type: i8,
-    /// Such as `User:alice`.
+    /// The principal, such as `User:alice`.
     pub principal: Text,
     pub host: Text,
     /// The code of an `AclOperation`, such as 3 for read.

@@ -1,4 +1,4 @@
-//! Requests of administrators about topics.
+//! Admin requests for topics.
 
 use records::Uuid;
 

@@ -2,33 +2,23 @@ use std::fmt;
 
 use releases::RaftRules;
 
-/// The API of a request.
+/// An API that Raft uses. [`Self::code`] returns its numeric key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ApiKey {
-    /// API key 1.
     Fetch,
-    /// API key 18.
     ApiVersions,
-    /// API key 52.
     Vote,
-    /// API key 53.
     BeginQuorumEpoch,
-    /// API key 54.
     EndQuorumEpoch,
-    /// API key 55.
     DescribeQuorum,
-    /// API key 59.
     FetchSnapshot,
-    /// API key 80.
     AddRaftVoter,
-    /// API key 81.
     RemoveRaftVoter,
-    /// API key 82.
     UpdateRaftVoter,
 }
 
 impl ApiKey {
-    /// All APIs, ordered by number.
+    /// All APIs, ordered by API key.
     pub const ALL: [ApiKey; 10] = [
         ApiKey::Fetch,
         ApiKey::ApiVersions,
@@ -69,7 +59,7 @@ impl ApiKey {
         versions.map_or(-1, |versions| *versions.end())
     }
 
-    /// The version that two releases use between each other.
+    /// The version that two releases negotiate.
     pub fn common_version(self, local: &RaftRules, remote: &RaftRules) -> i16 {
         self.latest_version(local).min(self.latest_version(remote))
     }

@@ -1,3 +1,5 @@
+//! The `ApiVersions` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -114,6 +116,7 @@ impl ApiVersionsResponseForm {
     /// Adds the supported levels of features. Clients that use versions before 4 treat a minimum level of 0 as an error, so such
     /// features are left out for them (KAFKA-17492, `4.4:clients/…/ApiVersionsResponse.java`).
     #[must_use]
+    #[deprecated = "RENAME with_supported_features"]
     pub fn supporting<'a>(
         self,
         features: impl IntoIterator<Item = (&'a str, RangeInclusive<i16>)>,
@@ -136,6 +139,7 @@ impl ApiVersionsResponseForm {
 
     /// Adds the finalized levels that are not 0, with their epoch.
     #[must_use]
+    #[deprecated = "RENAME with_finalized_features"]
     pub fn finalized(
         self,
         epoch: Option<i64>,

@@ -1,3 +1,5 @@
+//! The `DescribeQuorum` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::sync::Arc;
 
 use records::wire::message;
@@ -12,7 +14,7 @@ use super::rpc::{
 use crate::Endpoints;
 
 /// First version with directory ids and the voters' listeners.
-const FIRST_WITH_NODES: i16 = 2;
+const FIRST_VERSION_WITH_NODES: i16 = 2;
 
 rpc! {
     /// `DESCRIBE_QUORUM`. It contains only the topic and the partition.
@@ -157,7 +159,10 @@ impl Rpc for DescribeQuorumResponse {
                 ..DescribeQuorumResponseTopic::default()
             });
         // Older versions have no `nodes` field, and it is not ignorable.
-        let nodes = self.nodes.iter().filter(|_| version >= FIRST_WITH_NODES);
+        let nodes = self
+            .nodes
+            .iter()
+            .filter(|_| version >= FIRST_VERSION_WITH_NODES);
         let nodes = nodes.map(|node| DescribedNodeForm {
             node_id: node.node_id.0,
             listeners: node.listeners.to_field(),
@@ -227,7 +232,7 @@ impl DescribeQuorumPartitionResponse {
 
 impl ReplicaStateInfo {
     fn to_form(self, version: i16) -> ReplicaStateForm {
-        let directory_id = if version < FIRST_WITH_NODES {
+        let directory_id = if version < FIRST_VERSION_WITH_NODES {
             Uuid::ZERO
         } else {
             self.replica.directory_id_or_zero()

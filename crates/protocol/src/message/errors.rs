@@ -6,11 +6,11 @@ use records::visit::Visitor;
 use records::wire::{FieldKind, Layout, Path, Reader, Wire};
 use records::{DecodeError, EncodeError};
 
-/// An error code as it is sent.
+/// An error code as encoded on the wire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]
 pub struct Errors(pub i16);
 
-/// A row that ends with a variant and an exception is an error that the quorum controller returns.
+/// Defines the [`Errors`] constants. A row with `=> Variant "Exception"` also defines an [`ErrorCode`] variant.
 macro_rules! errors {
     ($($(#[doc = $doc:literal])* $name:ident = $code:literal $(=> $variant:ident $exception:literal)?,)+) => {
         impl Errors {
@@ -35,7 +35,7 @@ macro_rules! errors {
         }
 
         impl ErrorCode {
-            /// In the order of their numbers.
+            /// All variants, in numeric order.
             pub const ALL: &[ErrorCode] = &[$($(ErrorCode::$variant,)?)+];
 
             /// The number on the wire.
@@ -218,6 +218,7 @@ errors! {
 
 impl Errors {
     /// Looks up a code by its Kafka name, such as `NOT_CONTROLLER`.
+    #[deprecated = "RENAME from_name"]
     pub fn named(name: &str) -> Option<Errors> {
         Errors::ALL.iter().copied().find(|code| code.name() == name)
     }

@@ -1,3 +1,5 @@
+//! The `Fetch` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
@@ -18,13 +20,13 @@ use super::rpc::{
 use crate::Address;
 
 /// First version with epochs, which fetches of the metadata log need.
-const FIRST_WITH_EPOCHS: i16 = 12;
+const FIRST_VERSION_WITH_EPOCHS: i16 = 12;
 /// From this version on, a request identifies the topic by its id.
-const FIRST_WITH_TOPIC_ID: i16 = 13;
+const FIRST_VERSION_WITH_TOPIC_ID: i16 = 13;
 /// From this version on, the replica id is in its own struct.
-const FIRST_WITH_REPLICA_STATE: i16 = 15;
+const FIRST_VERSION_WITH_REPLICA_STATE: i16 = 15;
 /// First version with the leader's endpoint. Raft sends the endpoint only from version 17 on.
-const FIRST_WITH_ENDPOINTS: i16 = 16;
+const FIRST_VERSION_WITH_ENDPOINTS: i16 = 16;
 
 /// A replica asks the leader for the records from an offset on.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,7 +36,7 @@ pub struct FetchRequest {
     pub replica_id: i32,
     /// Id of the sender's directory (v17+).
     pub replica_directory_id: Uuid,
-    /// How long the leader may wait for new records before it answers, in ms.
+    /// How long the leader may wait for new records before it responds, in ms.
     pub max_wait_ms: i32,
     /// Maximum number of bytes of batches in the response. The response contains at least one batch, even if it is
     /// larger.
@@ -71,15 +73,15 @@ pub struct FetchPartitionResponse {
     pub log_start_offset: i64,
     /// Present if the follower must truncate its log.
     pub diverging_epoch: Option<DivergingEpoch>,
-    /// Leader that the receiver knows; −1 if unknown.
+    /// Leader known to the responder; −1 if unknown.
     pub leader_id: i32,
-    /// The receiver's epoch.
+    /// The responder's epoch.
     pub leader_epoch: i32,
     /// Present if the follower must fetch this snapshot.
     pub snapshot_id: Option<OffsetAndEpoch>,
     /// Complete batches, whose bytes are shared.
     pub records: Vec<Batch>,
-    /// The first part of one more batch, cut at the maximum size of the response. Receivers ignore it.
+    /// A trailing partial batch, truncated at the maximum size of the response. Receivers ignore it.
     pub cut: Bytes,
 }
 
@@ -115,7 +117,7 @@ impl Rpc for FetchRequest {
             index: METADATA_PARTITION,
             current_leader_epoch: self.current_leader_epoch,
             fetch_offset: self.fetch_offset,
-            last_fetched_epoch: if version < FIRST_WITH_EPOCHS {
+            last_fetched_epoch: if version < FIRST_VERSION_WITH_EPOCHS {
                 -1
             } else {
                 self.last_fetched_epoch
@@ -137,7 +139,7 @@ impl Rpc for FetchRequest {
             topics: vec![topic],
             ..FetchRequestForm::default()
         };
-        if version < FIRST_WITH_REPLICA_STATE {
+        if version < FIRST_VERSION_WITH_REPLICA_STATE {
             form.replica_id = self.replica_id;
         } else {
             form.replica_state.replica_id = self.replica_id;
@@ -147,7 +149,7 @@ impl Rpc for FetchRequest {
 
     fn from_form(form: FetchRequestForm, version: i16) -> Result<Self, ContentError> {
         let topic = exactly_one(form.topics, "topics")?;
-        if version < FIRST_WITH_TOPIC_ID {
+        if version < FIRST_VERSION_WITH_TOPIC_ID {
             check_topic(&topic.name, "topics[0].topic")?;
         } else {
             check_topic_id(topic.id, "topics[0].topicId")?;
@@ -156,7 +158,7 @@ impl Rpc for FetchRequest {
         check_partition(partition.index, "topics[0].partitions[0].partition")?;
         Ok(FetchRequest {
             cluster_id: form.cluster_id,
-            replica_id: if version < FIRST_WITH_REPLICA_STATE {
+            replica_id: if version < FIRST_VERSION_WITH_REPLICA_STATE {
                 form.replica_id
             } else {
                 form.replica_state.replica_id
@@ -183,7 +185,7 @@ impl Rpc for FetchResponse {
             ..FetchResponseTopic::default()
         });
         let leader = self.node_endpoint.iter();
-        let endpoints = leader.filter(|_| version >= FIRST_WITH_ENDPOINTS);
+        let endpoints = leader.filter(|_| version >= FIRST_VERSION_WITH_ENDPOINTS);
         let endpoints = endpoints.map(|endpoint| FetchEndpointForm {
             node_id: endpoint.node_id,
             host: endpoint.address.host.clone(),
@@ -201,7 +203,7 @@ impl Rpc for FetchResponse {
     fn from_form(form: FetchResponseForm, version: i16) -> Result<Self, ContentError> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.responses, "responses")? {
-            if version < FIRST_WITH_TOPIC_ID {
+            if version < FIRST_VERSION_WITH_TOPIC_ID {
                 check_topic(&topic.name, "responses[0].topic")?;
             } else {
                 check_topic_id(topic.id, "responses[0].topicId")?;
@@ -240,7 +242,7 @@ impl FetchPartitionResponse {
             records: Some(concat_batches(&self.records, &self.cut)),
             ..FetchResponsePartition::default()
         };
-        if version < FIRST_WITH_EPOCHS {
+        if version < FIRST_VERSION_WITH_EPOCHS {
             return form;
         }
         form.current_leader.leader_id = self.leader_id;
@@ -289,17 +291,17 @@ fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), ContentError> {
 }
 
 /// Joins the batches to one byte string. A single batch is shared without a copy.
-fn concat_batches(batches: &[Batch], cut: &Bytes) -> Bytes {
+fn concat_batches(batches: &[Batch], partial_batch: &Bytes) -> Bytes {
     match batches {
         [] => Bytes::new(),
-        [batch] if cut.is_empty() => batch.bytes().clone(),
+        [batch] if partial_batch.is_empty() => batch.bytes().clone(),
         batches => {
             let size: usize = batches.iter().map(Batch::size).sum();
-            let mut out = BytesMut::with_capacity(size + cut.len());
+            let mut out = BytesMut::with_capacity(size + partial_batch.len());
             for batch in batches {
                 out.extend_from_slice(batch.bytes());
             }
-            out.extend_from_slice(cut);
+            out.extend_from_slice(partial_batch);
             out.freeze()
         }
     }

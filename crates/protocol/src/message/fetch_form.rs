@@ -14,7 +14,7 @@ message! {
         cluster_id: Option<Arc<str>> = ignorable "clusterId", since 12, tag 0;
         replica_id: i32 = "replicaId", since 0 until 14, default -1;
         replica_state: ReplicaStateForm = "replicaState", since 15, tag 1;
-        /// How long the leader may wait before it answers, in ms.
+        /// How long the leader may wait before it responds, in ms.
         max_wait_ms: i32 = "maxWaitMs", since 0;
         min_bytes: i32 = "minBytes", since 0;
         /// Maximum number of bytes of batches in the response.
@@ -100,7 +100,7 @@ message! {
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
         /// The position at which the follower must truncate its log.
         diverging_epoch: EpochEndOffsetForm = "divergingEpoch", since 12, tag 0;
-        /// The leader that the receiver knows.
+        /// The leader known to the responder.
         current_leader: LeaderIdAndEpochForm = "currentLeader", since 12, tag 1;
         /// The checkpoint that the follower must fetch.
         snapshot_id: FetchSnapshotIdForm = "snapshotId", since 12, tag 2;

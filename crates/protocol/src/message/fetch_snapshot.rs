@@ -1,3 +1,5 @@
+//! The `FetchSnapshot` RPC. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -48,9 +50,9 @@ pub struct FetchSnapshotPartitionResponse {
     pub error_code: Errors,
     /// Id of the checkpoint; both fields are −1 with an error.
     pub snapshot_id: OffsetAndEpoch,
-    /// Leader that the receiver knows; −1 if unknown.
+    /// Leader known to the responder; −1 if unknown.
     pub leader_id: i32,
-    /// The receiver's epoch.
+    /// The responder's epoch.
     pub leader_epoch: i32,
     /// Size of the whole checkpoint file in bytes.
     pub size: i64,
@@ -97,7 +99,7 @@ message! {
         index: i32 = "index", since 0;
         error_code: Errors = "errorCode", since 0;
         snapshot_id: SnapshotIdForm = "snapshotId", since 0;
-        /// The leader that the receiver knows.
+        /// The leader known to the responder.
         current_leader: CurrentLeaderForm = "currentLeader", since 0, tag 0;
         /// Size of the whole checkpoint file in bytes.
         size: i64 = "size", since 0;
@@ -107,7 +109,7 @@ message! {
         unaligned_records: Bytes = "unalignedRecords", since 0;
     }
 
-    /// The leader that the answering node knows.
+    /// The leader known to the responder.
     pub struct CurrentLeaderForm {
         leader_id: i32 = "leaderId", since 0;
         leader_epoch: i32 = "leaderEpoch", since 0;

@@ -1,3 +1,5 @@
+//! The `BeginQuorumEpoch` and `EndQuorumEpoch` RPCs. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::sync::Arc;
 
 use records::wire::message;
@@ -146,9 +148,9 @@ response! {
     /// The partition of a [`QuorumEpochResponse`].
     pub struct QuorumEpochPartitionResponse in QuorumEpochResponsePartition {
         error_code: Errors = "errorCode", since 0;
-        /// Leader that the receiver knows; −1 if unknown.
+        /// Leader known to the responder; −1 if unknown.
         leader_id: i32 = "leaderId", since 0;
-        /// The receiver's epoch.
+        /// The responder's epoch.
         leader_epoch: i32 = "leaderEpoch", since 0;
     }
 }

@@ -8,13 +8,13 @@ message! {
     /// `CONTROLLER_REGISTRATION` (KIP-919).
     pub struct ControllerRegistrationRequest {
         controller_id: i32 = "controllerId", since 0;
-        /// A random id; each start of the controller's process draws a new one.
+        /// A random id that is regenerated at each process start.
         incarnation_id: Uuid = "incarnationId", since 0;
         /// Whether the controller is ready for a migration from `ZooKeeper`.
         zk_migration_ready: bool = "zkMigrationReady", since 0;
-        /// Listeners of the controller. The order is kept in the records.
+        /// Listeners of the controller. The metadata records preserve this order.
         listeners: Vec<RegisteredListener> = "listeners", since 0;
-        /// Features that the controller supports. The order is kept in the records.
+        /// Features that the controller supports. The metadata records preserve this order.
         features: Vec<RegisteredFeature> = "features", since 0;
     }
 

@@ -35,16 +35,16 @@ pub enum Request {
 impl Request {
     pub fn api(&self) -> ApiKey {
         match self {
-            Request::Vote(_) => ApiKey::Vote,
-            Request::BeginQuorumEpoch(_) => ApiKey::BeginQuorumEpoch,
-            Request::EndQuorumEpoch(_) => ApiKey::EndQuorumEpoch,
-            Request::Fetch(_) => ApiKey::Fetch,
-            Request::FetchSnapshot(_) => ApiKey::FetchSnapshot,
-            Request::ApiVersions => ApiKey::ApiVersions,
-            Request::AddRaftVoter(_) => ApiKey::AddRaftVoter,
-            Request::RemoveRaftVoter(_) => ApiKey::RemoveRaftVoter,
-            Request::UpdateRaftVoter(_) => ApiKey::UpdateRaftVoter,
-            Request::DescribeQuorum => ApiKey::DescribeQuorum,
+            Self::Vote(_) => ApiKey::Vote,
+            Self::BeginQuorumEpoch(_) => ApiKey::BeginQuorumEpoch,
+            Self::EndQuorumEpoch(_) => ApiKey::EndQuorumEpoch,
+            Self::Fetch(_) => ApiKey::Fetch,
+            Self::FetchSnapshot(_) => ApiKey::FetchSnapshot,
+            Self::ApiVersions => ApiKey::ApiVersions,
+            Self::AddRaftVoter(_) => ApiKey::AddRaftVoter,
+            Self::RemoveRaftVoter(_) => ApiKey::RemoveRaftVoter,
+            Self::UpdateRaftVoter(_) => ApiKey::UpdateRaftVoter,
+            Self::DescribeQuorum => ApiKey::DescribeQuorum,
         }
     }
 
@@ -56,21 +56,15 @@ impl Request {
             return Ok(self);
         }
         let converted = match &self {
-            Request::Vote(vote) => downgrade(vote, version).map(Request::Vote),
-            Request::BeginQuorumEpoch(begin) => {
-                downgrade(begin, version).map(Request::BeginQuorumEpoch)
-            }
-            Request::EndQuorumEpoch(end) => downgrade(end, version).map(Request::EndQuorumEpoch),
-            Request::Fetch(fetch) => downgrade(fetch, version).map(Request::Fetch),
-            Request::FetchSnapshot(fetch) => downgrade(fetch, version).map(Request::FetchSnapshot),
-            Request::AddRaftVoter(add) => downgrade(add, version).map(Request::AddRaftVoter),
-            Request::RemoveRaftVoter(remove) => {
-                downgrade(remove, version).map(Request::RemoveRaftVoter)
-            }
-            Request::UpdateRaftVoter(update) => {
-                downgrade(update, version).map(Request::UpdateRaftVoter)
-            }
-            Request::ApiVersions | Request::DescribeQuorum => return Ok(self),
+            Self::Vote(vote) => downgrade(vote, version).map(Self::Vote),
+            Self::BeginQuorumEpoch(begin) => downgrade(begin, version).map(Self::BeginQuorumEpoch),
+            Self::EndQuorumEpoch(end) => downgrade(end, version).map(Self::EndQuorumEpoch),
+            Self::Fetch(fetch) => downgrade(fetch, version).map(Self::Fetch),
+            Self::FetchSnapshot(fetch) => downgrade(fetch, version).map(Self::FetchSnapshot),
+            Self::AddRaftVoter(add) => downgrade(add, version).map(Self::AddRaftVoter),
+            Self::RemoveRaftVoter(remove) => downgrade(remove, version).map(Self::RemoveRaftVoter),
+            Self::UpdateRaftVoter(update) => downgrade(update, version).map(Self::UpdateRaftVoter),
+            Self::ApiVersions | Self::DescribeQuorum => return Ok(self),
         };
         converted.ok_or(UnsupportedVersion { api, version })
     }

@@ -31,52 +31,46 @@ impl Response {
     /// Source: `errorResponse` in `4.4:raft/…/RaftUtil.java`.
     pub fn failed(api: ApiKey, error: Errors) -> Self {
         match api {
-            ApiKey::Vote => Response::Vote(VoteResponse::failed(error)),
-            ApiKey::BeginQuorumEpoch => {
-                Response::BeginQuorumEpoch(QuorumEpochResponse::failed(error))
-            }
-            ApiKey::EndQuorumEpoch => Response::EndQuorumEpoch(QuorumEpochResponse::failed(error)),
-            ApiKey::Fetch => Response::Fetch(FetchResponse::failed(error)),
-            ApiKey::FetchSnapshot => Response::FetchSnapshot(FetchSnapshotResponse::failed(error)),
-            ApiKey::ApiVersions => Response::ApiVersions(ApiVersionsResponse::failed(error)),
-            ApiKey::AddRaftVoter => Response::AddRaftVoter(VoterChangeResponse::failed(error)),
-            ApiKey::RemoveRaftVoter => {
-                Response::RemoveRaftVoter(VoterChangeResponse::failed(error))
-            }
+            ApiKey::Vote => Self::Vote(VoteResponse::failed(error)),
+            ApiKey::BeginQuorumEpoch => Self::BeginQuorumEpoch(QuorumEpochResponse::failed(error)),
+            ApiKey::EndQuorumEpoch => Self::EndQuorumEpoch(QuorumEpochResponse::failed(error)),
+            ApiKey::Fetch => Self::Fetch(FetchResponse::failed(error)),
+            ApiKey::FetchSnapshot => Self::FetchSnapshot(FetchSnapshotResponse::failed(error)),
+            ApiKey::ApiVersions => Self::ApiVersions(ApiVersionsResponse::failed(error)),
+            ApiKey::AddRaftVoter => Self::AddRaftVoter(VoterChangeResponse::failed(error)),
+            ApiKey::RemoveRaftVoter => Self::RemoveRaftVoter(VoterChangeResponse::failed(error)),
             ApiKey::UpdateRaftVoter => {
-                Response::UpdateRaftVoter(UpdateRaftVoterResponse::failed(error))
+                Self::UpdateRaftVoter(UpdateRaftVoterResponse::failed(error))
             }
-            ApiKey::DescribeQuorum => {
-                Response::DescribeQuorum(DescribeQuorumResponse::failed(error))
-            }
+            ApiKey::DescribeQuorum => Self::DescribeQuorum(DescribeQuorumResponse::failed(error)),
         }
     }
 
     pub fn api(&self) -> ApiKey {
         match self {
-            Response::Vote(_) => ApiKey::Vote,
-            Response::BeginQuorumEpoch(_) => ApiKey::BeginQuorumEpoch,
-            Response::EndQuorumEpoch(_) => ApiKey::EndQuorumEpoch,
-            Response::Fetch(_) => ApiKey::Fetch,
-            Response::FetchSnapshot(_) => ApiKey::FetchSnapshot,
-            Response::ApiVersions(_) => ApiKey::ApiVersions,
-            Response::AddRaftVoter(_) => ApiKey::AddRaftVoter,
-            Response::RemoveRaftVoter(_) => ApiKey::RemoveRaftVoter,
-            Response::UpdateRaftVoter(_) => ApiKey::UpdateRaftVoter,
-            Response::DescribeQuorum(_) => ApiKey::DescribeQuorum,
+            Self::Vote(_) => ApiKey::Vote,
+            Self::BeginQuorumEpoch(_) => ApiKey::BeginQuorumEpoch,
+            Self::EndQuorumEpoch(_) => ApiKey::EndQuorumEpoch,
+            Self::Fetch(_) => ApiKey::Fetch,
+            Self::FetchSnapshot(_) => ApiKey::FetchSnapshot,
+            Self::ApiVersions(_) => ApiKey::ApiVersions,
+            Self::AddRaftVoter(_) => ApiKey::AddRaftVoter,
+            Self::RemoveRaftVoter(_) => ApiKey::RemoveRaftVoter,
+            Self::UpdateRaftVoter(_) => ApiKey::UpdateRaftVoter,
+            Self::DescribeQuorum(_) => ApiKey::DescribeQuorum,
         }
     }
 
     pub fn top_level_error(&self) -> Errors {
         match self {
-            Response::Vote(r) => r.error_code,
-            Response::BeginQuorumEpoch(r) | Response::EndQuorumEpoch(r) => r.error_code,
-            Response::Fetch(r) => r.error_code,
-            Response::FetchSnapshot(r) => r.error_code,
-            Response::ApiVersions(r) => r.error_code,
-            Response::AddRaftVoter(r) | Response::RemoveRaftVoter(r) => r.error_code,
-            Response::UpdateRaftVoter(r) => r.error_code,
-            Response::DescribeQuorum(r) => r.error_code,
+            Self::Vote(r) => r.error_code,
+            Self::BeginQuorumEpoch(r) | Self::EndQuorumEpoch(r) => r.error_code,
+            Self::Fetch(r) => r.error_code,
+            Self::FetchSnapshot(r) => r.error_code,
+            Self::ApiVersions(r) => r.error_code,
+            Self::AddRaftVoter(r) | Self::RemoveRaftVoter(r) => r.error_code,
+            Self::UpdateRaftVoter(r) => r.error_code,
+            Self::DescribeQuorum(r) => r.error_code,
         }
     }
 }

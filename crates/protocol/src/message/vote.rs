@@ -12,7 +12,7 @@ rpc! {
         /// Id of the receiver in the sender's voter set (v1+); else −1.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
         + topics: VoteRequestTopic "topicName", VoteRequestPartition "partitionIndex" {
-            /// The epoch of the candidate, or, for a pre-vote, the current epoch of the prospective.
+            /// The epoch of the candidate, or, for a pre-vote, the current epoch of the prospective candidate.
             replica_epoch: i32 = "replicaEpoch", since 0;
             replica_id: i32 = "replicaId", since 0;
             /// Id of the sender's directory (v1+).
@@ -36,9 +36,9 @@ response! {
     /// The partition of a [`VoteResponse`].
     pub struct VotePartitionResponse in VoteResponsePartition {
         error_code: Errors = "errorCode", since 0;
-        /// Leader that the receiver knows; −1 if unknown.
+        /// Leader known to the responder; −1 if unknown.
         leader_id: i32 = "leaderId", since 0;
-        /// The receiver's epoch.
+        /// The responder's epoch.
         leader_epoch: i32 = "leaderEpoch", since 0;
         vote_granted: bool = "voteGranted", since 0;
     }

@@ -1,3 +1,5 @@
+//! The RPCs that change the voter set. A *form* is a wire struct with exactly the fields of Kafka's schema.
+
 use std::sync::Arc;
 
 use records::Uuid;
@@ -55,6 +57,7 @@ impl VoterChangeResponse {
     }
 
     /// A response with an explanation.
+    #[deprecated = "RENAME with_message"]
     pub fn because(error_code: Errors, message: String) -> Self {
         VoterChangeResponse {
             error_code,
@@ -82,9 +85,9 @@ rpc! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct UpdateRaftVoterResponse {
     pub error_code: Errors,
-    /// Leader that the receiver knows; −1 if unknown.
+    /// Leader known to the responder; −1 if unknown.
     pub leader_id: i32,
-    /// The receiver's epoch.
+    /// The responder's epoch.
     pub leader_epoch: i32,
     /// Address of the leader, if it is known.
     pub leader_address: Option<Address>,
@@ -96,11 +99,11 @@ message! {
         /// Unused by Raft.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
-        /// The leader that the receiver knows.
+        /// The leader known to the responder.
         current_leader: CurrentLeaderForm = "currentLeader", since 0, tag 0;
     }
 
-    /// The leader that the receiver knows.
+    /// The leader known to the responder.
     pub struct CurrentLeaderForm {
         /// Node id of the leader; −1 if unknown.
         leader_id: i32 = "leaderId", since 0, default -1;

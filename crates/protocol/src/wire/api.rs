@@ -42,7 +42,7 @@ impl From<ControllerApi> for Api {
 }
 
 impl Api {
-    /// All APIs, ordered by number.
+    /// All APIs, ordered by API key.
     pub fn all() -> impl Iterator<Item = Api> {
         let mut all: Vec<Api> = ApiKey::ALL.into_iter().map(Api::Raft).collect();
         all.push(Api::ControllerRegistration);
@@ -61,6 +61,7 @@ impl Api {
     }
 
     /// Looks up an API by its key.
+    #[deprecated = "RENAME from_code"]
     pub fn of_code(code: i16) -> Option<Api> {
         Api::all().find(|api| api.code() == code)
     }

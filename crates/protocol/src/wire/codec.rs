@@ -30,7 +30,7 @@ trait TypeOperation {
     fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Output;
 }
 
-/// An operation on a message with its own type.
+/// An operation on a message that is generic over the body type.
 trait MessageOperation {
     type Output;
 
@@ -139,8 +139,8 @@ impl MessageOperation for Encode<'_> {
         if !self.unknown.is_empty() {
             attach_unknown_fields(&mut form, kind, version, self.unknown)?;
         }
-        let written = form.write_fields(kind.api.layout(version), self.out);
-        written.map_err(|error| EncodeError::from_codec(kind, version, &error))
+        let result = form.write_fields(kind.api.layout(version), self.out);
+        result.map_err(|error| EncodeError::from_codec(kind, version, &error))
     }
 }
 
@@ -152,30 +152,31 @@ fn attach_unknown_fields<F: Described>(
     unknown: &UnknownTaggedFields,
 ) -> Result<(), EncodeError> {
     let layout = kind.api.layout(version);
-    let mut placed: Vec<String> = Vec::new();
-    let mut misplaced = None;
+    let mut attached_paths: Vec<String> = Vec::new();
+    let mut tag_error = None;
     let mut attach = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
         let within = path.within();
-        let Some((_, given)) = unknown.iter().find(|(location, _)| *location == within) else {
+        let Some((_, unknown_fields)) = unknown.iter().find(|(location, _)| *location == within)
+        else {
             return;
         };
-        if let Some((tag, problem)) = given.problem(schema) {
-            misplaced.get_or_insert((within.clone(), tag, problem.reason()));
+        if let Some((tag, problem)) = unknown_fields.problem(schema) {
+            tag_error.get_or_insert((within.clone(), tag, problem.reason()));
         }
-        *fields = given.clone();
-        placed.push(within);
+        *fields = unknown_fields.clone();
+        attached_paths.push(within);
     };
     if layout.encoding == Encoding::Flexible {
         form.each_struct(&Path::Root(kind.name()), layout, &mut attach);
     }
-    let unplaced = unknown
+    let unattached_fields = unknown
         .iter()
-        .find(|(location, _)| !placed.iter().any(|within| within == location));
-    if let Some((within, fields)) = unplaced {
+        .find(|(location, _)| !attached_paths.iter().any(|within| within == location));
+    if let Some((within, fields)) = unattached_fields {
         let tag = fields.as_slice().first().map_or(0, |field| field.tag);
-        misplaced = Some((within.to_owned(), tag, "no such struct with tagged fields"));
+        tag_error = Some((within.to_owned(), tag, "no such struct with tagged fields"));
     }
-    match misplaced {
+    match tag_error {
         None => Ok(()),
         Some((within, tag, reason)) => Err(EncodeError::UnknownTag {
             kind,
@@ -290,6 +291,7 @@ pub fn encode(message: &Message, version: i16) -> Result<Bytes, EncodeError> {
 }
 
 /// Like [`encode`], but also writes tagged fields that the schema does not know.
+#[deprecated = "RENAME encode_with_unknown_tags"]
 pub fn encode_keeping(
     message: &Message,
     version: i16,
@@ -327,6 +329,7 @@ pub fn decode(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, Decode
 }
 
 /// Like [`decode`], but also returns the tagged fields that the schema does not know.
+#[deprecated = "RENAME decode_with_unknown_tags"]
 pub fn decode_keeping(
     kind: Kind,
     version: i16,
@@ -361,6 +364,7 @@ pub fn visit(
 
 /// Passes the fields that a message has in a version to a visitor. The result is the same as for [`visit`] with the
 /// encoded message.
+#[deprecated = "RENAME visit_message"]
 pub fn show(message: &Message, version: i16, visitor: &mut dyn Visitor) {
     with_message(message, VisitMessage(message.kind(), version, visitor));
 }

@@ -37,7 +37,7 @@ pub const SIZE_BYTES: usize = 4;
 pub struct FrameLimit(pub usize);
 
 impl Default for FrameLimit {
-    /// `socket.request.max.bytes`.
+    /// The default of `socket.request.max.bytes`.
     fn default() -> Self {
         FrameLimit(100 * 1024 * 1024)
     }
@@ -68,7 +68,7 @@ impl FrameLimit {
     }
 }
 
-/// The fields before a request.
+/// The header of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RequestHeader {
     pub api: Api,
@@ -76,15 +76,15 @@ pub struct RequestHeader {
     pub version: i16,
     pub correlation_id: i32,
     pub client_id: Option<String>,
-    /// Tagged fields of a newer header.
+    /// Tagged fields that the header schema does not define.
     pub unknown_tagged_fields: TaggedFields,
 }
 
-/// The fields before a response.
+/// The header of a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseHeader {
     pub correlation_id: i32,
-    /// Tagged fields of a newer header.
+    /// Tagged fields that the header schema does not define.
     pub unknown_tagged_fields: TaggedFields,
 }
 
@@ -93,7 +93,7 @@ pub struct ResponseHeader {
 pub struct Frame<H> {
     pub header: H,
     pub message: Message,
-    /// Tagged fields of a newer message.
+    /// Tagged fields that the message schema does not define.
     pub unknown_tagged_fields: UnknownTaggedFields,
 }
 

@@ -1,4 +1,4 @@
-//! Encoding and decoding of messages, in the version that two releases use between each other.
+//! Encoding and decoding of messages, in the version that two releases negotiate.
 //!
 //! [`crate::message`] describes each message once, field by field. The description defines the bytes in every
 //! version, the names in Kafka's JSON, and the values that a version cannot represent. Before memory is allocated,
@@ -13,7 +13,7 @@
 //! the error texts of `DescribeQuorum`, and the list of APIs in `ApiVersions`. They are written with their defaults,
 //! and ignored when read.
 //!
-//! Reading order: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_keeping`
+//! Reading order: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
 //! variants; [`frame`] (headers and sizes); [`visit`] and [`show`] (named fields); [`as_sent`] (how a server changes
 //! a response before sending it). Internal: `codec` (the type for each API and side).
 //!

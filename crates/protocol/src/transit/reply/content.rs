@@ -7,7 +7,7 @@ use crate::wire::DecodeError;
 
 pub(super) type DecodeResult<T> = Result<T, DecodeError>;
 
-/// `field` is the path inside the response. The name of the response is added later.
+/// Builds the error for an unexpected value. `field` is a path relative to the response.
 pub(super) fn unexpected(field: &str, expected: &'static str, found: impl Debug) -> DecodeError {
     DecodeError::Content {
         field: field.to_owned(),
@@ -29,21 +29,21 @@ pub(super) fn require_default<T: Debug + Default + PartialEq>(
 
 /// Requires results for exactly the requested items. An item without a result would look like a success.
 pub(super) fn require_same_keys<K: Debug + Ord>(
-    requested: impl IntoIterator<Item = K>,
-    answered: impl IntoIterator<Item = K>,
+    request_keys: impl IntoIterator<Item = K>,
+    response_keys: impl IntoIterator<Item = K>,
 ) -> DecodeResult<()> {
-    let (requested, answered) = (
-        BTreeSet::from_iter(requested),
-        BTreeSet::from_iter(answered),
+    let (request_keys, response_keys) = (
+        BTreeSet::from_iter(request_keys),
+        BTreeSet::from_iter(response_keys),
     );
-    if let Some(missing) = requested.difference(&answered).next() {
+    if let Some(missing) = request_keys.difference(&response_keys).next() {
         return Err(DecodeError::Content {
             field: "results".to_owned(),
             expected: "a result for each part of the request",
             found: format!("none for {missing:?}"),
         });
     }
-    match answered.difference(&requested).next() {
+    match response_keys.difference(&request_keys).next() {
         Some(other) => Err(unexpected("results", "only parts of the request", other)),
         None => Ok(()),
     }

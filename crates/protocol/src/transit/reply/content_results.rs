@@ -1,4 +1,4 @@
-//! The responses about topics, configs, ACLs, quotas and credentials. They have no error code for the whole request.
+//! Converts the wire responses (*forms*) for topics, configs, ACLs, quotas and credentials, which have no top-level error code.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
@@ -24,10 +24,10 @@ use crate::wire::controller_rpc::{
     IncrementalAlterConfigsResponse,
 };
 
-/// The controller refuses a whole request that would write too many records.
+/// The request-level error for a request that would write too many records.
 const BATCH_LIMIT_ERROR: Option<Errors> = Some(Errors::POLICY_VIOLATION);
 /// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
-const FIRST_WITH_COUNTS: i16 = 5;
+const FIRST_VERSION_WITH_COUNTS: i16 = 5;
 
 /// The results in the order of the response, unless the whole request has failed.
 fn outcomes<'a, K: Debug + Ord + 'a>(
@@ -99,7 +99,9 @@ fn properties(
 ) -> DecodeResult<TopicProperties> {
     require_default("topics.topicConfigErrorCode", form.topic_config_error_code)?;
     let (partitions, factor) = match request.assignments.first() {
-        _ if version >= FIRST_WITH_COUNTS => (form.num_partitions, form.replication_factor.into()),
+        _ if version >= FIRST_VERSION_WITH_COUNTS => {
+            (form.num_partitions, form.replication_factor.into())
+        }
         Some((_, replicas)) => (request.assignments.len() as i32, replicas.len() as i32),
         None => (request.topic.partitions, request.topic.replication_factor),
     };
@@ -122,7 +124,7 @@ fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     require_default("topics.configs.isSensitive", form.is_sensitive)?;
     let known = Line::ALL
         .iter()
-        .find_map(|line| TopicConfig::named(*line, &form.name))
+        .find_map(|line| TopicConfig::requested_topic(*line, &form.name))
         .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &form.name))?;
     let source = match form.config_source {
         1 => ConfigSource::Topic,
@@ -139,7 +141,7 @@ fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     })
 }
 
-/// Kafka shuffles these results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
+/// Restores the request order, because Kafka shuffles the results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
 pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> ResponseResult {
     let parts = form.responses.iter().map(|topic| match &topic.name {
         Some(name) => Ok((name.clone(), status!(topic))),
@@ -207,7 +209,7 @@ pub(super) fn altered_configs(
     resource_outcomes(&resources, form, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
 }
 
-/// The results for ACLs and filters have no key but their position.
+/// Like [`outcomes`], for ACL results, which are matched to the request by index.
 fn by_position(
     count: usize,
     parts: impl Iterator<Item = Status>,
@@ -225,11 +227,11 @@ pub(super) fn created_acls(request: &[AclBinding], form: &CreateAclsResponse) ->
 }
 
 pub(super) fn deleted_acls(request: &[AclFilter], form: &DeleteAclsResponse) -> ResponseResult {
-    // A valid filter gets this code only if the whole request matches too many ACLs.
-    let too_many = request.iter().any(is_valid);
-    let too_many = too_many.then_some(Errors::INVALID_REQUEST);
+    // A valid filter gets `INVALID_REQUEST` only if the whole request matches too many ACLs.
+    let limit_error = request.iter().any(is_valid);
+    let limit_error = limit_error.then_some(Errors::INVALID_REQUEST);
     let parts = form.filter_results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), parts, too_many)?;
+    let results = by_position(request.len(), parts, limit_error)?;
     let converted = results.into_iter().map(|(position, outcome)| {
         let matching = &form.filter_results[position].matching_acls;
         Ok(match outcome {

@@ -30,6 +30,7 @@ use crate::wire::{Api, DecodeError, Message};
 ///
 /// Unknown tagged fields, results that do not match the parts of the request, and codes or content that the types cannot express
 /// are faults.
+#[deprecated = "RENAME decode_reply"]
 pub fn reply(
     request: &Payload,
     api: Api,

@@ -20,7 +20,7 @@ use crate::wire::controller_rpc::{
 use crate::wire::{DecodeError, Message};
 
 /// The last version of `UPDATE_FEATURES` with a result for each feature.
-const LAST_WITH_RESULTS: i16 = 1;
+const LAST_VERSION_WITH_RESULTS: i16 = 1;
 
 pub(super) fn outcome(
     request: &ControllerRequest,
@@ -156,7 +156,7 @@ fn updated_features(
     version: i16,
 ) -> ResponseResult {
     status!(form).check_top_level()?;
-    if version > LAST_WITH_RESULTS {
+    if version > LAST_VERSION_WITH_RESULTS {
         return Ok(ControllerResponse::FeaturesUpdated);
     }
     let names = request.updates.iter().map(|update| &update.feature);

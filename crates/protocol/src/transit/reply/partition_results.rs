@@ -1,4 +1,4 @@
-//! The responses with a result for each partition. They have an error code for the whole request, too.
+//! Converts the wire responses (*forms*) that have a top-level error code and a result for each partition.
 
 use std::fmt::Debug;
 
@@ -33,9 +33,9 @@ fn collect_topics<
     P: Iterator<Item = DecodeResult<PartitionOutcome<T>>>,
 >(
     request: impl Iterator<Item = (&'a K, i32)>,
-    answered: impl Iterator<Item = (K, P)>,
+    response_items: impl Iterator<Item = (K, P)>,
 ) -> DecodeResult<PartitionOutcomes<K, T>> {
-    let decoded = answered.map(|(key, items)| Ok((key, items.collect::<DecodeResult<_>>()?)));
+    let decoded = response_items.map(|(key, items)| Ok((key, items.collect::<DecodeResult<_>>()?)));
     let decoded = decoded.collect::<DecodeResult<_>>()?;
     let request: Vec<(&K, i32)> = request.collect();
     require_same_keys(request, partitions_of(&decoded))?;
@@ -60,13 +60,14 @@ pub(super) fn elected_leaders(
     }
     let request = request.partitions.iter();
     let request = request.flat_map(|(name, items)| items.iter().map(move |index| (name, *index)));
-    let answered = results.iter().map(|topic| {
+    let response_items = results.iter().map(|topic| {
         let items = topic.partition_result.iter();
         let decoded = items.map(|result| outcome(result.partition_id, status!(result), ()));
         (topic.topic.clone(), decoded)
     });
     Ok(ControllerResponse::LeadersElected(collect_topics(
-        request, answered,
+        request,
+        response_items,
     )?))
 }
 
@@ -78,7 +79,7 @@ pub(super) fn reassigned_partitions(
     let request = request.topics.iter();
     let request =
         request.flat_map(|(name, items)| items.iter().map(move |(index, _)| (name, *index)));
-    let answered = form.responses.iter().map(|topic| {
+    let response_items = form.responses.iter().map(|topic| {
         let items = topic.partitions.iter();
         let decoded = items.map(|result| outcome(result.partition_index, status!(result), ()));
         (topic.name.clone(), decoded)
@@ -89,7 +90,7 @@ pub(super) fn reassigned_partitions(
         } else {
             FactorChange::Refused
         },
-        topics: collect_topics(request, answered)?,
+        topics: collect_topics(request, response_items)?,
     })
 }
 
@@ -98,29 +99,29 @@ pub(super) fn altered_partitions(
     form: &AlterPartitionResponse,
 ) -> ResponseResult {
     Status::new(form.error_code, None).check_top_level()?;
-    let mut answered = Vec::new();
+    let mut response_items = Vec::new();
     for topic in &form.topics {
         let name = &topic.topic_name;
         // Old versions have only the name, and the model repeats the id from the request.
         let id = match request.form {
             AlterPartitionForm::ById => topic.topic_id,
             AlterPartitionForm::ByName => {
-                let named = request
+                let requested_topic = request
                     .topics
                     .iter()
                     .find(|requested| requested.name == *name);
                 let unknown_topic =
                     || unexpected("topics.topicName", "a topic of the request", name);
-                named.ok_or_else(unknown_topic)?.id
+                requested_topic.ok_or_else(unknown_topic)?.id
             }
         };
-        answered.push((id, topic.partitions.iter().map(partition_state)));
+        response_items.push((id, topic.partitions.iter().map(partition_state)));
     }
     let request = request.topics.iter().flat_map(|topic| {
         let items = topic.partitions.iter();
         items.map(|state| (&topic.id, state.partition))
     });
-    let decoded = collect_topics(request, answered.into_iter())?;
+    let decoded = collect_topics(request, response_items.into_iter())?;
     Ok(ControllerResponse::PartitionsAltered(decoded))
 }
 
@@ -161,9 +162,9 @@ pub(super) fn assigned_replicas(
         let items = topics.iter();
         items.flat_map(move |(id, items)| items.iter().map(move |index| (directory, (id, *index))))
     });
-    let answered = decoded.iter().flat_map(|(directory, topics)| {
+    let response_items = decoded.iter().flat_map(|(directory, topics)| {
         partitions_of(topics).map(move |partition| (directory, partition))
     });
-    require_same_keys(request, answered)?;
+    require_same_keys(request, response_items)?;
     Ok(ControllerResponse::ReplicasAssigned(decoded))
 }

@@ -28,7 +28,7 @@ pub(super) struct Status {
     message: Option<String>,
 }
 
-/// The [`Status`] of a form that has both fields.
+/// The [`Status`] of a wire struct with `error_code` and `error_message` fields.
 macro_rules! status {
     ($form:expr) => {
         $crate::transit::reply::status::Status::new($form.error_code, $form.error_message.clone())
@@ -58,7 +58,7 @@ impl Status {
         }
     }
 
-    /// The variants with fields that are not on the wire become [`RequestError::Refused`], which has the same code.
+    /// Converts to a request-level error. Uses [`RequestError::Refused`] if the specific variant needs fields that the wire lacks.
     pub(super) fn request_error(self) -> DecodeResult<RequestError> {
         Ok(match self.code {
             Errors::NOT_CONTROLLER => RequestError::NotController { active: None },
@@ -71,7 +71,7 @@ impl Status {
         })
     }
 
-    /// Many responses have no message. The name of the code then keeps the text of the error from being empty.
+    /// The error message, or the name of the code if the message is missing or empty.
     pub(super) fn reason(self) -> String {
         let message = self.message.filter(|text| !text.is_empty());
         message.unwrap_or_else(|| self.code.name().to_owned())

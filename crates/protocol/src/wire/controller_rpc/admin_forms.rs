@@ -1,4 +1,4 @@
-//! The RPCs of administrators, field by field (`4.4:clients/src/main/resources/common/message`).
+//! The wire schemas of the admin RPCs (`4.4:clients/src/main/resources/common/message`).
 
 use records::Uuid;
 use records::wire::message;

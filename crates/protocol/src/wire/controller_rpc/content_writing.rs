@@ -1,7 +1,5 @@
 //! Converts typed requests about topics, configs, ACLs, quotas and credentials to their wire structs.
 
-use records::wire::Wire;
-
 use super::{
     AclCreation, AlterClientQuotasRequest, AlterUserScramCredentialsRequest, AlterableConfig,
     AlterableResource, ControllerMessage, CreatableAssignment, CreatableConfig, CreatableTopic,
@@ -19,13 +17,9 @@ macro_rules! form {
     ($form:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $form { $($field $(: $value)?,)* ..Default::default() } };
 }
 
-/// Wraps a wire struct in its message; returns `None` if the version cannot represent it.
+/// Like `form!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
 macro_rules! request {
-    ($version:ident, $form:ident { $($fields:tt)* }) => {{
-        let mut form = form!($form { $($fields)* });
-        form.reduce($version).ok()?;
-        Some(ControllerMessage::$form(form))
-    }};
+    ($form:ident { $($fields:tt)* }) => { ControllerMessage::$form(form!($form { $($fields)* })) };
 }
 
 pub(super) use form;
@@ -35,19 +29,19 @@ pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
     items.iter().map(convert).collect()
 }
 
-pub(super) fn create_topics(request: &CreateTopics, version: i16) -> Option<ControllerMessage> {
-    let topics = request.topics.iter().map(|new| {
+pub(super) fn create_topics(request: &CreateTopics) -> Option<ControllerMessage> {
+    let topics = request.topics.iter().map(|spec| {
         Some(form!(CreatableTopic {
-            name: new.topic.name.clone(),
-            num_partitions: new.topic.partitions,
-            replication_factor: new.topic.replication_factor.try_into().ok()?,
-            assignments: map_all(&new.assignments, |(index, replicas)| form!(
+            name: spec.topic.name.clone(),
+            num_partitions: spec.topic.partitions,
+            replication_factor: spec.topic.replication_factor.try_into().ok()?,
+            assignments: map_all(&spec.assignments, |(index, replicas)| form!(
                 CreatableAssignment {
                     partition_index: *index,
                     broker_ids: replicas.clone()
                 }
             )),
-            configs: map_all(&new.configs, |(name, value)| form!(CreatableConfig {
+            configs: map_all(&spec.configs, |(name, value)| form!(CreatableConfig {
                 name: name.clone(),
                 value: value.clone()
             })),
@@ -55,19 +49,13 @@ pub(super) fn create_topics(request: &CreateTopics, version: i16) -> Option<Cont
     });
     let topics = topics.collect::<Option<_>>()?;
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(
-        version,
-        CreateTopicsRequest {
-            topics,
-            validate_only
-        }
-    )
+    Some(request!(CreateTopicsRequest {
+        topics,
+        validate_only
+    }))
 }
 
-pub(super) fn create_partitions(
-    request: &CreatePartitions,
-    version: i16,
-) -> Option<ControllerMessage> {
+pub(super) fn create_partitions(request: &CreatePartitions) -> ControllerMessage {
     let assignment = |replicas: &Vec<i32>| {
         form!(CreatePartitionsAssignment {
             broker_ids: replicas.clone()
@@ -84,16 +72,13 @@ pub(super) fn create_partitions(
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(
-        version,
-        CreatePartitionsRequest {
-            topics,
-            validate_only
-        }
-    )
+    request!(CreatePartitionsRequest {
+        topics,
+        validate_only
+    })
 }
 
-pub(super) fn alter_configs(request: &AlterConfigs, version: i16) -> Option<ControllerMessage> {
+pub(super) fn alter_configs(request: &AlterConfigs) -> ControllerMessage {
     let resources = map_all(&request.resources, |(resource, changes)| {
         form!(AlterableResource {
             resource_type: resource.kind as i8,
@@ -106,16 +91,13 @@ pub(super) fn alter_configs(request: &AlterConfigs, version: i16) -> Option<Cont
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(
-        version,
-        IncrementalAlterConfigsRequest {
-            resources,
-            validate_only
-        }
-    )
+    request!(IncrementalAlterConfigsRequest {
+        resources,
+        validate_only
+    })
 }
 
-pub(super) fn create_acls(acls: &[AclBinding], version: i16) -> Option<ControllerMessage> {
+pub(super) fn create_acls(acls: &[AclBinding]) -> ControllerMessage {
     let creations = map_all(acls, |acl| {
         form!(AclCreation {
             resource_type: acl.resource_type,
@@ -127,10 +109,10 @@ pub(super) fn create_acls(acls: &[AclBinding], version: i16) -> Option<Controlle
             permission_type: acl.permission_type,
         })
     });
-    request!(version, CreateAclsRequest { creations })
+    request!(CreateAclsRequest { creations })
 }
 
-pub(super) fn delete_acls(filters: &[AclFilter], version: i16) -> Option<ControllerMessage> {
+pub(super) fn delete_acls(filters: &[AclFilter]) -> ControllerMessage {
     let filters = map_all(filters, |filter| {
         form!(DeleteAclsFilter {
             resource_type_filter: filter.resource_type,
@@ -142,10 +124,10 @@ pub(super) fn delete_acls(filters: &[AclFilter], version: i16) -> Option<Control
             permission_type: filter.permission_type,
         })
     });
-    request!(version, DeleteAclsRequest { filters })
+    request!(DeleteAclsRequest { filters })
 }
 
-pub(super) fn alter_quotas(request: &AlterClientQuotas, version: i16) -> Option<ControllerMessage> {
+pub(super) fn alter_quotas(request: &AlterClientQuotas) -> ControllerMessage {
     let entries = map_all(&request.entries, |(entity, changes)| {
         let ops = map_all(changes, |(key, value)| {
             form!(QuotaOp {
@@ -160,19 +142,13 @@ pub(super) fn alter_quotas(request: &AlterClientQuotas, version: i16) -> Option<
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(
-        version,
-        AlterClientQuotasRequest {
-            entries,
-            validate_only
-        }
-    )
+    request!(AlterClientQuotasRequest {
+        entries,
+        validate_only
+    })
 }
 
-pub(super) fn alter_credentials(
-    request: &AlterScramCredentials,
-    version: i16,
-) -> Option<ControllerMessage> {
+pub(super) fn alter_credentials(request: &AlterScramCredentials) -> ControllerMessage {
     let deletions = map_all(&request.deletions, |(user, mechanism)| {
         form!(ScramCredentialDeletion {
             name: user.clone(),
@@ -188,13 +164,10 @@ pub(super) fn alter_credentials(
             salted_password: upsertion.salted_password.clone(),
         })
     });
-    request!(
-        version,
-        AlterUserScramCredentialsRequest {
-            deletions,
-            upsertions
-        }
-    )
+    request!(AlterUserScramCredentialsRequest {
+        deletions,
+        upsertions
+    })
 }
 
 pub(super) fn entity_parts(entity: &QuotaEntity) -> Vec<QuotaEntityPart> {

@@ -42,6 +42,8 @@ pub use content_forms::{
 };
 pub use reading::Unmodelled;
 
+use records::wire::Wire as _;
+
 use crate::message::{ContentError, Rpc, impl_identity_rpc};
 
 macro_rules! controller_apis {
@@ -57,7 +59,7 @@ macro_rules! controller_apis {
         pub enum ControllerMessage { $($request($request), $response($response),)* }
 
         impl ControllerApi {
-            /// Ordered by number.
+            /// All controller APIs, ordered by API key.
             pub const ALL: &[ControllerApi] = &[$(ControllerApi::$api,)*];
 
             /// The names of the API, its request and its response.
@@ -67,6 +69,13 @@ macro_rules! controller_apis {
 
             pub(crate) fn first_flexible_version(self) -> i16 {
                 match self { $(Self::$api => $flexible,)* }
+            }
+        }
+
+        impl ControllerMessage {
+            /// Resets the ignorable fields that `version` lacks. Fails if it lacks a non-ignorable field that is set.
+            fn reduce(&mut self, version: i16) -> Result<(), records::EncodeError> {
+                match self { $(Self::$request(body) => body.reduce(version), Self::$response(body) => body.reduce(version),)* }
             }
         }
 

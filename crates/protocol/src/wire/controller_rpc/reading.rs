@@ -30,7 +30,7 @@ pub struct Unmodelled(pub &'static str);
 type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
-    /// The typed request, in its [general form](ControllerRequest::general_form). A response, or content that the model does not implement, is an error.
+    /// Converts the message to a typed request. Fails for a response, and for content that the model does not implement.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
         let result = match self {
             Self::CreateTopicsRequest(form) => Ok(create_topics(form)),
@@ -64,8 +64,8 @@ impl ControllerMessage {
     }
 }
 
-fn reject_if(is_present: bool, content: &'static str) -> Result<(), &'static str> {
-    if is_present { Err(content) } else { Ok(()) }
+fn map_vec<A, B>(items: Vec<A>, convert: impl Fn(A) -> B) -> Vec<B> {
+    items.into_iter().map(convert).collect()
 }
 
 fn execution(validate_only: bool) -> Execution {
@@ -77,47 +77,38 @@ fn execution(validate_only: bool) -> Execution {
 }
 
 fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
-    let topics = form.topics.into_iter().map(|topic| ConfiguredTopic {
+    let topics = map_vec(form.topics, |topic| ConfiguredTopic {
         topic: NewTopic {
             name: topic.name,
             partitions: topic.num_partitions,
             replication_factor: topic.replication_factor.into(),
         },
-        assignments: topic
-            .assignments
-            .into_iter()
-            .map(|assignment| (assignment.partition_index, assignment.broker_ids))
-            .collect(),
-        configs: topic
-            .configs
-            .into_iter()
-            .map(|config| (config.name, config.value))
-            .collect(),
+        assignments: map_vec(topic.assignments, |assignment| {
+            (assignment.partition_index, assignment.broker_ids)
+        }),
+        configs: map_vec(topic.configs, |config| (config.name, config.value)),
     });
     ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
-        topics.collect(),
+        topics,
         execution(form.validate_only),
     ))
 }
 
 fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
-    let topics = form.topics.into_iter().map(|topic| {
-        let assignments = topic.assignments.map(|partitions| {
-            partitions
-                .into_iter()
-                .map(|assignment| assignment.broker_ids)
-                .collect()
-        });
+    let topics = map_vec(form.topics, |topic| {
+        let assignments = topic
+            .assignments
+            .map(|partitions| map_vec(partitions, |assignment| assignment.broker_ids));
         NewPartitions::new(topic.name, topic.count, assignments)
     });
     ControllerRequest::CreatePartitions(CreatePartitions::new(
-        topics.collect(),
+        topics,
         execution(form.validate_only),
     ))
 }
 
 fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
-    let acls = form.creations.into_iter().map(|acl| {
+    let acls = map_vec(form.creations, |acl| {
         Acl::new(
             (
                 acl.resource_type,
@@ -127,11 +118,11 @@ fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
             (acl.principal, acl.host, acl.operation, acl.permission_type),
         )
     });
-    ControllerRequest::CreateAcls(acls.collect())
+    ControllerRequest::CreateAcls(acls)
 }
 
 fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
-    let filters = form.filters.into_iter().map(|filter| {
+    let filters = map_vec(form.filters, |filter| {
         Acl::new(
             (
                 filter.resource_type_filter,
@@ -146,33 +137,26 @@ fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
             ),
         )
     });
-    ControllerRequest::DeleteAcls(filters.collect())
+    ControllerRequest::DeleteAcls(filters)
 }
 
 fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
-    let entries = form.entries.into_iter().map(|entry| {
-        let entity = entry
-            .entity
-            .into_iter()
-            .map(|part| (part.entity_type, part.entity_name));
-        let changes = entry
-            .ops
-            .into_iter()
-            .map(|op| (op.key, (!op.remove).then_some(op.value)));
-        (entity.collect(), changes.collect())
+    let entries = map_vec(form.entries, |entry| {
+        let entity = map_vec(entry.entity, |part| (part.entity_type, part.entity_name));
+        let changes = map_vec(entry.ops, |op| (op.key, (!op.remove).then_some(op.value)));
+        (entity, changes)
     });
     ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
-        entries.collect(),
+        entries,
         execution(form.validate_only),
     ))
 }
 
 fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerRequest {
-    let deletions = form
-        .deletions
-        .into_iter()
-        .map(|deletion| (deletion.name, deletion.mechanism));
-    let upsertions = form.upsertions.into_iter().map(|upsertion| {
+    let deletions = map_vec(form.deletions, |deletion| {
+        (deletion.name, deletion.mechanism)
+    });
+    let upsertions = map_vec(form.upsertions, |upsertion| {
         ScramUpsertion::new(
             upsertion.name,
             upsertion.mechanism,
@@ -181,10 +165,7 @@ fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerReques
             upsertion.salted_password,
         )
     });
-    ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
-        deletions.collect(),
-        upsertions.collect(),
-    ))
+    ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(deletions, upsertions))
 }
 
 fn delete_topics(form: DeleteTopicsRequest) -> ConversionResult {
@@ -207,10 +188,7 @@ fn elect_leaders(form: ElectLeadersRequest) -> ConversionResult {
     let topics = form
         .topic_partitions
         .ok_or("an election for all partitions")?;
-    let partitions = topics
-        .into_iter()
-        .map(|topic| (topic.topic, topic.partitions))
-        .collect();
+    let partitions = map_vec(topics, |topic| (topic.topic, topic.partitions));
     Ok(ControllerRequest::ElectLeaders(ElectLeaders {
         kind,
         partitions,
@@ -257,12 +235,11 @@ fn config_changes(
 }
 
 fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
-    let topics = form.topics.into_iter().map(|topic| {
-        let targets = topic
-            .partitions
-            .into_iter()
-            .map(|partition| (partition.partition_index, partition.replicas));
-        (topic.name, targets.collect())
+    let topics = map_vec(form.topics, |topic| {
+        let targets = map_vec(topic.partitions, |partition| {
+            (partition.partition_index, partition.replicas)
+        });
+        (topic.name, targets)
     });
     ControllerRequest::Reassign(Reassign {
         replication_factor: if form.allow_replication_factor_change {
@@ -270,7 +247,7 @@ fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
         } else {
             FactorChange::Refused
         },
-        topics: topics.collect(),
+        topics,
     })
 }
 
@@ -294,7 +271,7 @@ fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
         }
     };
     let has_names = form.topics.iter().any(|topic| !topic.topic_name.is_empty());
-    let topics = form.topics.into_iter().map(|topic| AlteredTopic {
+    let topics = map_vec(form.topics, |topic| AlteredTopic {
         name: topic.topic_name,
         id: topic.topic_id,
         partitions: topic.partitions.into_iter().map(isr_change).collect(),
@@ -307,35 +284,33 @@ fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
         } else {
             AlterPartitionForm::ById
         },
-        topics: topics.collect(),
+        topics,
     })
 }
 
 fn update_features(form: UpdateFeaturesRequest) -> ControllerRequest {
-    let updates = form
-        .feature_updates
-        .into_iter()
-        .map(|update| FeatureUpdate {
-            feature: update.feature,
-            level: update.max_version_level,
-            upgrade_type: if update.allow_downgrade {
-                UpgradeType::SafeDowngrade
-            } else {
-                UpgradeType::from_code(update.upgrade_type)
-            },
-        });
+    let updates = map_vec(form.feature_updates, |update| FeatureUpdate {
+        feature: update.feature,
+        level: update.max_version_level,
+        upgrade_type: if update.allow_downgrade {
+            UpgradeType::SafeDowngrade
+        } else {
+            UpgradeType::from_code(update.upgrade_type)
+        },
+    });
     ControllerRequest::UpdateFeatures(UpdateFeatures {
-        updates: updates.collect(),
+        updates,
         execution: execution(form.validate_only),
     })
 }
 
 fn register_broker(form: BrokerRegistrationRequest) -> ConversionResult {
-    reject_if(form.rack.is_some(), "a rack")?;
-    reject_if(
-        form.is_migrating_zk_broker,
-        "a broker that migrates from ZooKeeper",
-    )?;
+    if form.rack.is_some() {
+        return Err("a rack");
+    }
+    if form.is_migrating_zk_broker {
+        return Err("a broker that migrates from ZooKeeper");
+    }
     Ok(ControllerRequest::RegisterBroker(BrokerRegistration {
         broker_id: NodeId(form.broker_id),
         incarnation_id: form.incarnation_id,
@@ -363,23 +338,17 @@ fn heartbeat(form: BrokerHeartbeatRequest) -> ControllerRequest {
 }
 
 fn assign_replicas(form: AssignReplicasToDirsRequest) -> ControllerRequest {
-    let directories = form.directories.into_iter().map(|directory| {
-        let topics = directory.topics.iter().map(|topic| {
-            (
-                topic.topic_id,
-                topic
-                    .partitions
-                    .iter()
-                    .map(|partition| partition.partition_index)
-                    .collect(),
-            )
+    let directories = map_vec(form.directories, |directory| {
+        let topics = map_vec(directory.topics, |topic| {
+            let indexes = map_vec(topic.partitions, |partition| partition.partition_index);
+            (topic.topic_id, indexes)
         });
-        (directory.id, topics.collect())
+        (directory.id, topics)
     });
     ControllerRequest::AssignReplicas(AssignReplicas {
         broker: form.broker_id,
         broker_epoch: form.broker_epoch,
-        directories: directories.collect(),
+        directories,
     })
 }
 

@@ -144,9 +144,10 @@ impl ControllerMessage {
                     .topics
                     .iter()
                     .map(|topic| (topic.name.clone(), topic.topic_id));
-                let refused = |(name, topic_id)| item!(error(), DeletedTopic { name, topic_id });
+                let error_result =
+                    |(name, topic_id)| item!(error(), DeletedTopic { name, topic_id });
                 response!(DeleteTopicsResponse {
-                    responses: before_v6.chain(since_v6).map(refused).collect()
+                    responses: before_v6.chain(since_v6).map(error_result).collect()
                 })
             }
             Self::CreateAclsRequest(request) => response!(CreateAclsResponse {
@@ -238,7 +239,7 @@ impl ControllerMessage {
         })
     }
 
-    /// Old versions name each topic as the request does.
+    /// Builds the `AlterPartition` response. Versions 0 and 1 need topic names, which are copied from the request.
     fn altered_partitions(&self, topics: &[(Uuid, Vec<PartitionOutcome<PartitionState>>)]) -> Self {
         let name = |index: usize| match self {
             Self::AlterPartitionRequest(request) => {

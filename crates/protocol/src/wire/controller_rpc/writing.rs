@@ -1,7 +1,6 @@
 //! Converts typed requests to their wire structs.
 
 use records::feature::VersionRange;
-use records::wire::Wire;
 
 use super::content_writing::{
     alter_configs, alter_credentials, alter_quotas, create_acls, create_partitions, create_topics,
@@ -24,6 +23,7 @@ use crate::message::{RegisteredFeature, RegisteredListener};
 
 impl ControllerApi {
     /// The RPC that carries a request; `None` for the registration of a controller, and for requests that only a simulation makes.
+    #[deprecated = "RENAME for_request"]
     pub fn of(request: &ControllerRequest) -> Option<Self> {
         Some(match request {
             ControllerRequest::UpdateFeatures(_) => Self::UpdateFeatures,
@@ -56,117 +56,100 @@ impl ControllerApi {
 }
 
 impl ControllerMessage {
-    /// The form of a request in a version; `None` if it has no [`ControllerApi`], or if the version cannot represent it. The
+    /// The wire message for `request` in `version`; `None` if it has no [`ControllerApi`], or if the version cannot represent it. The
     /// cluster id of a broker's registration is left empty.
+    #[deprecated = "RENAME from_request"]
     pub fn of_request(request: &ControllerRequest, version: i16) -> Option<Self> {
-        match request {
+        let mut message = match request {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
-            ControllerRequest::RegisterBroker(body) => register_broker(body, version),
-            ControllerRequest::BrokerHeartbeat(body) => heartbeat(body, version),
-            ControllerRequest::SetConfigs(configs) => alter_configs(&configs.into(), version),
-            ControllerRequest::AlterConfigs(body) => alter_configs(body, version),
-            ControllerRequest::AlterPartition(alter) => alter_partition(alter, version),
-            ControllerRequest::Reassign(reassignment) => reassign(reassignment, version),
-            ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment, version),
-            ControllerRequest::CreateTopics(body) => {
-                create_topics(&body.as_slice().into(), version)
-            }
-            ControllerRequest::CreateConfiguredTopics(body) => create_topics(body, version),
-            ControllerRequest::CreatePartitions(body) => create_partitions(body, version),
-            ControllerRequest::CreateAcls(acls) => create_acls(acls, version),
-            ControllerRequest::DeleteAcls(filters) => delete_acls(filters, version),
-            ControllerRequest::AlterClientQuotas(body) => alter_quotas(body, version),
-            ControllerRequest::AlterScramCredentials(body) => alter_credentials(body, version),
-            ControllerRequest::DeleteTopics(names) if version < 6 => request!(
-                version,
-                DeleteTopicsRequest {
+            ControllerRequest::RegisterBroker(body) => register_broker(body),
+            ControllerRequest::BrokerHeartbeat(body) => heartbeat(body),
+            ControllerRequest::SetConfigs(configs) => alter_configs(&configs.into()),
+            ControllerRequest::AlterConfigs(body) => alter_configs(body),
+            ControllerRequest::AlterPartition(alter) => alter_partition(alter, version)?,
+            ControllerRequest::Reassign(reassignment) => reassign(reassignment),
+            ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment),
+            ControllerRequest::CreateTopics(body) => create_topics(&body.as_slice().into())?,
+            ControllerRequest::CreateConfiguredTopics(body) => create_topics(body)?,
+            ControllerRequest::CreatePartitions(body) => create_partitions(body),
+            ControllerRequest::CreateAcls(acls) => create_acls(acls),
+            ControllerRequest::DeleteAcls(filters) => delete_acls(filters),
+            ControllerRequest::AlterClientQuotas(body) => alter_quotas(body),
+            ControllerRequest::AlterScramCredentials(body) => alter_credentials(body),
+            ControllerRequest::DeleteTopics(names) if version < 6 => {
+                request!(DeleteTopicsRequest {
                     topic_names: names.clone()
-                }
-            ),
-            ControllerRequest::DeleteTopics(names) => request!(
-                version,
-                DeleteTopicsRequest {
-                    topics: map_all(names, |name| form!(DeletableTopic {
-                        name: Some(name.clone())
-                    })),
-                }
-            ),
-            ControllerRequest::ElectLeaders(body) => request!(
-                version,
-                ElectLeadersRequest {
-                    election_type: i8::from(body.kind == ElectionKind::Unclean),
-                    topic_partitions: Some(map_all(&body.partitions, |(topic, partitions)| {
-                        form!(ElectionTopic {
-                            topic: topic.clone(),
-                            partitions: partitions.clone()
-                        })
-                    })),
-                }
-            ),
+                })
+            }
+            ControllerRequest::DeleteTopics(names) => request!(DeleteTopicsRequest {
+                topics: map_all(names, |name| form!(DeletableTopic {
+                    name: Some(name.clone())
+                })),
+            }),
+            ControllerRequest::ElectLeaders(body) => request!(ElectLeadersRequest {
+                election_type: i8::from(body.kind == ElectionKind::Unclean),
+                topic_partitions: Some(map_all(&body.partitions, |(topic, partitions)| {
+                    form!(ElectionTopic {
+                        topic: topic.clone(),
+                        partitions: partitions.clone()
+                    })
+                })),
+            }),
             ControllerRequest::AllocateProducerIds {
                 broker,
                 broker_epoch,
             } => {
-                request!(
-                    version,
-                    AllocateProducerIdsRequest {
-                        broker_id: broker.0,
-                        broker_epoch: *broker_epoch
-                    }
-                )
+                request!(AllocateProducerIdsRequest {
+                    broker_id: broker.0,
+                    broker_epoch: *broker_epoch
+                })
             }
             ControllerRequest::UnregisterBroker(id) => {
-                request!(version, UnregisterBrokerRequest { broker_id: id.0 })
+                request!(UnregisterBrokerRequest { broker_id: id.0 })
             }
-            ControllerRequest::UnregisterController(id) => request!(
-                version,
-                UnregisterControllerRequest {
-                    controller_id: id.0
-                }
-            ),
+            ControllerRequest::UnregisterController(id) => request!(UnregisterControllerRequest {
+                controller_id: id.0
+            }),
             ControllerRequest::RegisterController(_)
             | ControllerRequest::WriteRecords(_)
-            | ControllerRequest::MeetBug => None,
-        }
+            | ControllerRequest::MeetBug => return None,
+        };
+        message.reduce(version).ok()?;
+        Some(message)
     }
 }
 
-fn register_broker(registration: &BrokerRegistration, version: i16) -> Option<ControllerMessage> {
-    request!(
-        version,
-        BrokerRegistrationRequest {
-            broker_id: registration.broker_id.0,
-            incarnation_id: registration.incarnation_id,
-            listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
-            features: map_all(&registration.features, |feature| feature.into()),
-            log_dirs: registration.log_dirs.clone(),
-            previous_broker_epoch: registration.previous_epoch.unwrap_or(-1),
-        }
-    )
+fn register_broker(registration: &BrokerRegistration) -> ControllerMessage {
+    request!(BrokerRegistrationRequest {
+        broker_id: registration.broker_id.0,
+        incarnation_id: registration.incarnation_id,
+        listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
+        features: map_all(&registration.features, |feature| feature.into()),
+        log_dirs: registration.log_dirs.clone(),
+        previous_broker_epoch: registration.previous_epoch.unwrap_or(-1),
+    })
 }
 
-fn heartbeat(heartbeat: &BrokerHeartbeat, version: i16) -> Option<ControllerMessage> {
-    request!(
-        version,
-        BrokerHeartbeatRequest {
-            broker_id: heartbeat.broker_id.0,
-            broker_epoch: heartbeat.broker_epoch,
-            current_metadata_offset: heartbeat.metadata_offset,
-            want_fence: matches!(
-                heartbeat.wish,
-                RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
-            ),
-            want_shut_down: matches!(
-                heartbeat.wish,
-                RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
-            ),
-            offline_log_dirs: heartbeat.offline_log_dirs.clone(),
-            cordoned_log_dirs: heartbeat.cordoned_log_dirs.clone(),
-        }
-    )
+fn heartbeat(heartbeat: &BrokerHeartbeat) -> ControllerMessage {
+    let requested_state = heartbeat.wish;
+    request!(BrokerHeartbeatRequest {
+        broker_id: heartbeat.broker_id.0,
+        broker_epoch: heartbeat.broker_epoch,
+        current_metadata_offset: heartbeat.metadata_offset,
+        want_fence: matches!(
+            requested_state,
+            RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
+        ),
+        want_shut_down: matches!(
+            requested_state,
+            RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
+        ),
+        offline_log_dirs: heartbeat.offline_log_dirs.clone(),
+        cordoned_log_dirs: heartbeat.cordoned_log_dirs.clone(),
+    })
 }
 
-fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMessage> {
+fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
     let feature_updates = map_all(&update.updates, |change| {
         // Version 0 has a flag instead of the type.
         let allow_downgrade = version == 0 && change.upgrade_type == UpgradeType::SafeDowngrade;
@@ -183,13 +166,10 @@ fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMe
             },
         })
     });
-    request!(
-        version,
-        UpdateFeaturesRequest {
-            feature_updates,
-            validate_only: update.execution == Execution::ValidateOnly,
-        }
-    )
+    request!(UpdateFeaturesRequest {
+        feature_updates,
+        validate_only: update.execution == Execution::ValidateOnly,
+    })
 }
 
 fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMessage> {
@@ -214,24 +194,20 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
                 partition_epoch: state.partition_epoch,
             })
         });
-        IsrTopic {
+        form!(IsrTopic {
             topic_name: topic.name.clone(),
             topic_id: topic.id,
-            partitions,
-            ..IsrTopic::default()
-        }
+            partitions
+        })
     });
-    request!(
-        version,
-        AlterPartitionRequest {
-            broker_id: alter.broker,
-            broker_epoch: alter.broker_epoch,
-            topics
-        }
-    )
+    Some(request!(AlterPartitionRequest {
+        broker_id: alter.broker,
+        broker_epoch: alter.broker_epoch,
+        topics
+    }))
 }
 
-fn reassign(reassignment: &Reassign, version: i16) -> Option<ControllerMessage> {
+fn reassign(reassignment: &Reassign) -> ControllerMessage {
     let topics = map_all(&reassignment.topics, |(name, targets)| {
         let partitions = map_all(targets, |(index, replicas)| {
             form!(ReassignablePartition {
@@ -239,23 +215,18 @@ fn reassign(reassignment: &Reassign, version: i16) -> Option<ControllerMessage> 
                 replicas: replicas.clone()
             })
         });
-        ReassignableTopic {
+        form!(ReassignableTopic {
             name: name.clone(),
-            partitions,
-            ..ReassignableTopic::default()
-        }
+            partitions
+        })
     });
-    request!(
-        version,
-        AlterPartitionReassignmentsRequest {
-            allow_replication_factor_change: reassignment.replication_factor
-                == FactorChange::Allowed,
-            topics,
-        }
-    )
+    request!(AlterPartitionReassignmentsRequest {
+        allow_replication_factor_change: reassignment.replication_factor == FactorChange::Allowed,
+        topics,
+    })
 }
 
-fn assign_replicas(assignment: &AssignReplicas, version: i16) -> Option<ControllerMessage> {
+fn assign_replicas(assignment: &AssignReplicas) -> ControllerMessage {
     let directories = map_all(&assignment.directories, |(id, topics)| {
         let topics = map_all(topics, |(id, indexes)| {
             let partitions = map_all(indexes, |index| {
@@ -263,26 +234,18 @@ fn assign_replicas(assignment: &AssignReplicas, version: i16) -> Option<Controll
                     partition_index: *index
                 })
             });
-            DirectoryTopic {
+            form!(DirectoryTopic {
                 topic_id: *id,
-                partitions,
-                ..DirectoryTopic::default()
-            }
+                partitions
+            })
         });
-        DirectoryForm {
-            id: *id,
-            topics,
-            ..DirectoryForm::default()
-        }
+        form!(DirectoryForm { id: *id, topics })
     });
-    request!(
-        version,
-        AssignReplicasToDirsRequest {
-            broker_id: assignment.broker,
-            broker_epoch: assignment.broker_epoch,
-            directories,
-        }
-    )
+    request!(AssignReplicasToDirsRequest {
+        broker_id: assignment.broker,
+        broker_epoch: assignment.broker_epoch,
+        directories,
+    })
 }
 
 impl From<&Endpoint> for RegisteredListener {
