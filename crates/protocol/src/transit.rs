@@ -13,7 +13,7 @@ use crate::wire::controller_rpc::{ControllerApi, ControllerMessage, Unmodelled};
 use crate::wire::frame::{Frame, RequestHeader, ResponseHeader, SIZE_BYTES};
 use crate::wire::{
     Api, ControllerRegistrationRequest, ControllerRegistrationResponse, DecodeError, EncodeError,
-    Message, UnknownTaggedFields, version_between,
+    Message, Side, UnknownTaggedFields, version_between,
 };
 
 mod reply;
@@ -54,15 +54,9 @@ pub fn through_bytes(
         return Ok(payload);
     };
     let is_request = payload.request_id().is_some();
-    let converted = if is_request {
-        round_trip_request(api, version, number, message)
-    } else {
-        round_trip_response(api, version, number, message)
-    };
-    match converted {
-        Ok((number, message)) => Ok(typed(number, message)?),
+    match encode_and_decode(version, number, message) {
         Err(WireFault::Encode(EncodeError::Unsupported(_))) if is_request => Ok(payload),
-        Err(fault) => Err(fault),
+        result => result,
     }
 }
 
@@ -80,22 +74,13 @@ fn round_trip_controller_request(
     };
     let converted = ControllerApi::of(&request).and_then(|api| {
         let version = version_between(api.into(), sender, receiver)?;
-        Some((
-            api,
-            version,
-            ControllerMessage::of_request(&request, version)?,
-        ))
+        Some((version, ControllerMessage::of_request(&request, version)?))
     });
-    let Some((api, version, message)) = converted else {
+    let Some((version, message)) = converted else {
         return Ok(payload);
     };
-    let (_, decoded) = round_trip_request(
-        api.into(),
-        version,
-        number.cast_signed(),
-        Message::Controller(message),
-    )?;
-    Ok(match (payload, typed(number.cast_signed(), decoded)?) {
+    let decoded = encode_and_decode(version, number.cast_signed(), Message::Controller(message))?;
+    Ok(match (payload, decoded) {
         (Payload::UpdateFeatures { .. }, Payload::Controller { number, request }) => match *request
         {
             ControllerRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
@@ -118,12 +103,7 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
     let encoded = untyped(payload).and_then(|(number, message)| {
         let api = message.kind().api;
         let version = version_between(api, sender, receiver)?;
-        let frame = if payload.request_id().is_some() {
-            request_frame(api, version, number, message)
-        } else {
-            response_frame(version, number, message)
-        };
-        frame.ok()
+        encode_frame(version, number, message).ok()
     });
     encoded.map_or(DEFAULT_SIZE_BYTES, |frame| frame.len() as u64)
 }
@@ -156,15 +136,24 @@ pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
     }
 }
 
-fn round_trip_request(
-    api: Api,
-    version: i16,
-    correlation_id: i32,
-    message: Message,
-) -> Result<(i32, Message), WireFault> {
-    let bytes = request_frame(api, version, correlation_id, message)?.slice(SIZE_BYTES..);
-    let decoded = Frame::<RequestHeader>::decode(&bytes)?;
-    Ok((decoded.header.correlation_id, decoded.message))
+fn encode_frame(version: i16, correlation_id: i32, message: Message) -> Result<Bytes, EncodeError> {
+    let kind = message.kind();
+    match kind.side {
+        Side::Request => request_frame(kind.api, version, correlation_id, message),
+        Side::Response => response_frame(version, correlation_id, message),
+    }
+}
+
+fn encode_and_decode(version: i16, number: i32, message: Message) -> Result<Payload, WireFault> {
+    let kind = message.kind();
+    let bytes = encode_frame(version, number, message)?.slice(SIZE_BYTES..);
+    if kind.side == Side::Request {
+        let frame = Frame::<RequestHeader>::decode(&bytes)?;
+        Ok(typed(frame.header.correlation_id, frame.message)?)
+    } else {
+        let frame = Frame::<ResponseHeader>::decode(kind.api, version, &bytes)?;
+        Ok(typed(frame.header.correlation_id, frame.message)?)
+    }
 }
 
 /// Encodes a request with the client id `raft-client`, including the size prefix.
@@ -187,17 +176,6 @@ pub fn request_frame(
         unknown_tagged_fields: UnknownTaggedFields::none(),
     };
     frame.encode()
-}
-
-fn round_trip_response(
-    api: Api,
-    version: i16,
-    correlation_id: i32,
-    message: Message,
-) -> Result<(i32, Message), WireFault> {
-    let bytes = response_frame(version, correlation_id, message)?.slice(SIZE_BYTES..);
-    let decoded = Frame::<ResponseHeader>::decode(api, version, &bytes)?;
-    Ok((decoded.header.correlation_id, decoded.message))
 }
 
 /// The frame of a response in the version of its request, with its size.

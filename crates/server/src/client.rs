@@ -23,7 +23,7 @@ const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
 #[derive(Debug, Default)]
 pub(crate) struct Client {
     connections: BTreeMap<u64, Connection>,
-    last_connection_id: u64,
+    last_conn_id: u64,
 }
 
 /// The key of a connection. Registrations have their own connection, so that they never delay a fetch.
@@ -85,11 +85,11 @@ impl Client {
             .connections
             .iter()
             .find(|(_, connection)| connection.target == target)
-            .map(|(connection_id, _)| *connection_id);
-        let connection_id = existing_id.unwrap_or_else(|| self.connect(target, step));
+            .map(|(conn_id, _)| *conn_id);
+        let conn_id = existing_id.unwrap_or_else(|| self.connect(target, step));
         let connection = self
             .connections
-            .get_mut(&connection_id)
+            .get_mut(&conn_id)
             .expect("the connection was found or opened");
         connection.requests.push_back(PendingRequest {
             id,
@@ -97,20 +97,18 @@ impl Client {
             deadline: now + timeout,
             sent_header: None,
         });
-        connection.flush(node, now, connection_id, step);
+        connection.flush(node, now, conn_id, step);
     }
 
     fn connect(&mut self, target: Target, step: &mut Step) -> u64 {
-        self.last_connection_id += 1;
+        self.last_conn_id += 1;
         let handshake = Message::Request(Request::ApiVersions);
         let handshake =
             transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, handshake);
-        step.outputs.push(Output::Connect(
-            self.last_connection_id,
-            target.address.clone(),
-        ));
+        step.outputs
+            .push(Output::Connect(self.last_conn_id, target.address.clone()));
         step.outputs.push(Output::Send(
-            self.last_connection_id,
+            self.last_conn_id,
             handshake.expect("the handshake has only constants"),
         ));
         let connection = Connection {
@@ -118,8 +116,8 @@ impl Client {
             versions: None,
             requests: VecDeque::new(),
         };
-        self.connections.insert(self.last_connection_id, connection);
-        self.last_connection_id
+        self.connections.insert(self.last_conn_id, connection);
+        self.last_conn_id
     }
 
     /// Handles a response frame. An unexpected frame closes the connection.
@@ -127,51 +125,45 @@ impl Client {
         &mut self,
         node: &mut Node,
         now: Time,
-        connection_id: u64,
+        conn_id: u64,
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let Some(connection) = self.connections.get_mut(&connection_id) else {
+        let Some(connection) = self.connections.get_mut(&conn_id) else {
             return;
         };
         if connection.versions.is_none() {
             connection.versions = handshake_response(frame);
             if connection.versions.is_some() {
-                return connection.flush(node, now, connection_id, step);
+                return connection.flush(node, now, conn_id, step);
             }
         } else if let Some((response, version)) = connection.response(frame) {
             return step.deliver(
                 node,
                 now,
-                (connection.target.node, connection_id),
+                (connection.target.node, conn_id),
                 version,
                 response,
             );
         }
-        self.close(node, now, connection_id, step);
+        self.close(node, now, conn_id, step);
     }
 
     pub(crate) fn expire(&mut self, node: &mut Node, now: Time, step: &mut Step) {
-        while let Some((&connection_id, _)) = self
+        while let Some((&conn_id, _)) = self
             .connections
             .iter()
             .find(|(_, connection)| connection.deadline() <= now)
         {
-            self.close(node, now, connection_id, step);
+            self.close(node, now, conn_id, step);
         }
     }
 
-    pub(crate) fn close(
-        &mut self,
-        node: &mut Node,
-        now: Time,
-        connection_id: u64,
-        step: &mut Step,
-    ) {
-        let Some(connection) = self.connections.remove(&connection_id) else {
+    pub(crate) fn close(&mut self, node: &mut Node, now: Time, conn_id: u64, step: &mut Step) {
+        let Some(connection) = self.connections.remove(&conn_id) else {
             return;
         };
-        step.outputs.push(Output::Disconnect(connection_id));
+        step.outputs.push(Output::Disconnect(conn_id));
         for request in connection.requests {
             node.request_failed(now, request.id, Errors::BROKER_NOT_AVAILABLE);
         }
@@ -217,7 +209,7 @@ impl Connection {
     }
 
     /// Sends the queued requests if the handshake is complete.
-    fn flush(&mut self, node: &mut Node, now: Time, connection_id: u64, step: &mut Step) {
+    fn flush(&mut self, node: &mut Node, now: Time, conn_id: u64, step: &mut Step) {
         let Some(peer_versions) = &self.versions else {
             return;
         };
@@ -226,7 +218,7 @@ impl Connection {
                 match request.encode(node, peer_versions) {
                     Some(frame) => {
                         step.record_sent(self.target.node, request.payload.kind());
-                        step.outputs.push(Output::Send(connection_id, frame));
+                        step.outputs.push(Output::Send(conn_id, frame));
                     }
                     None => node.request_failed(now, request.id, Errors::UNSUPPORTED_VERSION),
                 }

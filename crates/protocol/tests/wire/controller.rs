@@ -4,40 +4,12 @@ use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::Encodable;
 use protocol::controller::*;
 use protocol::wire::controller_rpc::*;
-use protocol::wire::{self, Api, Message, Side, version_between};
+use protocol::wire::{self, Api, Message, version_between};
 use records::feature::{Line, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
 
-use crate::library::{Reencode, reencoder};
-
-/// The codec of the kafka-protocol crate; `None` for `UnregisterController` (4.4), which that crate lacks.
-fn reference_codec(api: ControllerApi, side: Side) -> Option<Reencode> {
-    macro_rules! pairs {
-        ($($api:ident: $request:ident, $response:ident;)*) => {
-            match api { $(ControllerApi::$api => Some(reencoder::<reference::$request, reference::$response>(side)),)* _ => None }
-        };
-    }
-    pairs! {
-        CreateTopics: CreateTopicsRequest, CreateTopicsResponse;
-        DeleteTopics: DeleteTopicsRequest, DeleteTopicsResponse;
-        CreateAcls: CreateAclsRequest, CreateAclsResponse;
-        DeleteAcls: DeleteAclsRequest, DeleteAclsResponse;
-        CreatePartitions: CreatePartitionsRequest, CreatePartitionsResponse;
-        AlterClientQuotas: AlterClientQuotasRequest, AlterClientQuotasResponse;
-        AlterUserScramCredentials: AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse;
-        ElectLeaders: ElectLeadersRequest, ElectLeadersResponse;
-        IncrementalAlterConfigs: IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse;
-        AlterPartitionReassignments: AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse;
-        AlterPartition: AlterPartitionRequest, AlterPartitionResponse;
-        UpdateFeatures: UpdateFeaturesRequest, UpdateFeaturesResponse;
-        BrokerRegistration: BrokerRegistrationRequest, BrokerRegistrationResponse;
-        BrokerHeartbeat: BrokerHeartbeatRequest, BrokerHeartbeatResponse;
-        UnregisterBroker: UnregisterBrokerRequest, UnregisterBrokerResponse;
-        AllocateProducerIds: AllocateProducerIdsRequest, AllocateProducerIdsResponse;
-        AssignReplicasToDirs: AssignReplicasToDirsRequest, AssignReplicasToDirsResponse;
-    }
-}
+use crate::library::reference_codec;
 
 pub(crate) fn requests() -> Vec<ControllerRequest> {
     let (id, name) = (Uuid::from_bytes([7; 16]), || "orders".to_owned());
@@ -231,7 +203,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
                 let general = request.general_form().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
             }
-            if let Some(reencode) = reference_codec(api, Side::Request)
+            if let Some(reencode) = reference_codec(Api::from(api).request())
                 .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(
@@ -265,31 +237,21 @@ fn acl_partition_quota_and_scram_responses_round_trip() {
         delete_acls_response as deleted,
     };
     let results = vec![created::AclCreationResult::default()];
-    assert_round_trip(
-        ControllerApi::CreateAcls,
-        &reference::CreateAclsResponse::default().with_results(results),
-    );
+    let response = reference::CreateAclsResponse::default().with_results(results);
+    assert_round_trip(ControllerApi::CreateAcls, &response);
     let filter = deleted::DeleteAclsFilterResult::default()
         .with_matching_acls(vec![deleted::DeleteAclsMatchingAcl::default()]);
-    assert_round_trip(
-        ControllerApi::DeleteAcls,
-        &reference::DeleteAclsResponse::default().with_filter_results(vec![filter]),
-    );
+    let response = reference::DeleteAclsResponse::default().with_filter_results(vec![filter]);
+    assert_round_trip(ControllerApi::DeleteAcls, &response);
     let results = vec![partitions::CreatePartitionsTopicResult::default()];
-    assert_round_trip(
-        ControllerApi::CreatePartitions,
-        &reference::CreatePartitionsResponse::default().with_results(results),
-    );
+    let response = reference::CreatePartitionsResponse::default().with_results(results);
+    assert_round_trip(ControllerApi::CreatePartitions, &response);
     let entry = quotas::EntryData::default().with_entity(vec![quotas::EntityData::default()]);
-    assert_round_trip(
-        ControllerApi::AlterClientQuotas,
-        &reference::AlterClientQuotasResponse::default().with_entries(vec![entry]),
-    );
+    let response = reference::AlterClientQuotasResponse::default().with_entries(vec![entry]);
+    assert_round_trip(ControllerApi::AlterClientQuotas, &response);
     let results = vec![scram::AlterUserScramCredentialsResult::default()];
-    assert_round_trip(
-        ControllerApi::AlterUserScramCredentials,
-        &reference::AlterUserScramCredentialsResponse::default().with_results(results),
-    );
+    let response = reference::AlterUserScramCredentialsResponse::default().with_results(results);
+    assert_round_trip(ControllerApi::AlterUserScramCredentials, &response);
 }
 
 /// The kafka-protocol crate writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
@@ -299,28 +261,23 @@ fn topic_config_and_election_responses_round_trip() {
         alter_partition_reassignments_response as moved, elect_leaders_response as elected,
     };
     let deleted = reference::delete_topics_response::DeletableTopicResult::default();
-    assert_round_trip(
-        ControllerApi::DeleteTopics,
-        &reference::DeleteTopicsResponse::default().with_responses(vec![deleted]),
-    );
+    let response = reference::DeleteTopicsResponse::default().with_responses(vec![deleted]);
+    assert_round_trip(ControllerApi::DeleteTopics, &response);
     let altered =
         reference::incremental_alter_configs_response::AlterConfigsResourceResponse::default();
-    assert_round_trip(
-        ControllerApi::IncrementalAlterConfigs,
-        &reference::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]),
-    );
+    let response =
+        reference::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]);
+    assert_round_trip(ControllerApi::IncrementalAlterConfigs, &response);
     let topic = elected::ReplicaElectionResult::default()
         .with_partition_result(vec![elected::PartitionResult::default()]);
-    assert_round_trip(
-        ControllerApi::ElectLeaders,
-        &reference::ElectLeadersResponse::default().with_replica_election_results(vec![topic]),
-    );
+    let response =
+        reference::ElectLeadersResponse::default().with_replica_election_results(vec![topic]);
+    assert_round_trip(ControllerApi::ElectLeaders, &response);
     let topic = moved::ReassignableTopicResponse::default()
         .with_partitions(vec![moved::ReassignablePartitionResponse::default()]);
-    assert_round_trip(
-        ControllerApi::AlterPartitionReassignments,
-        &reference::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]),
-    );
+    let response =
+        reference::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]);
+    assert_round_trip(ControllerApi::AlterPartitionReassignments, &response);
 }
 
 #[test]

@@ -2,19 +2,8 @@
 //! mistake in both the encoder and the decoder is found.
 
 use bytes::Bytes;
-use protocol::message::{
-    AddRaftVoterRequest, ApiVersionsResponse, BeginQuorumEpochRequest,
-    DescribeQuorumPartitionResponse, DescribeQuorumResponse, DivergingEpoch, EndQuorumEpochRequest,
-    Errors, FetchPartitionResponse, FetchRequest, FetchResponse, FetchSnapshotPartitionResponse,
-    FetchSnapshotRequest, FetchSnapshotResponse, NodeEndpoint, QuorumEpochPartitionResponse,
-    QuorumEpochResponse, RemoveRaftVoterRequest, ReplicaStateInfo, Request, Response,
-    UpdateRaftVoterRequest, UpdateRaftVoterResponse, VotePartitionResponse, VoteRequest,
-    VoteResponse, VoterChangeResponse, VoterListeners,
-};
-use protocol::wire::{
-    self, ControllerRegistrationRequest, ControllerRegistrationResponse, Message,
-    RegisteredFeature, RegisteredListener,
-};
+use protocol::message::*;
+use protocol::wire::{self, Message};
 use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 

@@ -37,11 +37,8 @@ fn decode_bounded(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, De
 /// The longest sample of each kind and version.
 fn samples() -> Vec<(Kind, i16, Bytes)> {
     let mut samples: Vec<(Kind, i16, Bytes)> = Vec::new();
-    for recorded in recorded::all() {
-        let Ok((_, bytes, _)) = recorded.encoded else {
-            continue;
-        };
-        let (kind, version) = (recorded.kind, recorded.version);
+    for (sample, bytes) in recorded::encoded_samples() {
+        let (kind, version) = (sample.kind, sample.version);
         match samples.iter_mut().find(|s| (s.0, s.1) == (kind, version)) {
             Some(sample) if sample.2.len() < bytes.len() => sample.2 = bytes,
             Some(_) => {}

@@ -6,9 +6,8 @@ use bytes::Bytes;
 use kafka_protocol::messages as reference;
 use kafka_protocol::protocol::{Decodable, Encodable};
 use proptest::prelude::*;
-use proptest::test_runner::TestRunner;
 use protocol::message::ApiKey;
-use protocol::wire::{self, Api, EncodeError, Kind, Side};
+use protocol::wire::{self, Api, EncodeError, Kind};
 
 use crate::round_trips::{downgraded, is_unrepresentable};
 use crate::{strategies, versions};
@@ -27,51 +26,47 @@ fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<
 
 pub(crate) type Reencode = fn(Bytes, i16) -> Result<Bytes, String>;
 
-pub(crate) fn reencoder<Req: Decodable + Encodable, Resp: Decodable + Encodable>(
-    side: Side,
-) -> Reencode {
-    match side {
-        Side::Request => reencode::<Req>,
-        Side::Response => reencode::<Resp>,
+/// The kafka-protocol codec for `kind`; `None` for `UnregisterController` (4.4), which that crate lacks.
+pub(crate) fn reference_codec(kind: Kind) -> Option<Reencode> {
+    macro_rules! codecs {
+        ($($message:ident,)*) => {
+            match kind.name() {
+                $(stringify!($message) => Some(reencode::<reference::$message>),)*
+                "UnregisterControllerRequest" | "UnregisterControllerResponse" => None,
+                other => panic!("no reference codec for {other}"),
+            }
+        };
     }
-}
-
-fn reference_codec(kind: Kind) -> Reencode {
-    let Api::Raft(api) = kind.api else {
-        return reencoder::<
-            reference::ControllerRegistrationRequest,
-            reference::ControllerRegistrationResponse,
-        >(kind.side);
-    };
-    let for_side = match api {
-        ApiKey::Fetch => reencoder::<reference::FetchRequest, reference::FetchResponse>,
-        ApiKey::ApiVersions => {
-            reencoder::<reference::ApiVersionsRequest, reference::ApiVersionsResponse>
-        }
-        ApiKey::Vote => reencoder::<reference::VoteRequest, reference::VoteResponse>,
-        ApiKey::BeginQuorumEpoch => {
-            reencoder::<reference::BeginQuorumEpochRequest, reference::BeginQuorumEpochResponse>
-        }
-        ApiKey::EndQuorumEpoch => {
-            reencoder::<reference::EndQuorumEpochRequest, reference::EndQuorumEpochResponse>
-        }
-        ApiKey::DescribeQuorum => {
-            reencoder::<reference::DescribeQuorumRequest, reference::DescribeQuorumResponse>
-        }
-        ApiKey::FetchSnapshot => {
-            reencoder::<reference::FetchSnapshotRequest, reference::FetchSnapshotResponse>
-        }
-        ApiKey::AddRaftVoter => {
-            reencoder::<reference::AddRaftVoterRequest, reference::AddRaftVoterResponse>
-        }
-        ApiKey::RemoveRaftVoter => {
-            reencoder::<reference::RemoveRaftVoterRequest, reference::RemoveRaftVoterResponse>
-        }
-        ApiKey::UpdateRaftVoter => {
-            reencoder::<reference::UpdateRaftVoterRequest, reference::UpdateRaftVoterResponse>
-        }
-    };
-    for_side(kind.side)
+    codecs! {
+        FetchRequest, FetchResponse,
+        ApiVersionsRequest, ApiVersionsResponse,
+        VoteRequest, VoteResponse,
+        BeginQuorumEpochRequest, BeginQuorumEpochResponse,
+        EndQuorumEpochRequest, EndQuorumEpochResponse,
+        DescribeQuorumRequest, DescribeQuorumResponse,
+        FetchSnapshotRequest, FetchSnapshotResponse,
+        AddRaftVoterRequest, AddRaftVoterResponse,
+        RemoveRaftVoterRequest, RemoveRaftVoterResponse,
+        UpdateRaftVoterRequest, UpdateRaftVoterResponse,
+        ControllerRegistrationRequest, ControllerRegistrationResponse,
+        CreateTopicsRequest, CreateTopicsResponse,
+        DeleteTopicsRequest, DeleteTopicsResponse,
+        CreateAclsRequest, CreateAclsResponse,
+        DeleteAclsRequest, DeleteAclsResponse,
+        CreatePartitionsRequest, CreatePartitionsResponse,
+        AlterClientQuotasRequest, AlterClientQuotasResponse,
+        AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse,
+        ElectLeadersRequest, ElectLeadersResponse,
+        IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse,
+        AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse,
+        AlterPartitionRequest, AlterPartitionResponse,
+        UpdateFeaturesRequest, UpdateFeaturesResponse,
+        BrokerRegistrationRequest, BrokerRegistrationResponse,
+        BrokerHeartbeatRequest, BrokerHeartbeatResponse,
+        UnregisterBrokerRequest, UnregisterBrokerResponse,
+        AllocateProducerIdsRequest, AllocateProducerIdsResponse,
+        AssignReplicasToDirsRequest, AssignReplicasToDirsResponse,
+    }
 }
 
 /// kafka-protocol has no versions before Fetch 4, and ends at `AddRaftVoter` 0 and `ApiVersions` 4. The module `recorded`
@@ -92,21 +87,19 @@ fn kafka_protocol_reencodes_to_the_same_bytes() {
         for version in versions::supported(kind.api)
             .filter(|version| is_supported_by_reference(kind.api, *version))
         {
-            let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
-            let result = runner.run(&strategies::message(kind), |message| {
+            strategies::check(kind, version, 64, |message| {
                 let bytes = match wire::encode(&message, version) {
                     Err(EncodeError::Unsupported(_)) if is_unrepresentable(&message, version) => {
                         return Ok(());
                     }
                     bytes => bytes.map_err(|error| TestCaseError::fail(error.to_string()))?,
                 };
-                let reencoded = reference_codec(kind)(bytes.clone(), version);
+                let reencoded = reference_codec(kind).unwrap()(bytes.clone(), version);
                 prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
                 let decoded = wire::decode(kind, version, &bytes);
                 prop_assert_eq!(decoded, Ok(downgraded(&message, version)));
                 Ok(())
             });
-            result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
             comparison_count += 1;
         }
     }

@@ -35,10 +35,18 @@ impl Sample {
 
 pub(crate) fn all() -> Vec<Sample> {
     let lines = include_str!("../fixtures/wire/recorded.jsonl").lines();
-    lines.map(recorded).collect()
+    lines.map(parse_sample).collect()
 }
 
-fn recorded(line: &str) -> Sample {
+/// The samples that Kafka could encode, each with its message bytes.
+pub(crate) fn encoded_samples() -> impl Iterator<Item = (Sample, Bytes)> {
+    all().into_iter().filter_map(|sample| {
+        let bytes = sample.encoded.as_ref().ok()?.1.clone();
+        Some((sample, bytes))
+    })
+}
+
+fn parse_sample(line: &str) -> Sample {
     let line: Value = serde_json::from_str(line).unwrap();
     let text = |field: &str| line[field].as_str().unwrap_or_else(|| panic!("{field}"));
     let api = Api::all().find(|api| api.name() == text("api")).unwrap();
@@ -73,21 +81,18 @@ fn unhex(text: &str) -> Bytes {
 #[test]
 fn recorded_bytes_round_trip() {
     let mut count = 0;
-    for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.encoded else {
-            continue;
-        };
-        let label = recorded.label();
-        let (message, unknown) = wire::decode_keeping(recorded.kind, recorded.version, bytes)
+    for (sample, bytes) in encoded_samples() {
+        let label = sample.label();
+        let (message, unknown) = wire::decode_keeping(sample.kind, sample.version, &bytes)
             .unwrap_or_else(|error| panic!("{label}: {error}"));
-        assert_eq!(message.kind(), recorded.kind, "{label}");
+        assert_eq!(message.kind(), sample.kind, "{label}");
         assert_eq!(
             unknown.is_empty(),
-            !recorded.name.contains("unknown tagged fields")
-                || recorded.kind.api.name() == "Fetch" && recorded.version < 12,
+            !sample.name.contains("unknown tagged fields")
+                || sample.kind.api.name() == "Fetch" && sample.version < 12,
             "{label}"
         );
-        let reencoded = wire::encode_keeping(&message, recorded.version, &unknown)
+        let reencoded = wire::encode_keeping(&message, sample.version, &unknown)
             .unwrap_or_else(|error| panic!("{label}: {error}"));
         assert_eq!(&reencoded[..], &bytes[..], "{label}");
         count += 1;
@@ -97,14 +102,14 @@ fn recorded_bytes_round_trip() {
 
 #[test]
 fn fields_have_the_names_and_values_that_kafka_shows() {
-    for recorded in all() {
-        if let Ok((_, bytes, kafka_json)) = &recorded.encoded {
-            let actual = json::from_wire(recorded.kind, recorded.version, bytes);
+    for sample in all() {
+        if let Ok((_, bytes, kafka_json)) = &sample.encoded {
+            let actual = json::from_wire(sample.kind, sample.version, bytes);
             assert_eq!(
                 &normalize_vote_fields(kafka_json),
                 &actual,
                 "{}",
-                recorded.label()
+                sample.label()
             );
         }
     }
@@ -126,17 +131,17 @@ fn normalize_vote_fields(json: &Value) -> Value {
 
 #[test]
 fn headers_are_the_same_bytes() {
-    for recorded in all() {
-        let Ok((header, bytes, _)) = &recorded.encoded else {
+    for sample in all() {
+        let Ok((header, bytes, _)) = &sample.encoded else {
             continue;
         };
-        let (api, version, label) = (recorded.kind.api, recorded.version, recorded.label());
+        let (api, version, label) = (sample.kind.api, sample.version, sample.label());
         let (message, unknown_tagged_fields) =
-            wire::decode_keeping(recorded.kind, version, bytes).unwrap();
+            wire::decode_keeping(sample.kind, version, bytes).unwrap();
         let size = (header.len() + bytes.len()) as i32;
         let expected_frame = [&size.to_be_bytes()[..], header, bytes].concat();
         let payload = Bytes::copy_from_slice(&expected_frame[4..]);
-        let (encoded, round_trips) = match recorded.kind.side {
+        let (encoded, round_trips) = match sample.kind.side {
             Side::Request => {
                 let frame = Frame {
                     header: RequestHeader {
@@ -176,19 +181,19 @@ fn headers_are_the_same_bytes() {
 fn unrepresentable_values_are_rejected() {
     let newest = newest();
     let mut rejection_count = 0;
-    for recorded in all() {
-        let Err(reason) = &recorded.encoded else {
+    for sample in all() {
+        let Err(reason) = &sample.encoded else {
             continue;
         };
-        let message = &newest[&(recorded.kind, recorded.name.clone())].1;
-        let result = wire::encode(message, recorded.version);
+        let message = &newest[&(sample.kind, sample.name.clone())].1;
+        let result = wire::encode(message, sample.version);
         if reason.contains("nodeEndpoints") {
             result.unwrap();
         } else {
             assert!(
                 matches!(result, Err(EncodeError::Unsupported(_))),
                 "{}: {result:?}",
-                recorded.label()
+                sample.label()
             );
             rejection_count += 1;
         }
@@ -199,15 +204,12 @@ fn unrepresentable_values_are_rejected() {
 /// The newest version of each sample.
 fn newest() -> BTreeMap<(Kind, String), (i16, Message)> {
     let mut newest = BTreeMap::new();
-    for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.encoded else {
-            continue;
-        };
-        let message = wire::decode(recorded.kind, recorded.version, bytes).unwrap();
-        let entry = newest.entry((recorded.kind, recorded.name));
-        let entry = entry.or_insert_with(|| (recorded.version, message.clone()));
-        if entry.0 < recorded.version {
-            *entry = (recorded.version, message);
+    for (sample, bytes) in encoded_samples() {
+        let message = wire::decode(sample.kind, sample.version, &bytes).unwrap();
+        let entry = newest.entry((sample.kind, sample.name));
+        let entry = entry.or_insert_with(|| (sample.version, message.clone()));
+        if entry.0 < sample.version {
+            *entry = (sample.version, message);
         }
     }
     newest
@@ -218,26 +220,22 @@ fn newest() -> BTreeMap<(Kind, String), (i16, Message)> {
 fn an_older_version_is_written_as_kafka_writes_it() {
     let newest = newest();
     let mut count = 0;
-    for recorded in all() {
-        let Ok((_, bytes, _)) = &recorded.encoded else {
-            continue;
-        };
-        let (_, message) = &newest[&(recorded.kind, recorded.name.clone())];
+    for (sample, bytes) in encoded_samples() {
+        let (_, message) = &newest[&(sample.kind, sample.name.clone())];
         // Releases without a field write the message without it. Releases that know the field refuse the message.
-        let is_omitted = ["prospective", "acknowledged when appended"]
-            .contains(&&recorded.name[..])
-            && !recorded.releases.contains(&"4.4.0".to_owned());
-        if is_omitted || recorded.name.contains("unknown") {
+        let is_omitted = ["prospective", "acknowledged when appended"].contains(&&sample.name[..])
+            && !sample.releases.contains(&"4.4.0".to_owned());
+        if is_omitted || sample.name.contains("unknown") {
             continue;
         }
-        let actual = wire::encode(message, recorded.version)
-            .unwrap_or_else(|error| panic!("{}: {error}", recorded.label()));
+        let actual = wire::encode(message, sample.version)
+            .unwrap_or_else(|error| panic!("{}: {error}", sample.label()));
         // This sample was given to Kafka with the minimum 1. A server omits a feature with the minimum 0 (KAFKA-17492).
-        if recorded.name == "kraft.version from 0" && recorded.version == 3 {
+        if sample.name == "kraft.version from 0" && sample.version == 3 {
             assert_eq!(actual[..], [0, 0, 1, 0, 0, 0, 0, 0]);
             continue;
         }
-        assert_eq!(&actual[..], &bytes[..], "{}", recorded.label());
+        assert_eq!(&actual[..], &bytes[..], "{}", sample.label());
         count += 1;
     }
     assert!(count > 200, "only {count} messages were compared");
@@ -247,10 +245,10 @@ fn an_older_version_is_written_as_kafka_writes_it() {
 #[test]
 fn releases_support_the_recorded_versions() {
     let mut supported: BTreeMap<(String, Api), BTreeSet<i16>> = BTreeMap::new();
-    for recorded in all() {
-        for release in recorded.releases {
-            let versions = supported.entry((release, recorded.kind.api)).or_default();
-            versions.insert(recorded.version);
+    for sample in all() {
+        for release in sample.releases {
+            let versions = supported.entry((release, sample.kind.api)).or_default();
+            versions.insert(sample.version);
         }
     }
     assert_eq!(supported.len(), 5 * 11);

@@ -406,10 +406,10 @@ fn finalized_features_omit_kraft_version() {
 #[test]
 fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     let (mut runner, mut apis) = (TestRunner::deterministic(), Vec::new());
-    for recorded in recorded::all() {
-        let (kind, version) = (recorded.kind, recorded.version);
+    for sample in recorded::all() {
+        let (kind, version) = (sample.kind, sample.version);
         let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
-            (kind.api, kind.side, &recorded.encoded)
+            (kind.api, kind.side, &sample.encoded)
         else {
             continue;
         };
@@ -418,7 +418,7 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
         let (Message::Request(request), Message::Response(response)) =
             (requested.unwrap().current(), decoded)
         else {
-            panic!("{}", recorded.label());
+            panic!("{}", sample.label());
         };
         let correlation_id = 1234;
         let request = Payload::RaftRequest {
@@ -434,7 +434,7 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
             reply(&request, kind.api, version, &frame).ok(),
             unknown.is_empty().then_some(expected),
             "{}",
-            recorded.label()
+            sample.label()
         );
         apis.push(api);
     }

@@ -192,9 +192,9 @@ fn item_errors_do_not_fail_the_request() {
     assert_round_trip(&ControllerRequest::DeleteAcls(vec![invalid]), 3, result);
 }
 
-/// Changes a successful response of an API, and expects a fault with this text.
-macro_rules! assert_mutation_fails {
-    ($api:ident, $response:ident, |$body:ident| $change:expr, $text:literal) => {{
+/// For each `mutation => text` row, mutates a successful response and expects a decoding error that contains `text`.
+macro_rules! assert_mutations_fail {
+    ($api:ident, $response:ident, |$body:ident| { $($change:expr => $text:literal,)+ }) => {$({
         let (request, version, form) = case(ControllerApi::$api);
         let mut response = form
             .response(&sample_response(&request, version, &Ok(())))
@@ -203,47 +203,27 @@ macro_rules! assert_mutation_fails {
             $change;
         }
         assert_fault(round_trip(&request, version, response), $text);
-    }};
+    })+};
 }
 
 #[test]
 fn a_missing_or_unrequested_result_is_a_fault() {
-    assert_mutation_fails!(
-        DeleteTopics,
-        DeleteTopicsResponse,
-        |form| form.responses.clear(),
-        "none for \"orders\""
-    );
-    assert_mutation_fails!(
-        DeleteTopics,
-        DeleteTopicsResponse,
-        |form| form.responses.push(form.responses[0].clone()),
-        "one result"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| form.topics.push(CreatedTopicForm::default()),
-        "only parts"
-    );
-    assert_mutation_fails!(
-        CreateAcls,
-        CreateAclsResponse,
-        |form| form.results.clear(),
-        "none for 0"
-    );
-    assert_mutation_fails!(
-        ElectLeaders,
-        ElectLeadersResponse,
-        |form| form.replica_election_results[0].partition_result.pop(),
-        "none for"
-    );
-    assert_mutation_fails!(
-        AssignReplicasToDirs,
-        AssignReplicasToDirsResponse,
-        |form| form.directories.clear(),
-        "none for"
-    );
+    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |form| {
+        form.responses.clear() => "none for \"orders\"",
+        form.responses.push(form.responses[0].clone()) => "one result",
+    });
+    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |form| {
+        form.topics.push(CreatedTopicForm::default()) => "only parts",
+    });
+    assert_mutations_fail!(CreateAcls, CreateAclsResponse, |form| {
+        form.results.clear() => "none for 0",
+    });
+    assert_mutations_fail!(ElectLeaders, ElectLeadersResponse, |form| {
+        form.replica_election_results[0].partition_result.pop() => "none for",
+    });
+    assert_mutations_fail!(AssignReplicasToDirs, AssignReplicasToDirsResponse, |form| {
+        form.directories.clear() => "none for",
+    });
     let (request, ..) = case(ControllerApi::UpdateFeatures);
     let empty = ControllerMessage::UpdateFeaturesResponse(UpdateFeaturesResponse::default());
     assert_fault(round_trip(&request, 1, empty), "none for");
@@ -254,66 +234,26 @@ fn unrepresentable_content_is_a_fault() {
     fn config(form: &mut CreateTopicsResponse) -> &mut CreatedConfig {
         &mut form.topics[0].configs.as_mut().unwrap()[0]
     }
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| config(form).name.push('x'),
-        "CreateTopicsResponse.topics.configs.name"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| config(form).config_source = 6,
-        "configSource"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| config(form).read_only = true,
-        "readOnly"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| config(form).is_sensitive = true,
-        "isSensitive"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| form.topics[0].num_partitions = -1,
-        "numPartitions"
-    );
-    assert_mutation_fails!(
-        CreateTopics,
-        CreateTopicsResponse,
-        |form| form.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED,
-        "topicConfigErrorCode"
-    );
-    assert_mutation_fails!(
-        DeleteTopics,
-        DeleteTopicsResponse,
-        |form| form.responses[0].name = None,
-        "a name"
-    );
-    assert_mutation_fails!(
-        DeleteAcls,
-        DeleteAclsResponse,
-        |form| form.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR,
-        "matchingAcls"
-    );
-    assert_mutation_fails!(
-        CreatePartitions,
-        CreatePartitionsResponse,
-        |form| form.results[0].error_code = Errors::REQUEST_TIMED_OUT,
-        "REQUEST_TIMED_OUT"
-    );
-    assert_mutation_fails!(
-        BrokerHeartbeat,
-        BrokerHeartbeatResponse,
-        |form| form.throttle_time_ms = 5,
-        "throttleTimeMs"
-    );
+    assert_mutations_fail!(CreateTopics, CreateTopicsResponse, |form| {
+        config(form).name.push('x') => "CreateTopicsResponse.topics.configs.name",
+        config(form).config_source = 6 => "configSource",
+        config(form).read_only = true => "readOnly",
+        config(form).is_sensitive = true => "isSensitive",
+        form.topics[0].num_partitions = -1 => "numPartitions",
+        form.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED => "topicConfigErrorCode",
+    });
+    assert_mutations_fail!(DeleteTopics, DeleteTopicsResponse, |form| {
+        form.responses[0].name = None => "a name",
+    });
+    assert_mutations_fail!(DeleteAcls, DeleteAclsResponse, |form| {
+        form.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR => "matchingAcls",
+    });
+    assert_mutations_fail!(CreatePartitions, CreatePartitionsResponse, |form| {
+        form.results[0].error_code = Errors::REQUEST_TIMED_OUT => "REQUEST_TIMED_OUT",
+    });
+    assert_mutations_fail!(BrokerHeartbeat, BrokerHeartbeatResponse, |form| {
+        form.throttle_time_ms = 5 => "throttleTimeMs",
+    });
 }
 
 #[test]

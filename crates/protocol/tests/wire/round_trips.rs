@@ -2,7 +2,6 @@
 //! that the version does not have.
 
 use proptest::prelude::*;
-use proptest::test_runner::TestRunner;
 use protocol::message::{ApiVersionsResponse, Errors, Request, Response};
 use protocol::wire::{self, EncodeError, Message};
 use protocol::{Endpoints, SupportedVersionRange};
@@ -131,8 +130,7 @@ pub(crate) fn is_unrepresentable(message: &Message, version: i16) -> bool {
 fn messages_round_trip() {
     for kind in strategies::kinds() {
         for version in versions::supported(kind.api) {
-            let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
-            let result = runner.run(&strategies::message(kind), |message| {
+            strategies::check(kind, version, 48, |message| {
                 let bytes = match wire::encode(&message, version) {
                     Ok(bytes) => bytes,
                     Err(EncodeError::Unsupported(_)) => {
@@ -149,7 +147,6 @@ fn messages_round_trip() {
                 prop_assert_eq!(reencoded.as_ref(), Ok(&bytes));
                 Ok(())
             });
-            result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
         }
     }
 }
@@ -169,8 +166,7 @@ fn at_version_matches_encoding_and_decoding() {
         negotiated.sort_unstable();
         negotiated.dedup();
         for version in negotiated {
-            let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
-            let result = runner.run(&strategies::message(kind), |message| {
+            strategies::check(kind, version, 48, |message| {
                 let Message::Request(request) = &message else {
                     return Ok(());
                 };
@@ -181,7 +177,6 @@ fn at_version_matches_encoding_and_decoding() {
                 prop_assert_eq!(via_wire, direct.map(Message::Request));
                 Ok(())
             });
-            result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
         }
     }
 }
@@ -197,14 +192,12 @@ fn unsupported_versions_are_rejected() {
                 decoded,
                 Err(wire::DecodeError::NoSuchVersion { .. })
             ));
-            let mut runner = TestRunner::new(ProptestConfig::with_cases(1));
-            let result = runner.run(&strategies::message(kind), |message| {
+            strategies::check(kind, version, 1, |message| {
                 let encoded = wire::encode(&message, version);
                 let refused = matches!(encoded, Err(EncodeError::NoSuchVersion { .. }));
                 prop_assert!(refused);
                 Ok(())
             });
-            result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
         }
     }
 }

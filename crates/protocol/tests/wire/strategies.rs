@@ -6,19 +6,9 @@ use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
-use protocol::message::{
-    AddRaftVoterRequest, ApiKey, ApiVersionsResponse, BeginQuorumEpochRequest,
-    DescribeQuorumPartitionResponse, DescribeQuorumResponse, DivergingEpoch, EndQuorumEpochRequest,
-    Errors, FetchPartitionResponse, FetchRequest, FetchResponse, FetchSnapshotPartitionResponse,
-    FetchSnapshotRequest, FetchSnapshotResponse, NodeEndpoint, QuorumEpochPartitionResponse,
-    QuorumEpochResponse, RemoveRaftVoterRequest, ReplicaStateInfo, Request, Response,
-    UpdateRaftVoterRequest, UpdateRaftVoterResponse, VotePartitionResponse, VoteRequest,
-    VoteResponse, VoterChangeResponse, VoterListeners,
-};
-use protocol::wire::{
-    Api, ControllerRegistrationRequest, ControllerRegistrationResponse, Kind, Message,
-    RegisteredFeature, RegisteredListener, Side,
-};
+use proptest::test_runner::{TestCaseResult, TestRunner};
+use protocol::message::*;
+use protocol::wire::{Api, Kind, Message, Side};
 use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use raft_log::batch::{Batch, BatchBuilder};
 use records::wire::TaggedFields;
@@ -400,6 +390,17 @@ pub(crate) fn message(kind: Kind) -> BoxedStrategy<Message> {
             .prop_map(Message::ControllerRegistrationResponse)
             .boxed(),
     }
+}
+
+/// Runs `test` on `cases` random messages. `version` only labels a failure.
+pub(crate) fn check(
+    kind: Kind,
+    version: i16,
+    cases: u32,
+    test: impl Fn(Message) -> TestCaseResult,
+) {
+    let result = TestRunner::new(ProptestConfig::with_cases(cases)).run(&message(kind), test);
+    result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
 }
 
 pub(crate) fn kinds() -> Vec<Kind> {

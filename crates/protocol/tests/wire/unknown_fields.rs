@@ -25,11 +25,8 @@ fn vote() -> (Message, i16) {
 #[test]
 fn unknown_fields_keep_their_paths() {
     let mut struct_count = 0;
-    for recorded in recorded::all() {
-        let Ok((_, bytes, _)) = &recorded.encoded else {
-            continue;
-        };
-        let (_, unknown) = wire::decode_keeping(recorded.kind, recorded.version, bytes).unwrap();
+    for (sample, bytes) in recorded::encoded_samples() {
+        let (_, unknown) = wire::decode_keeping(sample.kind, sample.version, &bytes).unwrap();
         // The n-th struct of a sample gets the tags 100 + n and 16384 + n.
         let mut tags = Vec::new();
         for (_, fields) in unknown.iter() {
@@ -41,7 +38,7 @@ fn unknown_fields_keep_their_paths() {
         }
         tags.sort_unstable();
         let expected: Vec<u32> = (100..).take(tags.len()).collect();
-        assert_eq!(tags, expected, "{}", recorded.label());
+        assert_eq!(tags, expected, "{}", sample.label());
     }
     assert!(struct_count > 60, "only {struct_count} structs");
 }

@@ -18,12 +18,12 @@ macro_rules! form {
 }
 
 /// Like `form!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
-macro_rules! request {
+macro_rules! message {
     ($form:ident { $($fields:tt)* }) => { ControllerMessage::$form(form!($form { $($fields)* })) };
 }
 
 pub(super) use form;
-pub(super) use request;
+pub(super) use message;
 
 pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
     items.iter().map(convert).collect()
@@ -49,7 +49,7 @@ pub(super) fn create_topics(request: &CreateTopics) -> Option<ControllerMessage>
     });
     let topics = topics.collect::<Option<_>>()?;
     let validate_only = request.execution == Execution::ValidateOnly;
-    Some(request!(CreateTopicsRequest {
+    Some(message!(CreateTopicsRequest {
         topics,
         validate_only
     }))
@@ -72,7 +72,7 @@ pub(super) fn create_partitions(request: &CreatePartitions) -> ControllerMessage
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(CreatePartitionsRequest {
+    message!(CreatePartitionsRequest {
         topics,
         validate_only
     })
@@ -91,7 +91,7 @@ pub(super) fn alter_configs(request: &AlterConfigs) -> ControllerMessage {
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(IncrementalAlterConfigsRequest {
+    message!(IncrementalAlterConfigsRequest {
         resources,
         validate_only
     })
@@ -109,7 +109,7 @@ pub(super) fn create_acls(acls: &[AclBinding]) -> ControllerMessage {
             permission_type: acl.permission_type,
         })
     });
-    request!(CreateAclsRequest { creations })
+    message!(CreateAclsRequest { creations })
 }
 
 pub(super) fn delete_acls(filters: &[AclFilter]) -> ControllerMessage {
@@ -124,7 +124,7 @@ pub(super) fn delete_acls(filters: &[AclFilter]) -> ControllerMessage {
             permission_type: filter.permission_type,
         })
     });
-    request!(DeleteAclsRequest { filters })
+    message!(DeleteAclsRequest { filters })
 }
 
 pub(super) fn alter_quotas(request: &AlterClientQuotas) -> ControllerMessage {
@@ -142,7 +142,7 @@ pub(super) fn alter_quotas(request: &AlterClientQuotas) -> ControllerMessage {
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
-    request!(AlterClientQuotasRequest {
+    message!(AlterClientQuotasRequest {
         entries,
         validate_only
     })
@@ -164,7 +164,7 @@ pub(super) fn alter_credentials(request: &AlterScramCredentials) -> ControllerMe
             salted_password: upsertion.salted_password.clone(),
         })
     });
-    request!(AlterUserScramCredentialsRequest {
+    message!(AlterUserScramCredentialsRequest {
         deletions,
         upsertions
     })

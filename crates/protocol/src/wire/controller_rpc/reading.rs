@@ -144,7 +144,7 @@ fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
     let entries = map_vec(form.entries, |entry| {
         let entity = map_vec(entry.entity, |part| (part.entity_type, part.entity_name));
         let changes = map_vec(entry.ops, |op| (op.key, (!op.remove).then_some(op.value)));
-        (entity, changes)
+        (entity.into_iter().collect(), changes)
     });
     ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
         entries,

@@ -2,7 +2,7 @@
 
 use records::Uuid;
 
-use super::content_writing::{entity_parts, form, map_all};
+use super::content_writing::{entity_parts, form, map_all, message};
 #[allow(clippy::wildcard_imports, reason = "this module makes every response")]
 use super::*;
 use crate::api_error::ApiError;
@@ -31,13 +31,9 @@ macro_rules! item {
     }};
 }
 
-macro_rules! response {
-    ($form:ident { $($fields:tt)* }) => {
-        ControllerMessage::$form(form!($form { $($fields)* }))
-    };
-    ($status:expr, $form:ident { $($fields:tt)* }) => {
-        ControllerMessage::$form(item!($status, $form { $($fields)* }))
-    };
+/// Like `item!`, but wraps the struct in the [`ControllerMessage`] variant of the same name.
+macro_rules! status_response {
+    ($status:expr, $form:ident { $($fields:tt)* }) => { ControllerMessage::$form(item!($status, $form { $($fields)* })) };
 }
 
 impl ControllerMessage {
@@ -46,21 +42,21 @@ impl ControllerMessage {
         use ControllerResponse as Resp;
         Some(match result {
             Resp::Done | Resp::FeaturesUpdated => return self.error_response(Errors::NONE, None),
-            Resp::Features(results) => response!(UpdateFeaturesResponse {
+            Resp::Features(results) => message!(UpdateFeaturesResponse {
                 results: results.iter().map(updated_feature).collect()
             }),
-            Resp::BrokerRegistered { epoch } => response!(BrokerRegistrationResponse {
+            Resp::BrokerRegistered { epoch } => message!(BrokerRegistrationResponse {
                 broker_epoch: *epoch
             }),
-            Resp::Heartbeat(reply) => response!(BrokerHeartbeatResponse {
+            Resp::Heartbeat(reply) => message!(BrokerHeartbeatResponse {
                 is_caught_up: reply.is_caught_up,
                 is_fenced: reply.is_fenced,
                 should_shut_down: reply.should_shut_down,
             }),
-            Resp::TopicsCreated(topics) => response!(CreateTopicsResponse {
+            Resp::TopicsCreated(topics) => message!(CreateTopicsResponse {
                 topics: map_all(topics, created_topic)
             }),
-            Resp::TopicsDeleted(topics) => response!(DeleteTopicsResponse {
+            Resp::TopicsDeleted(topics) => message!(DeleteTopicsResponse {
                 responses: map_all(topics, |(name, outcome)| item!(
                     status(outcome),
                     DeletedTopic {
@@ -68,56 +64,56 @@ impl ControllerMessage {
                     }
                 ))
             }),
-            Resp::Configs { resource, outcome } => response!(IncrementalAlterConfigsResponse {
+            Resp::Configs { resource, outcome } => message!(IncrementalAlterConfigsResponse {
                 responses: vec![altered_resource(resource, outcome)]
             }),
-            Resp::ConfigsAltered(items) => response!(IncrementalAlterConfigsResponse {
+            Resp::ConfigsAltered(items) => message!(IncrementalAlterConfigsResponse {
                 responses: map_all(items, |(resource, outcome)| altered_resource(
                     resource, outcome
                 ))
             }),
-            Resp::LeadersElected(topics) => response!(ElectLeadersResponse {
+            Resp::LeadersElected(topics) => message!(ElectLeadersResponse {
                 replica_election_results: map_all(topics, elected_topic)
             }),
             Resp::PartitionsAltered(topics) => self.altered_partitions(topics),
             Resp::Reassigned {
                 replication_factor,
                 topics,
-            } => response!(AlterPartitionReassignmentsResponse {
+            } => message!(AlterPartitionReassignmentsResponse {
                 allow_replication_factor_change: *replication_factor == FactorChange::Allowed,
                 responses: map_all(topics, reassigned_topic),
             }),
-            Resp::ReplicasAssigned(directories) => response!(AssignReplicasToDirsResponse {
+            Resp::ReplicasAssigned(directories) => message!(AssignReplicasToDirsResponse {
                 directories: map_all(directories, |(id, topics)| form!(DirectoryResult {
                     id: *id,
                     topics: map_all(topics, assigned_topic)
                 }))
             }),
-            Resp::ProducerIds { first, count } => response!(AllocateProducerIdsResponse {
+            Resp::ProducerIds { first, count } => message!(AllocateProducerIdsResponse {
                 producer_id_start: *first,
                 producer_id_len: *count
             }),
-            Resp::PartitionsCreated(items) => response!(CreatePartitionsResponse {
+            Resp::PartitionsCreated(items) => message!(CreatePartitionsResponse {
                 results: map_all(items, |(name, outcome)| item!(
                     status(outcome),
                     CreatePartitionsResult { name: name.clone() }
                 ))
             }),
-            Resp::AclsCreated(items) => response!(CreateAclsResponse {
+            Resp::AclsCreated(items) => message!(CreateAclsResponse {
                 results: map_all(items, |acl| item!(status(acl), AclCreationResult {}))
             }),
-            Resp::AclsDeleted(items) => response!(DeleteAclsResponse {
+            Resp::AclsDeleted(items) => message!(DeleteAclsResponse {
                 filter_results: map_all(items, deleted_acls)
             }),
             Resp::ScramCredentialsAltered(items) => {
-                response!(AlterUserScramCredentialsResponse {
+                message!(AlterUserScramCredentialsResponse {
                     results: map_all(items, |(user, outcome)| item!(
                         status(outcome),
                         ScramCredentialResult { user: user.clone() }
                     ))
                 })
             }
-            Resp::ClientQuotasAltered(items) => response!(AlterClientQuotasResponse {
+            Resp::ClientQuotasAltered(items) => message!(AlterClientQuotasResponse {
                 entries: map_all(items, altered_quota)
             }),
         })
@@ -127,7 +123,7 @@ impl ControllerMessage {
     pub fn error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
-            Self::CreateTopicsRequest(request) => response!(CreateTopicsResponse {
+            Self::CreateTopicsRequest(request) => message!(CreateTopicsResponse {
                 topics: map_all(&request.topics, |topic| item!(
                     error(),
                     CreatedTopicForm {
@@ -146,20 +142,20 @@ impl ControllerMessage {
                     .map(|topic| (topic.name.clone(), topic.topic_id));
                 let error_result =
                     |(name, topic_id)| item!(error(), DeletedTopic { name, topic_id });
-                response!(DeleteTopicsResponse {
+                message!(DeleteTopicsResponse {
                     responses: before_v6.chain(since_v6).map(error_result).collect()
                 })
             }
-            Self::CreateAclsRequest(request) => response!(CreateAclsResponse {
+            Self::CreateAclsRequest(request) => message!(CreateAclsResponse {
                 results: map_all(&request.creations, |_| item!(error(), AclCreationResult {}))
             }),
-            Self::DeleteAclsRequest(request) => response!(DeleteAclsResponse {
+            Self::DeleteAclsRequest(request) => message!(DeleteAclsResponse {
                 filter_results: map_all(&request.filters, |_| item!(
                     error(),
                     DeleteAclsFilterResult {}
                 ))
             }),
-            Self::CreatePartitionsRequest(request) => response!(CreatePartitionsResponse {
+            Self::CreatePartitionsRequest(request) => message!(CreatePartitionsResponse {
                 results: map_all(&request.topics, |topic| item!(
                     error(),
                     CreatePartitionsResult {
@@ -168,7 +164,7 @@ impl ControllerMessage {
                 ))
             }),
             Self::IncrementalAlterConfigsRequest(request) => {
-                response!(IncrementalAlterConfigsResponse {
+                message!(IncrementalAlterConfigsResponse {
                     responses: map_all(&request.resources, |resource| item!(
                         error(),
                         AlteredResource {
@@ -178,7 +174,7 @@ impl ControllerMessage {
                     ))
                 })
             }
-            Self::AlterClientQuotasRequest(request) => response!(AlterClientQuotasResponse {
+            Self::AlterClientQuotasRequest(request) => message!(AlterClientQuotasResponse {
                 entries: map_all(&request.entries, |entry| item!(
                     error(),
                     QuotaEntryResult {
@@ -194,7 +190,7 @@ impl ControllerMessage {
                     .chain(request.upsertions.iter().map(|upsertion| &upsertion.name));
                 let results =
                     users.map(|user| item!(error(), ScramCredentialResult { user: user.clone() }));
-                response!(AlterUserScramCredentialsResponse {
+                message!(AlterUserScramCredentialsResponse {
                     results: results.collect()
                 })
             }
@@ -205,7 +201,7 @@ impl ControllerMessage {
     fn top_level_error(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
-            Self::UpdateFeaturesRequest(request) => response!(
+            Self::UpdateFeaturesRequest(request) => status_response!(
                 error(),
                 UpdateFeaturesResponse {
                     results: map_all(&request.feature_updates, |update| item!(
@@ -217,23 +213,25 @@ impl ControllerMessage {
                 }
             ),
             Self::AlterPartitionReassignmentsRequest(_) => {
-                response!(error(), AlterPartitionReassignmentsResponse {})
+                status_response!(error(), AlterPartitionReassignmentsResponse {})
             }
-            Self::UnregisterBrokerRequest(_) => response!(error(), UnregisterBrokerResponse {}),
+            Self::UnregisterBrokerRequest(_) => {
+                status_response!(error(), UnregisterBrokerResponse {})
+            }
             Self::UnregisterControllerRequest(_) => {
-                response!(error(), UnregisterControllerResponse {})
+                status_response!(error(), UnregisterControllerResponse {})
             }
-            Self::ElectLeadersRequest(_) => response!(ElectLeadersResponse { error_code }),
-            Self::AlterPartitionRequest(_) => response!(AlterPartitionResponse { error_code }),
+            Self::ElectLeadersRequest(_) => message!(ElectLeadersResponse { error_code }),
+            Self::AlterPartitionRequest(_) => message!(AlterPartitionResponse { error_code }),
             Self::BrokerRegistrationRequest(_) => {
-                response!(BrokerRegistrationResponse { error_code })
+                message!(BrokerRegistrationResponse { error_code })
             }
-            Self::BrokerHeartbeatRequest(_) => response!(BrokerHeartbeatResponse { error_code }),
+            Self::BrokerHeartbeatRequest(_) => message!(BrokerHeartbeatResponse { error_code }),
             Self::AllocateProducerIdsRequest(_) => {
-                response!(AllocateProducerIdsResponse { error_code })
+                message!(AllocateProducerIdsResponse { error_code })
             }
             Self::AssignReplicasToDirsRequest(_) => {
-                response!(AssignReplicasToDirsResponse { error_code })
+                message!(AssignReplicasToDirsResponse { error_code })
             }
             _ => return None,
         })
@@ -254,7 +252,7 @@ impl ControllerMessage {
                 partitions: map_all(partitions, altered_partition),
             })
         });
-        response!(AlterPartitionResponse {
+        message!(AlterPartitionResponse {
             topics: topics.collect()
         })
     }

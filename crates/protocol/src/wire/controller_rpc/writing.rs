@@ -4,7 +4,7 @@ use records::feature::VersionRange;
 
 use super::content_writing::{
     alter_configs, alter_credentials, alter_quotas, create_acls, create_partitions, create_topics,
-    delete_acls, form, map_all, request,
+    delete_acls, form, map_all, message,
 };
 use super::{
     AllocateProducerIdsRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
@@ -77,16 +77,16 @@ impl ControllerMessage {
             ControllerRequest::AlterClientQuotas(body) => alter_quotas(body),
             ControllerRequest::AlterScramCredentials(body) => alter_credentials(body),
             ControllerRequest::DeleteTopics(names) if version < 6 => {
-                request!(DeleteTopicsRequest {
+                message!(DeleteTopicsRequest {
                     topic_names: names.clone()
                 })
             }
-            ControllerRequest::DeleteTopics(names) => request!(DeleteTopicsRequest {
+            ControllerRequest::DeleteTopics(names) => message!(DeleteTopicsRequest {
                 topics: map_all(names, |name| form!(DeletableTopic {
                     name: Some(name.clone())
                 })),
             }),
-            ControllerRequest::ElectLeaders(body) => request!(ElectLeadersRequest {
+            ControllerRequest::ElectLeaders(body) => message!(ElectLeadersRequest {
                 election_type: i8::from(body.kind == ElectionKind::Unclean),
                 topic_partitions: Some(map_all(&body.partitions, |(topic, partitions)| {
                     form!(ElectionTopic {
@@ -99,15 +99,15 @@ impl ControllerMessage {
                 broker,
                 broker_epoch,
             } => {
-                request!(AllocateProducerIdsRequest {
+                message!(AllocateProducerIdsRequest {
                     broker_id: broker.0,
                     broker_epoch: *broker_epoch
                 })
             }
             ControllerRequest::UnregisterBroker(id) => {
-                request!(UnregisterBrokerRequest { broker_id: id.0 })
+                message!(UnregisterBrokerRequest { broker_id: id.0 })
             }
-            ControllerRequest::UnregisterController(id) => request!(UnregisterControllerRequest {
+            ControllerRequest::UnregisterController(id) => message!(UnregisterControllerRequest {
                 controller_id: id.0
             }),
             ControllerRequest::RegisterController(_)
@@ -120,7 +120,7 @@ impl ControllerMessage {
 }
 
 fn register_broker(registration: &BrokerRegistration) -> ControllerMessage {
-    request!(BrokerRegistrationRequest {
+    message!(BrokerRegistrationRequest {
         broker_id: registration.broker_id.0,
         incarnation_id: registration.incarnation_id,
         listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
@@ -132,7 +132,7 @@ fn register_broker(registration: &BrokerRegistration) -> ControllerMessage {
 
 fn heartbeat(heartbeat: &BrokerHeartbeat) -> ControllerMessage {
     let requested_state = heartbeat.wish;
-    request!(BrokerHeartbeatRequest {
+    message!(BrokerHeartbeatRequest {
         broker_id: heartbeat.broker_id.0,
         broker_epoch: heartbeat.broker_epoch,
         current_metadata_offset: heartbeat.metadata_offset,
@@ -166,7 +166,7 @@ fn update_features(update: &UpdateFeatures, version: i16) -> ControllerMessage {
             },
         })
     });
-    request!(UpdateFeaturesRequest {
+    message!(UpdateFeaturesRequest {
         feature_updates,
         validate_only: update.execution == Execution::ValidateOnly,
     })
@@ -200,7 +200,7 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
             partitions
         })
     });
-    Some(request!(AlterPartitionRequest {
+    Some(message!(AlterPartitionRequest {
         broker_id: alter.broker,
         broker_epoch: alter.broker_epoch,
         topics
@@ -220,7 +220,7 @@ fn reassign(reassignment: &Reassign) -> ControllerMessage {
             partitions
         })
     });
-    request!(AlterPartitionReassignmentsRequest {
+    message!(AlterPartitionReassignmentsRequest {
         allow_replication_factor_change: reassignment.replication_factor == FactorChange::Allowed,
         topics,
     })
@@ -241,7 +241,7 @@ fn assign_replicas(assignment: &AssignReplicas) -> ControllerMessage {
         });
         form!(DirectoryForm { id: *id, topics })
     });
-    request!(AssignReplicasToDirsRequest {
+    message!(AssignReplicasToDirsRequest {
         broker_id: assignment.broker,
         broker_epoch: assignment.broker_epoch,
         directories,
