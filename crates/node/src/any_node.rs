@@ -19,7 +19,7 @@ pub enum AnyNode {
     External(Box<ExternalNode>),
 }
 
-macro_rules! either {
+macro_rules! delegate {
     ($any:expr, $node:ident => $call:expr) => {
         match $any {
             AnyNode::Model($node) => $call,
@@ -29,7 +29,7 @@ macro_rules! either {
 }
 
 impl AnyNode {
-    /// What an observer can see of the process.
+    /// A read-only view of the process.
     #[inline]
     pub fn view(&self) -> NodeView<'_> {
         match self {
@@ -50,24 +50,24 @@ impl AnyNode {
 impl Process for AnyNode {
     #[inline]
     fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
-        either!(self, node => node.deliver(now, sender, payload));
+        delegate!(self, node => node.deliver(now, sender, payload));
     }
 
     fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
-        either!(self, node => node.request_failed(now, request, error));
+        delegate!(self, node => node.request_failed(now, request, error));
     }
 
     fn begin_stop(&mut self, now: Time) {
-        either!(self, node => node.begin_stop(now));
+        delegate!(self, node => node.begin_stop(now));
     }
 
     fn set_clock(&mut self, now: Time, clock: WallClock) {
-        either!(self, node => node.set_clock(now, clock));
+        delegate!(self, node => node.set_clock(now, clock));
     }
 
     #[inline]
     fn next_at(&self, thread: Thread) -> Time {
-        either!(self, node => node.next_at(thread))
+        delegate!(self, node => node.next_at(thread))
     }
 
     fn run(
@@ -78,16 +78,16 @@ impl Process for AnyNode {
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        either!(self, node => node.run(thread, event, now, disk, observer))
+        delegate!(self, node => node.run(thread, event, now, disk, observer))
     }
 
     #[inline]
     fn poll_send(&mut self) -> Option<(Destination, Payload)> {
-        either!(self, node => node.poll_send())
+        delegate!(self, node => node.poll_send())
     }
 
     #[inline]
     fn lifecycle(&self) -> Lifecycle {
-        either!(self, node => node.lifecycle())
+        delegate!(self, node => node.lifecycle())
     }
 }

@@ -3,7 +3,7 @@ use std::fmt;
 use listener::{Event, LeaderAndEpoch};
 use records::OffsetAndEpoch;
 
-/// A listener of a process.
+/// A component that registers with the raft client as a `RaftClient.Listener`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Listener {
     /// The metadata loader.
@@ -24,7 +24,7 @@ impl Listener {
     }
 }
 
-/// An event of a listener, without its content.
+/// A callback from raft to a listener, without its records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Callback {
     /// `handleLoadSnapshot`
@@ -39,7 +39,7 @@ pub enum Callback {
 }
 
 impl Callback {
-    pub(crate) fn of(event: &Event) -> Self {
+    pub(crate) fn from_event(event: &Event) -> Self {
         match event {
             Event::LoadSnapshot(reader) => Callback::LoadSnapshot(reader.snapshot_id),
             Event::LoadBootstrap(reader) => Callback::LoadBootstrap(reader.snapshot_id),

@@ -17,15 +17,17 @@ pub struct NodeConfig {
 
 /// Which addresses in `advertised.listeners` lead to the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME AdvertisedRouting"]
 pub enum Advertised {
-    /// An address counts only if the node listens on its port.
+    /// An advertised address is reachable only if the node listens on its port.
     WhereItListens,
-    /// Every address counts, because a port may be mapped to another one.
+    /// Every advertised address is reachable, because a port may be mapped to another one.
     AlsoMapped,
 }
 
 /// How closely an address matches a node's controller listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME AddressMatch"]
 pub enum Reach {
     /// The address does not lead to the node.
     No,
@@ -38,7 +40,7 @@ pub enum Reach {
 }
 
 impl NodeConfig {
-    /// The configuration of a process.
+    /// Derives the node's endpoints from its server configuration.
     pub fn new(server: ServerConfig) -> Self {
         // This is the address for connections in the simulation. The address in the registration can differ, and
         // depends on the release.
@@ -108,8 +110,9 @@ impl NodeConfig {
         self.controller_listener.clone()
     }
 
-    /// How a connection to `address` would reach this node. An address of the node counts if the node listens on its
-    /// port at all. For advertised addresses, see [`Advertised`].
+    /// Matches `address` against the controller listeners. The node must listen on the port of the
+    /// address. For advertised addresses, see [`Advertised`].
+    #[deprecated = "RENAME match_address"]
     pub fn reached_at(&self, address: &Address) -> Reach {
         // Raft requests to a broker's listener fail.
         let is_controller = |listener: &&Listener| {
@@ -134,8 +137,8 @@ impl NodeConfig {
         };
         let voter = self.server.quorum_voter(self.server.node_id);
         let is_voter_address =
-            voter.is_some_and(|own| own.host == *address.host && own.port == address.port);
-        if is_voter_address || self.endpoints.iter().any(|(_, own)| own == address) {
+            voter.is_some_and(|voter| voter.host == *address.host && voter.port == address.port);
+        if is_voter_address || self.endpoints.iter().any(|(_, local)| local == address) {
             Reach::Exact
         } else if first.binds_everywhere() || listeners.any(Listener::binds_everywhere) {
             Reach::AnyHostAtPort
@@ -145,7 +148,7 @@ impl NodeConfig {
     }
 }
 
-/// A listener without a host advertises the host name of its machine. All machines have this name here.
+/// A listener without a host advertises the host name of its machine. All simulated machines have this name.
 pub(crate) const DEFAULT_HOST: &str = "localhost";
 
 fn address_of(listener: &Listener) -> Address {

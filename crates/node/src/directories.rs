@@ -78,8 +78,10 @@ pub(crate) enum DirectoriesError {
 /// The `meta.properties` files by directory.
 #[derive(Debug, Default)]
 struct Ensemble {
-    read: BTreeMap<String, MetaProperties>,
+    properties: BTreeMap<String, MetaProperties>,
+    /// The directories without the file.
     absent: Vec<String>,
+    /// The error for each directory whose file cannot be read or parsed.
     unreadable: BTreeMap<String, String>,
 }
 
@@ -94,7 +96,7 @@ pub(crate) fn open(
 ) -> Result<Directories, DirectoriesError> {
     let mut ensemble = read_all(config, disk)?;
     verify(config, &ensemble)?;
-    for dir in ensemble.read.keys() {
+    for dir in ensemble.properties.keys() {
         if *dir != config.metadata_log_dir && has_metadata_log(dir, disk)? {
             let metadata_dir = config.metadata_log_dir.clone();
             return Err(DirectoryRefusal::MetadataLogElsewhere {
@@ -108,8 +110,8 @@ pub(crate) fn open(
         return Err(DirectoryRefusal::NotFormatted { dir: dir.clone() }.into());
     }
     let mut cluster_id = None;
-    let mut without_id = Vec::new();
-    for (dir, meta) in &ensemble.read {
+    let mut dirs_without_id = Vec::new();
+    for (dir, meta) in &ensemble.properties {
         if meta.node_id.is_none() {
             return Err(DirectoryRefusal::NoNodeId { dir: dir.clone() }.into());
         }
@@ -118,13 +120,13 @@ pub(crate) fn open(
         };
         cluster_id.get_or_insert_with(|| cluster.clone());
         if meta.directory_id.is_none() {
-            without_id.push(dir.clone());
+            dirs_without_id.push(dir.clone());
         }
     }
-    for dir in without_id {
+    for dir in dirs_without_id {
         let id = new_directory_id(&ensemble, &mut rng);
         let meta = ensemble
-            .read
+            .properties
             .get_mut(&dir)
             .expect("the directory was just read");
         meta.directory_id = Some(id);
@@ -132,10 +134,10 @@ pub(crate) fn open(
         replace(disk, &file, &meta.to_bytes(date), Leftover::Removed)?;
     }
     let metadata = ensemble
-        .read
+        .properties
         .get(&config.metadata_log_dir)
         .and_then(|meta| meta.directory_id);
-    let with_id = |dir: &String| Some((dir.clone(), ensemble.read.get(dir)?.directory_id?));
+    let with_id = |dir: &String| Some((dir.clone(), ensemble.properties.get(dir)?.directory_id?));
     Ok(Directories {
         log_dirs: config.log_dirs.iter().filter_map(with_id).collect(),
         cluster_id: cluster_id.expect("at least one file was read, and each has a cluster id"),
@@ -162,7 +164,7 @@ fn read_all(config: &ServerConfig, disk: &mut impl Disk) -> Result<Ensemble, Dir
         };
         match MetaProperties::parse(&file, &bytes) {
             Ok(meta) => {
-                ensemble.read.insert(dir, meta);
+                ensemble.properties.insert(dir, meta);
             }
             Err(corrupt) => {
                 ensemble.unreadable.insert(dir, corrupt.to_string());
@@ -174,13 +176,13 @@ fn read_all(config: &ServerConfig, disk: &mut impl Disk) -> Result<Ensemble, Dir
 
 /// Checks the files in Kafka's order, so that the same error is found first.
 fn verify(config: &ServerConfig, ensemble: &Ensemble) -> Result<(), DirectoryRefusal> {
-    if ensemble.read.is_empty() {
+    if ensemble.properties.is_empty() {
         let unreadable = ensemble.unreadable.values().cloned().collect();
         return Err(DirectoryRefusal::NoneReadable { unreadable });
     }
     let mut cluster_id: Option<&str> = None;
     let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
-    for (dir, meta) in &ensemble.read {
+    for (dir, meta) in &ensemble.properties {
         match (&meta.cluster_id, cluster_id) {
             // Only version 0 of the file can lack a cluster id. `open` rejects that after checking the node id.
             (None, _) => {}
@@ -241,11 +243,11 @@ fn has_metadata_log(dir: &str, disk: &mut impl Disk) -> Result<bool, DiskError> 
 fn new_directory_id(ensemble: &Ensemble, rng: &mut Rng) -> Uuid {
     loop {
         let id = Uuid::from_bytes(rng.bytes16());
-        let used = ensemble
-            .read
+        let is_used = ensemble
+            .properties
             .values()
             .any(|meta| meta.directory_id == Some(id));
-        if !id.is_reserved() && !id.to_string().starts_with('-') && !used {
+        if !id.is_reserved() && !id.to_string().starts_with('-') && !is_used {
             return id;
         }
     }

@@ -5,7 +5,8 @@ use disk::{Disk as _, MemDisk};
 
 use crate::directories::{DirectoriesError, DirectoryRefusal, open};
 
-const VALID: &str = "version=1\nnode.id=1\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAABAA\n";
+const VALID_META: &str =
+    "version=1\nnode.id=1\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAABAA\n";
 
 fn config() -> ServerConfig {
     ServerConfig::parse(
@@ -48,27 +49,27 @@ fn refusal(files: &[(&str, &str)]) -> DirectoryRefusal {
 fn a_directory_without_an_id_gets_one_and_keeps_it() {
     let without_id = "version=1\nnode.id=1\ncluster.id=c\n";
     let mut disk = disk(&[
-        ("/a/meta.properties", VALID),
+        ("/a/meta.properties", VALID_META),
         ("/b/meta.properties", without_id),
     ]);
     let first = open(&config(), "date", Rng::from_seed(1), &mut disk).unwrap();
-    let again = open(&config(), "date", Rng::from_seed(2), &mut disk).unwrap();
-    assert_eq!(first, again);
+    let second = open(&config(), "date", Rng::from_seed(2), &mut disk).unwrap();
+    assert_eq!(first, second);
     assert_eq!(first.cluster_id, "c");
-    assert_eq!(disk.read("/a/meta.properties").unwrap(), VALID);
+    assert_eq!(disk.read("/a/meta.properties").unwrap(), VALID_META);
 }
 
 #[test]
-fn each_refusal_says_what_is_wrong() {
-    let refused = |content: &str| {
+fn invalid_directories_are_rejected_with_a_reason() {
+    let error_message = |content: &str| {
         refusal(&[
-            ("/a/meta.properties", VALID),
+            ("/a/meta.properties", VALID_META),
             ("/b/meta.properties", content),
         ])
         .to_string()
     };
     for (content, expected) in [
-        (VALID, "is that of both /a and /b"),
+        (VALID_META, "is that of both /a and /b"),
         (
             "version=1\nnode.id=2\ncluster.id=c\n",
             "has node id 2, but this is node 1",
@@ -88,11 +89,11 @@ fn each_refusal_says_what_is_wrong() {
         ("cluster.id=c\n", "/b/meta.properties has no node id"),
         ("broker.id=1\n", "/b/meta.properties has no cluster.id"),
     ] {
-        let text = refused(content);
+        let text = error_message(content);
         assert!(text.contains(expected), "{content:?}: {text}");
     }
     assert_eq!(
-        refusal(&[("/a/meta.properties", VALID)]),
+        refusal(&[("/a/meta.properties", VALID_META)]),
         DirectoryRefusal::NotFormatted {
             dir: "/b".to_owned()
         }
@@ -101,12 +102,12 @@ fn each_refusal_says_what_is_wrong() {
         refusal(&[]),
         DirectoryRefusal::NoneReadable { .. }
     ));
-    let elsewhere = [
-        ("/a/meta.properties", VALID),
+    let misplaced_log = [
+        ("/a/meta.properties", VALID_META),
         ("/a/__cluster_metadata-0/x", ""),
     ];
     assert!(matches!(
-        refusal(&elsewhere),
+        refusal(&misplaced_log),
         DirectoryRefusal::MetadataLogElsewhere { .. }
     ));
 }

@@ -4,11 +4,12 @@ use crate::Thread;
 
 /// Why a process has terminated.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Termination"]
 pub enum Ended {
     /// The process halted itself after a fatal fault.
     Fault { thread: Thread, reason: String },
-    /// A thread reached an endless loop. Kafka's process would continue without doing anything. Here the process
-    /// ends, and other nodes lose their connections to it.
+    /// A thread reached an endless loop. Kafka's process would continue without doing anything. The simulated process
+    /// terminates, and other nodes lose their connections to it.
     Hangs { thread: Thread, reason: String },
     /// The process died during a disk operation.
     CrashedAtDisk,

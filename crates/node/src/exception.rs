@@ -26,29 +26,29 @@ const NUMBER_FORMAT: Exception = Some("NumberFormatException");
 const RUNTIME: Exception = Some("RuntimeException");
 
 /// Source: `4.4:core/…/server/KafkaRaftServer.scala`, `4.4:server-common/…/MetaPropertiesEnsemble.java`.
-pub(crate) fn of_directories(refusal: &DirectoryRefusal) -> Exception {
+pub(crate) fn for_directories(refusal: &DirectoryRefusal) -> Exception {
     match refusal {
         DirectoryRefusal::MetadataLogElsewhere { .. } => KAFKA,
         _ => RUNTIME,
     }
 }
 
-pub(crate) fn of_raft_at_start(fault: &RaftFault) -> Exception {
+pub(crate) fn for_raft_at_start(fault: &RaftFault) -> Exception {
     match fault {
         // A stored vote for itself restores the candidate state directly, so that constructor checks the voters first
         // (`4.4:raft/…/CandidateState.java`).
         RaftFault::Assertion(Assertion::IsVoter, _) => ILLEGAL_ARGUMENT,
-        _ => of_raft(fault),
+        _ => for_raft(fault),
     }
 }
 
 /// Source: `4.4:raft/…/KafkaRaftClient.java`, `QuorumState.java`, `LeaderState.java`, `KafkaRaftLog.java`;
 /// `4.4:storage/…/UnifiedLog.java`, `LeaderEpochFileCache.java`.
-pub(crate) fn of_raft(fault: &RaftFault) -> Exception {
+pub(crate) fn for_raft(fault: &RaftFault) -> Exception {
     match fault {
-        RaftFault::Disk(error) => of_disk(error),
-        RaftFault::Corrupt(corrupt) => of_corrupt(corrupt),
-        RaftFault::Open(OpenError::SnapshotName(error)) => of_checkpoint_name(&error.name),
+        RaftFault::Disk(error) => for_disk(error),
+        RaftFault::Corrupt(corrupt) => for_corruption(corrupt),
+        RaftFault::Open(OpenError::SnapshotName(error)) => for_checkpoint_name(&error.name),
         RaftFault::Open(OpenError::SegmentName { .. }) => NUMBER_FORMAT,
         RaftFault::Open(OpenError::InconsistentTopicId { .. }) => {
             Some("InconsistentTopicIdException")
@@ -75,7 +75,7 @@ pub(crate) fn of_raft(fault: &RaftFault) -> Exception {
 }
 
 /// Java throws various subclasses of `IOException` for errors on a path, and the plain class for errors on an open file.
-pub(crate) fn of_disk(error: &DiskError) -> Exception {
+pub(crate) fn for_disk(error: &DiskError) -> Exception {
     match error {
         DiskError::NotFound { path, .. } => {
             let kind = FileKind::of_name(path::file_name(path));
@@ -90,7 +90,7 @@ pub(crate) fn of_disk(error: &DiskError) -> Exception {
 }
 
 /// Source: `4.4:raft/…/snapshot/RecordsSnapshotReader.java`, `4.4:raft/…/FileQuorumStateStore.java`.
-fn of_corrupt(corrupt: &Corrupt) -> Exception {
+fn for_corruption(corrupt: &Corrupt) -> Exception {
     match corrupt.flaw? {
         Flaw::Batch => Some("CorruptRecordException"),
         Flaw::NoSnapshotHeader => ILLEGAL_STATE,
@@ -100,7 +100,7 @@ fn of_corrupt(corrupt: &Corrupt) -> Exception {
 }
 
 /// Kafka parses characters 0..20 as the offset, and then 21..31 as the epoch (`4.4:raft/…/snapshot/Snapshots.java`).
-fn of_checkpoint_name(name: &str) -> Exception {
+fn for_checkpoint_name(name: &str) -> Exception {
     let offset: String = name.chars().take(20).collect();
     match name.chars().count() {
         20..31 if offset.parse::<i64>().is_err() => NUMBER_FORMAT,
@@ -110,7 +110,7 @@ fn of_checkpoint_name(name: &str) -> Exception {
 }
 
 /// Source: `3.9:metadata/…/bootstrap/BootstrapMetadata.java`, `4.4:server-common/…/MetadataVersion.java`.
-pub(crate) fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
+pub(crate) fn for_bootstrap(refusal: &BootstrapRefusal) -> Exception {
     match refusal {
         BootstrapRefusal::NoMetadataVersion { .. } | BootstrapRefusal::BelowMinimum { .. } => {
             RUNTIME
@@ -124,7 +124,7 @@ pub(crate) fn of_bootstrap(refusal: &BootstrapRefusal) -> Exception {
 
 /// Source: `4.4:metadata/…/image/loader/MetadataBatchLoader.java`; `FeaturesImage.java` and the deltas in
 /// `4.4:metadata/…/image`.
-pub(crate) fn of_loader(fault: &LoadingFault) -> Exception {
+pub(crate) fn for_loader(fault: &LoadingFault) -> Exception {
     match fault {
         LoadingFault::LogRecord {
             reason: RecordFault::Apply(reason),
@@ -146,23 +146,23 @@ pub(crate) fn of_loader(fault: &LoadingFault) -> Exception {
 }
 
 /// Source: `ActivationRecordsGenerator.java` and the control managers in `4.4:metadata/…/controller`.
-pub(crate) fn of_controller(fault: &FatalFault, rules: &Rules) -> Exception {
+pub(crate) fn for_controller(fault: &FatalFault, rules: &Rules) -> Exception {
     match fault {
         FatalFault::Activation(ActivationRefusal::Bootstrap(refusal))
         | FatalFault::Checkpoint {
             reason: CheckpointError::Bootstrap(refusal),
             ..
-        } => of_bootstrap(refusal),
+        } => for_bootstrap(refusal),
         FatalFault::Activation(_) => RUNTIME,
         FatalFault::OwnRecord { reason, .. }
         | FatalFault::CommittedRecord { reason, .. }
-        | FatalFault::SnapshotRecord { reason, .. } => of_replay(reason, rules),
+        | FatalFault::SnapshotRecord { reason, .. } => for_replay(reason, rules),
         _ => None,
     }
 }
 
 /// The controller has its own checks, so the same record can raise another exception than in the loader.
-fn of_replay(error: &ReplayError, rules: &Rules) -> Exception {
+fn for_replay(error: &ReplayError, rules: &Rules) -> Exception {
     let is_unknown = |level| {
         rules
             .features
@@ -198,7 +198,7 @@ fn of_replay(error: &ReplayError, rules: &Rules) -> Exception {
 }
 
 /// Source: `3.9:core/…/log/LogManager.scala`, `4.4:storage/…/LocalLog.java`.
-pub(crate) fn of_broker(fault: &BrokerFault) -> Exception {
+pub(crate) fn for_broker(fault: &BrokerFault) -> Exception {
     match fault {
         // The startup waits for a future, which the timeout cancels (`4.4:server/…/BrokerLifecycleManager.java`).
         BrokerFault::NotRegistered { .. } => Some("CancellationException"),

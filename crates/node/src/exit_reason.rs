@@ -1,4 +1,4 @@
-//! The kinds of fatal faults, for code that must tell them apart.
+//! Classifies the fatal faults of a process.
 
 use std::fmt;
 
@@ -42,7 +42,7 @@ pub enum ExitReason {
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
-    /// Real Kafka classes have thrown an exception in this method.
+    /// Real Kafka classes have thrown an exception in the named Java method.
     Thrown(&'static str),
 }
 
@@ -71,7 +71,7 @@ impl ExitReason {
         }
     }
 
-    /// The value of `exit` in the JSON of `explore`, and in shard files. Unlike [`Self::name`], it tells the assertions apart.
+    /// The value of `exit` in the JSON of `explore`, and in shard files. Unlike [`Self::name`], it identifies the assertion.
     pub fn stored_name(self) -> String {
         let capitalised = |word: &str| word[..1].to_uppercase() + &word[1..];
         let camel_case = |name: &str| name.split('-').map(capitalised).collect::<String>();
@@ -79,12 +79,12 @@ impl ExitReason {
             ExitReason::Assertion(assertion) => {
                 format!("Assertion({})", camel_case(assertion.name()))
             }
-            ExitReason::Thrown(place) => format!("Thrown({place})"),
+            ExitReason::Thrown(method) => format!("Thrown({method})"),
             other => camel_case(other.name()),
         }
     }
 
-    fn of_level(level: i16, lowest: i16) -> Self {
+    fn for_unsupported_level(level: i16, lowest: i16) -> Self {
         if level < lowest {
             ExitReason::LevelTooOld
         } else {
@@ -133,7 +133,7 @@ impl From<&ApplyError> for ExitReason {
     fn from(error: &ApplyError) -> Self {
         match error {
             ApplyError::UnknownMetadataVersion { level, lowest, .. } => {
-                ExitReason::of_level(*level, *lowest)
+                ExitReason::for_unsupported_level(*level, *lowest)
             }
             _ => ExitReason::Replay,
         }
@@ -186,7 +186,7 @@ impl From<&FatalFault> for ExitReason {
             | FatalFault::CommittedRecord { reason, .. }
             | FatalFault::SnapshotRecord { reason, .. } => match reason {
                 ReplayError::UnsupportedFeatureLevel { level, min, .. } => {
-                    ExitReason::of_level(*level, *min)
+                    ExitReason::for_unsupported_level(*level, *min)
                 }
                 ReplayError::Apply(error) => error.into(),
                 ReplayError::Offsets(_) => ExitReason::Transaction,

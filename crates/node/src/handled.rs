@@ -1,4 +1,4 @@
-//! [`HandledRequest`]: what an observer needs to check the response to a raft request.
+//! [`HandledRequest`]: a summary of a raft request and its response, for invariant checks.
 
 use std::fmt;
 
@@ -10,10 +10,11 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 #[non_exhaustive]
 pub struct HandledRequest {
     pub api: ApiKey,
+    /// Whether the request's cluster id differs from the receiver's.
     pub is_of_other_cluster: bool,
     /// The epoch in the request.
     pub epoch: Option<i32>,
-    /// The replica for which it is meant, if it names one.
+    /// The replica to which the request is addressed, if the request names one.
     pub receiver: Option<ReplicaKey>,
     /// The end of the candidate's log, in a request for a vote.
     pub candidate_log: Option<OffsetAndEpoch>,
@@ -41,7 +42,7 @@ impl HandledRequest {
     }
 
     /// Returns `None` for `ApiVersions` and `DescribeQuorum`, which carry neither a cluster id nor an epoch.
-    pub(crate) fn of(request: &Request, own_cluster: &str) -> Option<Self> {
+    pub(crate) fn from_request(request: &Request, local_cluster_id: &str) -> Option<Self> {
         let mut handled = HandledRequest::new(request.api());
         let key =
             |id: i32, directory: Uuid| (id >= 0).then(|| ReplicaKey::new(NodeId(id), directory));
@@ -67,7 +68,9 @@ impl HandledRequest {
             Request::RemoveRaftVoter(body) => (&body.cluster_id, None),
             Request::ApiVersions | Request::DescribeQuorum => return None,
         };
-        handled.is_of_other_cluster = cluster_id.as_deref().is_some_and(|id| id != own_cluster);
+        handled.is_of_other_cluster = cluster_id
+            .as_deref()
+            .is_some_and(|id| id != local_cluster_id);
         handled.epoch = epoch;
         Some(handled)
     }
@@ -99,10 +102,10 @@ impl HandledRequest {
 
 /// The request of the last event, with its token.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct LastHandled(pub(crate) Option<(u64, HandledRequest)>);
+pub(crate) struct LastHandledRequest(pub(crate) Option<(u64, HandledRequest)>);
 
 /// Omits the request: state fingerprints hash this output, and the request has no effect on the rest of a run.
-impl fmt::Debug for LastHandled {
+impl fmt::Debug for LastHandledRequest {
     fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
         Ok(())
     }

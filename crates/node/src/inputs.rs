@@ -1,4 +1,4 @@
-//! Messages that reach a process, and connections that it loses. They only add work to queues.
+//! Queues incoming messages and connection failures for the threads of a [`Node`].
 
 use determinism::Time;
 use quorum_controller::{ControllerRequest, RequestError};
@@ -49,9 +49,9 @@ impl Node {
             }
             Payload::AskForFeatures { number } => {
                 let features = self.finalized_features();
-                let answer = Payload::Features { number, features };
+                let response = Payload::Features { number, features };
                 self.outbox
-                    .push_back((Destination::Answer { node, connection }, answer));
+                    .push_back((Destination::Answer { node, connection }, response));
             }
             // Only administrators send these requests, so no process expects the replies.
             Payload::UpdateFeaturesReply { .. } | Payload::Features { .. } => {}
@@ -62,7 +62,7 @@ impl Node {
             }
             Payload::RegistrationReply { number, outcome } => {
                 if let Some(registrar) = self.registrar_mut() {
-                    registrar.on_response(now, number, &outcome);
+                    registrar.on_response(now, number, Some(&outcome));
                 }
             }
         }
@@ -82,7 +82,7 @@ impl Node {
             Ok(id) => {
                 self.controller_requesters.insert(id, requester);
             }
-            Err(error) => self.outbox.extend(requester.answer(Err(error))),
+            Err(error) => self.outbox.extend(requester.respond(Err(error))),
         }
     }
 
@@ -97,7 +97,7 @@ impl Node {
         if self.rules.raft.api_versions.versions(api.code()).is_none() {
             // The sender's network client finds no version of this API, and makes the response itself.
             self.outbox
-                .push_back(requester.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+                .push_back(requester.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
             return;
         }
         let api_version = match versions {
@@ -113,7 +113,7 @@ impl Node {
         };
         let Ok(request) = request.at_version(api_version) else {
             self.outbox
-                .push_back(requester.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+                .push_back(requester.respond(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
             return;
         };
         let token = self.next_token;
@@ -129,7 +129,7 @@ impl Node {
         self.inbound.push_back((now, Inbound::Request(inbound)));
     }
 
-    /// The connection of `request` was lost. For a raft request, the network channel responds with `error`.
+    /// Handles the loss of the connection of `request`. For a raft request, the network channel responds with `error`.
     pub fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         match request {
             RequestId::Raft(correlation_id) => {
@@ -140,7 +140,7 @@ impl Node {
             }
             RequestId::Registration(number) => {
                 if let Some(registrar) = self.registrar_mut() {
-                    registrar.disconnected(now, number);
+                    registrar.on_response(now, number, None);
                 }
             }
             RequestId::Controller(number) => {

@@ -18,12 +18,12 @@ pub(crate) enum Deletion {
     #[default]
     Waiting,
     /// There was no file, or an error. The next process tries again.
-    Tried,
+    Attempted,
     Done,
 }
 
 impl Deletion {
-    /// Runs after each event of the loader. Only a crash of the disk is an error.
+    /// Deletes the file once the rules require it. Called after each loader event. Only a simulated crash is returned as an error.
     pub(crate) fn poll(
         &mut self,
         rules: &Rules,
@@ -42,10 +42,10 @@ impl Deletion {
         {
             return Ok(());
         }
-        *self = Deletion::Tried;
+        *self = Deletion::Attempted;
         for dir in server.all_directories() {
             let file = path::join(&dir, legacy::FILE_NAME);
-            let deleted = disk.size(&file).and_then(|size| {
+            let result = disk.size(&file).and_then(|size| {
                 if size.is_some() {
                     disk.remove(&file)?;
                     *self = Deletion::Done;
@@ -53,8 +53,8 @@ impl Deletion {
                 }
                 Ok(())
             });
-            if deleted == Err(DiskError::Crash) {
-                return deleted;
+            if result == Err(DiskError::Crash) {
+                return result;
             }
         }
         Ok(())

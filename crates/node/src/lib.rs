@@ -9,7 +9,7 @@
 //! running process with its [`Thread`]s; `view` contains its getters), [`RaftObserver`] (observes the calls between
 //! raft and its listeners), [`Payload`] (the messages; `requester` stores the senders that wait for a response),
 //! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
-//! `metadata` combines it with the loader), [`Ended`] (why a process has ended), [`NodeView`] (what
+//! `metadata` combines it with the loader), [`Ended`] (why a process has terminated), [`NodeView`] (what
 //! observers see of a `Node`, or of real Kafka classes: `external`).
 //!
 //! A single controller, from its formatted directory to its activation:
@@ -46,11 +46,11 @@
 //!     chance: NodeRng::from_rng(Rng::from_seed(1)),
 //!     wall_clock: WallClock::starting_at(1_700_000_000_000),
 //! };
-//! let mut node = Node::start(start, Time::ZERO, &mut disk).expect("its directory is formatted");
+//! let mut node = Node::start(start, Time::ZERO, &mut disk).expect("the directory is formatted");
 //! while node.activations().is_empty() {
 //!     let due = Thread::ALL.into_iter().min_by_key(|thread| node.next_at(*thread));
 //!     let thread = due.expect("a process has threads");
-//!     node.run(thread, RaftEvent::BetweenWaits, node.next_at(thread), &mut disk, &mut ()).expect("nothing ends it");
+//!     node.run(thread, RaftEvent::BetweenWaits, node.next_at(thread), &mut disk, &mut ()).expect("no fault is injected");
 //! }
 //! assert!(node.is_active());
 //! assert_eq!(node.activations()[0].epoch, 1);

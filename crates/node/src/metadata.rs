@@ -1,7 +1,6 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use disk::Disk;
 use image::{FeaturesImage, Loader, LoadingFault, Publication};
 use raft::Replica;
 use records::feature::{METADATA_VERSION, MetadataVersion};
@@ -10,13 +9,13 @@ use releases::{Rules, mutant};
 
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{Broker, Ended, FinalizedFeatures};
+use crate::{Broker, FinalizedFeatures};
 
 /// The metadata loader and the subscribers of its publications.
 #[derive(Clone, Debug)]
 pub(crate) struct Metadata {
     pub(crate) loader: Loader,
-    /// Only with the controller role.
+    /// `None` unless the node has the controller role.
     pub(crate) registrar: Option<Registrar>,
     pub(crate) broker: Option<Box<Broker>>,
     pub(crate) snapshots: Snapshots,
@@ -32,7 +31,7 @@ pub(crate) struct PublishedFeatures {
     pub(crate) epoch: Option<i64>,
 }
 
-fn reported(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
+fn to_finalized(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
     let version = features.metadata_version();
     let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
     let others = features
@@ -44,7 +43,7 @@ fn reported(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
     }
 }
 
-fn reported_version(version: MetadataVersion) -> FinalizedFeatures {
+fn with_only_metadata_version(version: MetadataVersion) -> FinalizedFeatures {
     let levels = BTreeMap::from([(METADATA_VERSION.to_owned(), version.0)]);
     FinalizedFeatures {
         epoch: None,
@@ -53,23 +52,24 @@ fn reported_version(version: MetadataVersion) -> FinalizedFeatures {
 }
 
 impl PublishedFeatures {
-    /// The features for a client.
-    pub(crate) fn reported(&self, rules: &Rules) -> FinalizedFeatures {
+    pub(crate) fn for_clients(&self, rules: &Rules) -> FinalizedFeatures {
         if self.epoch.is_some() && !mutant!(rules, FeaturesStayUnknown) {
-            return reported(self.epoch, &self.features);
+            return to_finalized(self.epoch, &self.features);
         }
         if mutant!(rules, UnknownFeaturesAreGuessed) {
-            return reported_version(rules.features.latest_production);
+            return with_only_metadata_version(rules.features.latest_production);
         }
         match rules.loader.unknown_features {
             UnknownFeatures::SaidUnknown => FinalizedFeatures::default(),
-            UnknownFeatures::CalledOldest => reported_version(rules.features.minimum_supported),
+            UnknownFeatures::CalledOldest => {
+                with_only_metadata_version(rules.features.minimum_supported)
+            }
         }
     }
 
     /// Only for an injected bug: reports features that the controller has written but may not have committed.
-    pub(crate) fn uncommitted_features(&self, written: &FeaturesImage) -> FinalizedFeatures {
-        reported(self.epoch, written)
+    pub(crate) fn uncommitted_features(&self, features: &FeaturesImage) -> FinalizedFeatures {
+        to_finalized(self.epoch, features)
     }
 
     fn image_published(&mut self, publication: &Publication) {
@@ -114,16 +114,5 @@ impl Metadata {
             }
         }
         Ok(())
-    }
-
-    /// Writes the pending snapshot.
-    pub(crate) fn write_snapshot(
-        &mut self,
-        now: Time,
-        replica: &mut Replica,
-        disk: &mut dyn Disk,
-    ) -> Result<(), Ended> {
-        let written = self.snapshots.run(now, replica, disk);
-        written.map_err(|_| Ended::CrashedAtDisk)
     }
 }

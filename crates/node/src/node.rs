@@ -11,7 +11,7 @@ use records::NodeId;
 use releases::Rules;
 
 use crate::exit_reason::Exit;
-use crate::handled::{HandledRequest, LastHandled};
+use crate::handled::{HandledRequest, LastHandledRequest};
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
 use crate::raft_observer::{ObservedClient, RaftObserver};
@@ -31,7 +31,7 @@ pub enum Lifecycle {
     Running,
     /// The process was asked to stop, and raft is shutting down.
     Stopping,
-    /// Raft has shut down, and the process can end.
+    /// Raft has shut down, and the process can exit.
     Stopped,
 }
 
@@ -62,7 +62,7 @@ pub struct Node {
     pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
     /// The listener events of the last call of `run`, for an observer.
     pub(crate) callbacks: Vec<(Listener, Callback)>,
-    pub(crate) handled: LastHandled,
+    pub(crate) handled: LastHandledRequest,
     /// See [`Self::request_versions`].
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
@@ -92,7 +92,7 @@ impl Node {
             next_token: 0,
             controller_requesters: BTreeMap::new(),
             callbacks: Vec::new(),
-            handled: LastHandled::default(),
+            handled: LastHandledRequest::default(),
             request_versions: Vec::new(),
             violation: None,
             exit_reason: None,
@@ -101,7 +101,7 @@ impl Node {
         node
     }
 
-    /// Begins a clean stop. First a broker shuts down; then raft resigns and announces this.
+    /// Begins a clean stop. First a broker shuts down; then raft resigns and notifies the other voters.
     pub fn begin_stop(&mut self, now: Time) {
         if self.lifecycle == Lifecycle::Running {
             self.lifecycle = Lifecycle::Stopping;
@@ -113,12 +113,12 @@ impl Node {
         }
     }
 
-    /// The wall clock of the machine was set or adjusted: see [`Replica::set_clock`].
+    /// Handles a change of the machine's wall clock: see [`Replica::set_clock`].
     pub fn set_clock(&mut self, now: Time, clock: raft::WallClock) {
         self.replica.set_clock(now, clock);
     }
 
-    /// Resumes after a pause, which does not count against the controller's activation deadline (CB-3).
+    /// Resumes after a pause, which does not count against the controller's activation deadline (rule CB-3 of the listener contract).
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -131,8 +131,8 @@ impl Node {
     pub fn next_at(&self, thread: Thread) -> Time {
         match thread {
             Thread::Raft => {
-                let arrived = self.inbound.front().map_or(Time::MAX, |(at, _)| *at);
-                arrived.min(self.replica.next_poll())
+                let arrival = self.inbound.front().map_or(Time::MAX, |(at, _)| *at);
+                arrival.min(self.replica.next_poll())
             }
             Thread::Loader => self.metadata_next_at(|metadata| metadata.loader.next_event_at()),
             Thread::Controller => {
@@ -151,7 +151,7 @@ impl Node {
     }
 
     /// Runs one event of a thread; `event` sets how far the raft thread runs. `observer` sees the calls between raft
-    /// and its listeners; use `&mut ()` if it is not needed. After an error, the process has ended.
+    /// and its listeners; use `&mut ()` if it is not needed. After an error, the process has terminated.
     pub fn run(
         &mut self,
         thread: Thread,
@@ -164,8 +164,8 @@ impl Node {
         self.handled.0 = None;
         let outcome = match (thread, &mut self.listeners.metadata) {
             (Thread::Raft, _) => {
-                let (next, queued) = (self.next_request(), self.inbound.len());
-                let inbox = Arrived {
+                let (next, queue_length) = (self.next_request(), self.inbound.len());
+                let inbox = Inbox {
                     queue: &mut self.inbound,
                     now,
                 };
@@ -175,11 +175,11 @@ impl Node {
                 };
                 // A whole iteration can change the role before it takes the request.
                 let is_handled = matches!((event, &outcome), (RaftEvent::BetweenWaits, Ok(())));
-                self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queued);
+                self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queue_length);
                 self.notify_listeners(now, observer);
                 let outcome = outcome.and_then(|()| self.finish_stop(disk));
                 outcome.map_err(|fault| {
-                    let exit = Exit::new(&fault, exception::of_raft(&fault));
+                    let exit = Exit::new(&fault, exception::for_raft(&fault));
                     self.record_exit(exit, termination(fault))
                 })
             }
@@ -191,13 +191,14 @@ impl Node {
                     .map_err(|_| Ended::CrashedAtDisk),
                 Err(fault) => {
                     let reason = fault.to_string();
-                    let exit = Exit::new(&fault, exception::of_loader(&fault));
+                    let exit = Exit::new(&fault, exception::for_loader(&fault));
                     Err(self.record_exit(exit, Ended::Fault { thread, reason }))
                 }
             },
             (Thread::Registration, _) => self.run_registration(now, disk),
             (Thread::Snapshots, Some(metadata)) => {
-                metadata.write_snapshot(now, &mut self.replica, disk)
+                let result = metadata.snapshots.run(now, &mut self.replica, disk);
+                result.map_err(|_| Ended::CrashedAtDisk)
             }
             (Thread::Loader | Thread::Snapshots, None) => Ok(()),
         };
@@ -211,14 +212,15 @@ impl Node {
         let (_, Inbound::Request(next)) = self.inbound.front()? else {
             return None;
         };
-        let request = HandledRequest::of(&next.request, &self.replica.config().cluster_id)?;
+        let request =
+            HandledRequest::from_request(&next.request, &self.replica.config().cluster_id)?;
         Some((next.token, request))
     }
 
-    /// Other threads can fail too before the process halts. The first fault is the reason.
-    fn record_exit(&mut self, exit: Exit, ended: Ended) -> Ended {
+    /// Records the exit reason, unless another thread has already failed, and returns `termination`.
+    fn record_exit(&mut self, exit: Exit, termination: Ended) -> Ended {
         self.exit_reason.get_or_insert(exit);
-        ended
+        termination
     }
 
     /// The kind of the first fatal fault.
@@ -226,7 +228,7 @@ impl Node {
         self.exit_reason.map(|exit| exit.reason)
     }
 
-    /// The simple class name of the Java exception that Kafka logs as the root cause of that fault, if it is known.
+    /// The simple class name of the Java exception that Kafka logs as the root cause of the first fatal fault, if it is known.
     pub fn exit_exception(&self) -> Option<&'static str> {
         self.exit_reason?.exception
     }
@@ -245,7 +247,7 @@ impl Node {
         controller.map(Controller::rng_mut)
     }
 
-    /// Reports the state of raft and of the controller to the contract, and stores any violation.
+    /// Reports the state of raft and of the controller to the listener contract checker, and stores any violation.
     fn check_contract(&mut self, now: Time) {
         let leader_epoch = (self.replica.role() == Role::Leader).then(|| self.replica.epoch());
         let mut registered = self.listeners.registered();
@@ -264,7 +266,7 @@ impl Node {
     fn notify_listeners(&mut self, now: Time, observer: &mut impl RaftObserver) {
         for (listener, id) in self.listeners.registered() {
             while let Some(event) = self.replica.poll_listener(id) {
-                let callback = Callback::of(&event);
+                let callback = Callback::from_event(&event);
                 tracing::debug!(listener = listener.name(), "{callback}");
                 self.callbacks.push((listener, callback));
                 observer.told(listener, &event);
@@ -303,7 +305,7 @@ impl Node {
         }
         let event = event.map_err(|fault| {
             let (thread, reason) = (Thread::Controller, fault.to_string());
-            let exit = Exit::new(&fault, exception::of_controller(&fault, &self.rules));
+            let exit = Exit::new(&fault, exception::for_controller(&fault, &self.rules));
             self.record_exit(exit, Ended::Fault { thread, reason })
         })?;
         if let Some(event) = event {
@@ -322,7 +324,7 @@ impl Node {
         Ok(())
     }
 
-    /// The address of the leader comes from the voter set. A node that does not know the voters yet cannot register
+    /// Polls the controller registration and the broker. Both need the voter set, which provides the leader's address
     /// (`RaftControllerNodeProvider` in `4.4:core/…/server/NodeToControllerChannelManager.scala`).
     fn run_registration(&mut self, now: Time, disk: &mut impl Disk) -> Result<(), Ended> {
         let leader = self.replica.leader_and_epoch().leader;
@@ -347,7 +349,7 @@ impl Node {
         let requests = requests.map_err(|fault| match fault {
             BrokerFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
             fault => self.record_exit(
-                Exit::new(&fault, exception::of_broker(&fault)),
+                Exit::new(&fault, exception::for_broker(&fault)),
                 Ended::Fault {
                     thread: Thread::Registration,
                     reason: fault.to_string(),
@@ -376,7 +378,7 @@ impl Node {
         };
         while let Some(reply) = controller.poll_reply() {
             if let Some(requester) = self.controller_requesters.remove(&reply.id) {
-                self.outbox.extend(requester.answer(reply.outcome));
+                self.outbox.extend(requester.respond(reply.outcome));
             }
         }
     }
@@ -415,7 +417,7 @@ impl Node {
                         request.on_response(&response);
                     }
                     if let Some(requester) = self.raft_requesters.remove(&token) {
-                        self.outbox.push_back(requester.answer(as_sent(response)));
+                        self.outbox.push_back(requester.respond(as_sent(response)));
                     }
                 }
             }
@@ -431,19 +433,19 @@ impl Node {
 /// How much work one event of the raft thread covers.
 #[derive(Clone, Copy, Debug)]
 pub enum RaftEvent {
-    /// What the thread does between two waits for a message: see [`Replica::run`].
+    /// The work between two waits for a message: see [`Replica::run`].
     BetweenWaits,
     /// One iteration of the thread: see [`Replica::poll`].
     Iteration,
 }
 
 /// The messages that have arrived so far.
-struct Arrived<'a> {
+struct Inbox<'a> {
     queue: &'a mut VecDeque<(Time, Inbound)>,
     now: Time,
 }
 
-impl MessageQueue for Arrived<'_> {
+impl MessageQueue for Inbox<'_> {
     fn poll(&mut self, _timeout_ms: i64) -> Option<Inbound> {
         let (at, _) = self.queue.front()?;
         if *at > self.now {

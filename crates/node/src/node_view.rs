@@ -1,4 +1,4 @@
-//! [`NodeView`]: what observers can see of a modelled or external process.
+//! [`NodeView`]: read-only access to the state of a modelled or external process.
 
 use determinism::{Digest, Time};
 use image::MetadataImage;
@@ -16,7 +16,7 @@ use crate::{
     Process as _, RegistrationState, Thread,
 };
 
-/// A read-only view of a process, modelled or running real Kafka classes. [`Self::model`] gives the internals of the former.
+/// A read-only view of a process, modelled or running real Kafka classes. [`Self::model`] exposes the model's internals.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum NodeView<'a> {
@@ -38,10 +38,10 @@ pub struct LoaderView<'a> {
     pub is_complete: bool,
 }
 
-/// A correct thread polls once or twice without waiting when a timer expires.
+/// This many consecutive idle polls indicate a busy loop. A correct thread polls once or twice without waiting when a timer expires.
 const SPIN_THRESHOLD_POLLS: i64 = 3;
 
-/// Each getter with its expression for a modelled and for an external node.
+/// Defines getters from an expression for a modelled and for an external node.
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
         impl<'a> NodeView<'a> {
@@ -84,7 +84,7 @@ getters! {
     has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.observed.state.waiting_fetches > 0 }
     /// The newest voter set, committed or not.
     voters -> &'a VoterSet { node => node.replica().voters(), &node.observed.voters }
-    /// The offset of that voter set; `None` for static voters.
+    /// The offset of the newest voter set; `None` for static voters.
     voters_offset -> Option<i64> { node => node.replica().voters_offset(), node.observed.state.voters_offset }
     /// The kraft.version, including an upgrade that the leader has accepted but not yet written.
     kraft_version -> i16 { node => node.replica().kraft_version(), node.observed.state.kraft_version }
@@ -102,9 +102,9 @@ getters! {
     last_periodic_change -> Option<i64> { _node => None, _node.observed.state.last_periodic_change }
     /// The decisions of all activations in this process, in order.
     activations -> &'a [Activation] { node => node.activations(), &node.observed.activations }
-    /// What the controller has logged as a warning; for an external process, every fault.
+    /// The warnings that the controller has logged; for an external process, every fault.
     warnings -> &'a [String] { node => node.controller().map_or(&[], Controller::warnings), &node.observed.warnings }
-    /// The last fault that the controller has survived.
+    /// The controller's last non-fatal fault.
     controller_fault -> Option<&'a str> {
         node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref()
     }
@@ -116,7 +116,7 @@ getters! {
     request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
     /// The kind of the first fatal fault.
     exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.observed.exit?.0) }
-    /// The simple class name of the root cause of that fault, if it is known.
+    /// The simple class name of the root cause of the first fatal fault, if it is known.
     exit_exception -> Option<&'static str> { node => node.exit_exception(), node.observed.exit?.1 }
 }
 
@@ -127,7 +127,7 @@ impl<'a> From<&'a Node> for NodeView<'a> {
 }
 
 impl<'a> NodeView<'a> {
-    /// The last stable offset that an external controller has reported, with its state there.
+    /// The last stable offset that an external controller has reported, with the metadata at that offset.
     #[doc(hidden)]
     pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
         match self {
@@ -166,7 +166,7 @@ impl<'a> NodeView<'a> {
         self.claim_epoch().is_some()
     }
 
-    /// False for a node that is only a broker.
+    /// Whether the process has a quorum controller.
     pub fn has_controller(self) -> bool {
         self.model().is_none_or(|node| node.controller().is_some())
     }
@@ -243,7 +243,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// The end of the log with its last epoch; `None` if the log itself does not know that.
+    /// The end of the log with its last epoch; `None` if the last epoch is unknown.
     pub fn log_end(self) -> Option<OffsetAndEpoch> {
         match self {
             NodeView::Model(node) => node.replica().log().end().ok(),
@@ -306,7 +306,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// Adds the state of the process to a digest. It contains enough to notice that two runs differ.
+    /// Adds the state of the process to a digest. The digest is used to detect diverging runs.
     #[inline]
     pub fn digest(self, digest: &mut Digest) {
         match self {

@@ -5,8 +5,9 @@ use quorum_controller::{BackgroundWork, Controller};
 use crate::Listener;
 use crate::metadata::Metadata;
 
-/// The parts of a controller server that surround raft.
+/// The components that a process runs in addition to the raft client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Components"]
 pub enum Parts {
     /// All parts of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
     Server,

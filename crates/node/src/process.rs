@@ -1,4 +1,4 @@
-//! The interface between a server process and whatever runs it.
+//! The interface between a server process and the driver that runs it.
 
 use determinism::Time;
 use disk::Disk;
@@ -15,21 +15,21 @@ use crate::{
 ///
 /// A driver repeats three things:
 ///
-/// 1. It passes in what happened outside: [`deliver`](Self::deliver), [`request_failed`](Self::request_failed),
+/// 1. It passes in external events: [`deliver`](Self::deliver), [`request_failed`](Self::request_failed),
 ///    [`begin_stop`](Self::begin_stop), [`set_clock`](Self::set_clock). These only add work to queues.
-/// 2. It calls [`run`](Self::run) for a thread whose [`next_at`](Self::next_at) has come. The order of the threads is its choice.
-/// 3. After every call, it takes messages from [`poll_send`](Self::poll_send) until there are none. The state behind a message is
-///    already on the disk.
+/// 2. It calls [`run`](Self::run) for a thread whose [`next_at`](Self::next_at) has come. The driver chooses the order of threads.
+/// 3. After every call, it takes messages from [`poll_send`](Self::poll_send) until there are none. Any state on which a
+///    message depends is already on disk.
 pub trait Process {
-    /// A message has arrived.
+    /// Queues an incoming message.
     fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload);
-    /// A request of this process will get no response.
+    /// Reports that a request of this process will get no response.
     fn request_failed(&mut self, now: Time, request: RequestId, error: Errors);
     /// Begins a clean shutdown, which is complete at [`Lifecycle::Stopped`].
     fn begin_stop(&mut self, now: Time);
-    /// The wall clock was set or adjusted.
+    /// Reports that the wall clock was set or adjusted.
     fn set_clock(&mut self, now: Time, clock: WallClock);
-    /// When a thread has work; `Time::MAX` means never, and is the answer for a thread that this process does not have.
+    /// When a thread has work; `Time::MAX` means never, and is also returned for a thread that this process does not have.
     fn next_at(&self, thread: Thread) -> Time;
     /// Runs one event of a thread. After an error, that thread must not run again, and the process exits.
     fn run(

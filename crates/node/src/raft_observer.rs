@@ -14,7 +14,7 @@ use crate::Listener;
 
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
 pub trait RaftObserver {
-    /// Called when a listener receives an event. Its own thread handles the event later.
+    /// Called when a listener receives an event. The listener's thread handles the event later.
     fn told(&mut self, _listener: Listener, _event: &Event) {}
 
     /// Called when the controller calls raft.

@@ -77,21 +77,18 @@ impl Registrar {
         }
     }
 
-    /// Handles the reply to the registration with this number.
+    /// Handles the reply to the registration with this number; `None` means a lost connection.
     pub(crate) fn on_response(
         &mut self,
         now: Time,
         number: u32,
-        outcome: &Result<ControllerResponse, RequestError>,
+        outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) {
-        if self.channel.on_response(now, number, Some(outcome)) {
+        if self.channel.on_response(now, number, outcome)
+            && let Some(outcome) = outcome
+        {
             self.manager.on_reply(now, outcome);
         }
-    }
-
-    /// The connection of the registration with this number was lost.
-    pub(crate) fn disconnected(&mut self, now: Time, number: u32) {
-        self.channel.on_response(now, number, None);
     }
 
     fn enqueue_request(&mut self, now: Time) {

@@ -13,7 +13,7 @@ pub(crate) struct Requester {
 }
 
 impl Requester {
-    pub(crate) fn answer(self, response: Response) -> (Destination, Payload) {
+    pub(crate) fn respond(self, response: Response) -> (Destination, Payload) {
         let Requester {
             node,
             connection,
@@ -47,7 +47,7 @@ impl ControllerRequester {
     }
 
     /// Builds the response; `None` for a raft request, which raft answers itself.
-    pub(crate) fn answer(
+    pub(crate) fn respond(
         self,
         outcome: Result<ControllerResponse, RequestError>,
     ) -> Option<(Destination, Payload)> {

@@ -1,7 +1,7 @@
 use determinism::{Draws, Rng};
 use quorum_controller::ControllerRng;
 
-/// The random numbers of a process.
+/// The random number streams of a process.
 #[derive(Clone, Debug)]
 pub struct NodeRng {
     /// For raft's timeouts, and for its choice of bootstrap server.
@@ -13,7 +13,7 @@ pub struct NodeRng {
 }
 
 impl NodeRng {
-    /// Takes random numbers from the stream of one process.
+    /// Forks the streams for raft and the controller from the generator of the process.
     pub fn from_rng(process: Rng) -> Self {
         NodeRng {
             raft: Draws::from_rng(process.fork("raft")),

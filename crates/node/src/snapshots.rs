@@ -16,18 +16,19 @@ const RECORDS_PER_APPEND: usize = 1024;
 pub(crate) struct Snapshots {
     generator: SnapshotGenerator,
     dialect: Dialect,
-    /// KAFKA-14618
+    /// Whether a snapshot id has the offset after the last record (KAFKA-14618).
     id_is_exclusive: Safeguard,
-    /// KAFKA-14300
+    /// Whether the count of bytes since the last snapshot is kept when the controller renounces (KAFKA-14300).
     bytes_survive_renounce: Safeguard,
     mutants: Mutants,
-    /// The first published metadata.version. Only a mutant sets it.
+    /// The first published metadata.version. Only an injected bug sets this field.
     cached_version: Option<MetadataVersion>,
     /// The publication that must be written, and the time at which it was scheduled.
-    waiting: Option<(Time, Box<Publication>)>,
-    written: u64,
+    pending: Option<(Time, Box<Publication>)>,
+    /// The number of checkpoints that this process has written.
+    pub(crate) written: u64,
     /// Reasons why checkpoints were not written. The process continues after such an error.
-    faults: Vec<String>,
+    pub(crate) faults: Vec<String>,
 }
 
 /// Why a checkpoint was not written.
@@ -57,7 +58,7 @@ impl Snapshots {
             bytes_survive_renounce: rules.safeguards.snapshot_bytes_survive_renounce,
             mutants: rules.mutants,
             cached_version: None,
-            waiting: None,
+            pending: None,
             written: 0,
             faults: Vec::new(),
         }
@@ -69,11 +70,11 @@ impl Snapshots {
             self.cached_version = publication.image.features().metadata_version();
         }
         if let SnapshotDecision::Schedule(_) = self.generator.on_publication(now, publication) {
-            self.waiting = Some((now, Box::new(publication.clone())));
+            self.pending = Some((now, Box::new(publication.clone())));
         }
     }
 
-    /// The controller of this process is no longer active.
+    /// Called when the controller of this process stops being active.
     pub(crate) fn controller_renounced(&mut self) {
         if self.bytes_survive_renounce == Safeguard::Missing {
             self.generator.forget_bytes();
@@ -82,7 +83,7 @@ impl Snapshots {
 
     /// The time at which [`Self::run`] has work.
     pub(crate) fn next_at(&self) -> Option<Time> {
-        self.waiting.as_ref().map(|(since, _)| *since)
+        self.pending.as_ref().map(|(scheduled_at, _)| *scheduled_at)
     }
 
     /// Writes the waiting checkpoint. Only a crash of the disk is returned as an error. As in Kafka, all other errors
@@ -93,7 +94,7 @@ impl Snapshots {
         replica: &mut Replica,
         disk: &mut dyn Disk,
     ) -> Result<(), DiskError> {
-        let Some((_, publication)) = self.waiting.take() else {
+        let Some((_, publication)) = self.pending.take() else {
             return Ok(());
         };
         self.generator.writing_started(now);
@@ -144,16 +145,6 @@ impl Snapshots {
         replica.freeze_snapshot(now, disk, writer)?;
         self.written += 1;
         Ok(())
-    }
-
-    /// Number of checkpoints that this process wrote.
-    pub(crate) fn written(&self) -> u64 {
-        self.written
-    }
-
-    /// Reasons why checkpoints were not written.
-    pub(crate) fn faults(&self) -> &[String] {
-        &self.faults
     }
 }
 

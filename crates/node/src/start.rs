@@ -108,14 +108,14 @@ impl Node {
             wall_clock,
         } = start;
         let rng = streams.process;
-        let config = read_by_release(config, &rules)?;
+        let config = reparse_for_release(config, &rules)?;
         let server = config.server();
         check_config(server, &rules)?;
         let is_controller = server.has_role(ProcessRole::Controller);
         let is_broker = parts == Parts::AllRoles && server.has_role(ProcessRole::Broker);
         if !is_controller && !is_broker {
-            let why = "process.roles does not contain controller";
-            return Err(StartRefusal::Config(why.to_owned()).into());
+            let reason = "process.roles does not contain controller";
+            return Err(StartRefusal::Config(reason.to_owned()).into());
         }
         let date = config::java_date(wall_clock.millis(now));
         let dirs = directories::open(server, &date, rng.fork("directory ids"), disk)?;
@@ -225,8 +225,8 @@ fn start_loader(
     }
 }
 
-/// The configuration as the new release reads it.
-fn read_by_release(
+/// Parses the configuration again if it was parsed for another release than that of `rules`.
+fn reparse_for_release(
     config: Arc<NodeConfig>,
     rules: &Rules,
 ) -> Result<Arc<NodeConfig>, StartRefusal> {
@@ -257,7 +257,7 @@ pub fn bootstrap_metadata(
                 .map_err(|corrupt| unreadable(corrupt.to_string()))?;
             if let Some(record) = file
                 .control_records()
-                .find(|record| !is_accepted(record, rules))
+                .find(|record| !is_allowed_in_legacy_file(record, rules))
             {
                 let reason = format!("it holds a control record {}", record.type_name());
                 return Err(unreadable(reason).into());
@@ -286,14 +286,12 @@ pub fn bootstrap_metadata(
     Ok(BootstrapMetadata::at_start(rules, legacy, configured).map_err(StartRefusal::Bootstrap)?)
 }
 
-fn is_accepted(record: &ControlRecord, rules: &Rules) -> bool {
-    match (rules.bootstrap.legacy_control_records, record) {
-        (LegacyControlRecords::AlsoVoters, _) => true,
-        (LegacyControlRecords::WithoutVoters, record) => !matches!(
+fn is_allowed_in_legacy_file(record: &ControlRecord, rules: &Rules) -> bool {
+    rules.bootstrap.legacy_control_records == LegacyControlRecords::AlsoVoters
+        || !matches!(
             record,
             ControlRecord::KRaftVersion(_) | ControlRecord::KRaftVoters(_)
-        ),
-    }
+        )
 }
 
 /// The configuration of raft for this node. The caller sets the clock and the cluster id.
@@ -407,10 +405,10 @@ impl StartRefusal {
     /// The simple class name of the Java exception that Kafka logs as the root cause, if it is known.
     pub fn exception(&self) -> Option<&'static str> {
         match self {
-            StartRefusal::Directories(refusal) => exception::of_directories(refusal),
-            StartRefusal::Bootstrap(refusal) => exception::of_bootstrap(refusal),
-            StartRefusal::Raft(fault) => exception::of_raft_at_start(fault),
-            StartRefusal::Disk(error) => exception::of_disk(error),
+            StartRefusal::Directories(refusal) => exception::for_directories(refusal),
+            StartRefusal::Bootstrap(refusal) => exception::for_bootstrap(refusal),
+            StartRefusal::Raft(fault) => exception::for_raft_at_start(fault),
+            StartRefusal::Disk(error) => exception::for_disk(error),
             StartRefusal::Config(_) | StartRefusal::LegacyFile { .. } => None,
         }
     }
@@ -440,7 +438,7 @@ mod tests {
     /// KAFKA-20380: a voter that listens on all addresses registers with its address from the static voters, or with
     /// the host name of its machine.
     #[test]
-    fn kafka_20380_where_a_voter_registers() {
+    fn kafka_20380_registered_host_depends_on_the_release() {
         let server = ServerConfig::parse(
             &Release::V4_4_0.rules(),
             [
@@ -454,8 +452,8 @@ mod tests {
         );
         let config = NodeConfig::new(server.expect("a configuration"));
         for (release, host) in [(Release::V4_2_0, DEFAULT_HOST), (Release::V4_2_1, "first")] {
-            let registered = registration_config(&config, &release.rules(), Uuid::ZERO);
-            assert_eq!(registered.endpoints[0].host, host, "{release}");
+            let registration = registration_config(&config, &release.rules(), Uuid::ZERO);
+            assert_eq!(registration.endpoints[0].host, host, "{release}");
         }
     }
 }

@@ -81,7 +81,7 @@ impl Node {
             Some(controller) if mutant!(self.rules, FeaturesToldEarly) => metadata
                 .features
                 .uncommitted_features(controller.image().features()),
-            _ => metadata.features.reported(&self.rules),
+            _ => metadata.features.for_clients(&self.rules),
         }
     }
 
@@ -133,7 +133,7 @@ impl Node {
     pub fn checkpoints(&self) -> (u64, &[String]) {
         let metadata = self.listeners.metadata.as_ref();
         metadata.map_or((0, &[]), |metadata| {
-            (metadata.snapshots.written(), metadata.snapshots.faults())
+            (metadata.snapshots.written, &metadata.snapshots.faults[..])
         })
     }
 
@@ -161,7 +161,7 @@ impl Node {
         crate::NodeView::Model(self).waits_to_join()
     }
 
-    /// Adds the state of the process to a digest. It contains enough to notice that two runs differ, and is cheap
+    /// Adds the state of the process to a digest. The digest detects diverging runs, and is cheap
     /// enough for every event.
     pub fn digest(&self, digest: &mut Digest) {
         self.digest_stable_state(digest);

@@ -1,17 +1,16 @@
 //! Differences between releases in the requests about ACLs, credentials, quotas and new partitions.
 
-use std::ops::RangeInclusive;
-
 use records::feature::Line;
 
-use crate::rule::in_force;
-use crate::{Release, rpc};
+use crate::Release;
+pub use crate::rpc::controller_api_versions;
+use crate::rule::value_at;
 
 /// How a release creates partitions and ACLs, and deletes ACLs (`metadata/…/controller/AclControlManager.java` and
 /// `ReplicationControlManager.java` of each branch).
 #[expect(
     clippy::struct_excessive_bools,
-    reason = "each is an independent change of Kafka"
+    reason = "each flag reflects an independent change in Kafka"
 )]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -26,9 +25,9 @@ pub struct AdminRules {
     pub inserts_before_replay: bool,
     /// Whether a deletion of more ACLs than fit into a batch is refused. If not, the controller resigns (KAFKA-19411).
     pub refuses_large_deletion: bool,
-    /// Whether `CreateTopics` counts its partitions before it places them.
+    /// Whether `CreateTopics` limits the number of new partitions before assigning replicas.
     pub limits_new_topics: bool,
-    /// Whether `CreatePartitions` also counts them first, as in 4.3.2 and 4.4.0.
+    /// Whether `CreatePartitions` limits the number of new partitions too, as in 4.3.2 and 4.4.0.
     pub limits_new_partitions: bool,
     /// Whether a random id avoids all dashes, not only a leading dash (`clients/…/common/Uuid.java`).
     pub ids_have_no_dash: bool,
@@ -39,7 +38,7 @@ impl AdminRules {
     pub fn of(release: Release) -> Self {
         let (release, line) = (release.base(), release.rule_set().line());
         AdminRules {
-            highest_operation: in_force(line, 14, &[(Line::V4_1, 15)]),
+            highest_operation: value_at(line, 14, &[(Line::V4_1, 15)]),
             checks_principal: release >= Release::V3_9_1,
             checks_host: line >= Line::V4_4,
             inserts_before_replay: line < Line::V4_1,
@@ -49,21 +48,4 @@ impl AdminRules {
             ids_have_no_dash: line >= Line::V4_4,
         }
     }
-}
-
-/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC.
-///
-/// Source: `validVersions` in `clients/src/main/resources/common/message` of each branch.
-pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
-    Some(match api_key {
-        // CreateAcls, DeleteAcls
-        30 | 31 => in_force(line, 0, &[(Line::V4_0, 1)])..=3,
-        // CreatePartitions
-        37 => 0..=3,
-        // AlterClientQuotas
-        49 => 0..=1,
-        // AlterUserScramCredentials
-        51 => 0..=0,
-        _ => return rpc::controller_api_versions(line, api_key),
-    })
 }

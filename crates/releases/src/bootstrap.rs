@@ -1,4 +1,5 @@
-//! The source of a node's bootstrap records.
+//! Rules for the source of a node's bootstrap records: the legacy file (`bootstrap.checkpoint`) or the zero checkpoint (the
+//! snapshot at offset 0).
 
 use crate::rule::{behaviours, rules};
 
@@ -28,9 +29,9 @@ behaviours! {
     }
     /// How the controller uses the metadata records of the zero checkpoint.
     ZeroCheckpointUse {
-        /// It replays them as committed state, like the records of any snapshot. It writes none of them to the log.
+        /// The controller replays them as committed state, like the records of any snapshot. It writes none of them to the log.
         CommittedState,
-        /// It ignores them, and closes the snapshot without reading it.
+        /// The controller ignores them, and closes the snapshot without reading it.
         Discarded,
         /// If there is at least one, they replace the bootstrap records that were read at the start.
         ReplacesSource,
@@ -38,7 +39,7 @@ behaviours! {
         /// some, the controller writes a warning.
         IsBootstrap,
     }
-    /// What happens in state 4 of KIP-1170.
+    /// Which file is used if both have bootstrap records (state 4 of KIP-1170).
     BothFiles {
         /// The zero checkpoint wins, unless `bootstrap.zero_checkpoint` discards it, as in 4.3.
         ZeroCheckpoint,
@@ -60,11 +61,11 @@ behaviours! {
     }
     /// What a controller does if neither its log nor a file has bootstrap records.
     MissingFile {
-        /// It bootstraps with the records of `bootstrap.default_source`.
+        /// The controller bootstraps with the records of `bootstrap.default_source`.
         Default,
-        /// It starts and votes, but exits when it has won an election and would have to bootstrap.
+        /// The controller starts and votes, but exits when it has won an election and would have to bootstrap.
         RefusedAtActivation,
-        /// It refuses to start with an empty log. If its log has records, but no complete bootstrap, it exits at its activation.
+        /// The controller refuses to start with an empty log. If its log has records, but no complete bootstrap, it exits at its activation.
         RefusedAtStart,
     }
 }

@@ -13,18 +13,18 @@ pub struct RuleChange {
 }
 
 impl RuleChange {
-    /// Its text, which [`crate::Rules::with`] and [`crate::Rules::without`] accept like the id of a known bug.
+    /// The displayed text of the change, which [`crate::Rules::with`] and [`crate::Rules::without`] accept like the id of a known bug.
     pub fn id(self) -> &'static str {
-        static IDS: crate::interned::Interned<String> = crate::interned::Interned::new();
-        IDS.get(self.to_string())
+        static IDS: crate::interner::Interner<String> = crate::interner::Interner::new();
+        IDS.intern(self.to_string())
     }
 
-    /// Whether it changes the rule `component.name`.
-    pub(crate) fn is_of(self, field: &str) -> bool {
+    /// Whether the change overrides `field`, a rule name of the form `component.name`.
+    pub(crate) fn targets(self, field: &str) -> bool {
         field.split_once('.') == Some((self.room, self.name))
     }
 
-    pub(crate) fn is_of_same_rule(self, other: RuleChange) -> bool {
+    pub(crate) fn targets_same_rule(self, other: RuleChange) -> bool {
         (self.room, self.name) == (other.room, other.name)
     }
 }

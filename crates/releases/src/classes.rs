@@ -1,4 +1,4 @@
-//! Kafka's own plug-in classes, release by release.
+//! Lists the plug-in classes that ship with each Kafka release.
 //!
 //! `data/classes.tsv` was read from the jars of the releases (`oracle/kafka-oracle classes`).
 
@@ -61,7 +61,7 @@ pub fn replacement(class: &str) -> Option<&'static str> {
     pairs.find_map(|(removed, successor)| (*removed == class).then_some(*successor))
 }
 
-/// The first release that lacks `class` after an earlier release had it; `None` unless that is `release` or older.
+/// The release that removed `class`; `None` if no simulated release up to `release` removed it.
 pub fn removed_in(class: &str, release: Release) -> Option<Release> {
     let last = releases_with(class)?.last()?;
     let next = Release::ALL.into_iter().find(|next| next > last);

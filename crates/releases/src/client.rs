@@ -2,10 +2,11 @@
 
 use records::feature::Line;
 
-use crate::rule::in_force;
+use crate::rule::value_at;
 
 /// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ClientFormats"]
 pub struct ClientForms {
     /// The highest error code that the line knows (`clients/…/common/protocol/Errors.java`).
     pub highest_error_code: i16,
@@ -37,7 +38,7 @@ pub enum FixedReplicationFactor {
     Known,
 }
 
-/// The text format of Kafka's objects.
+/// The `toString` format of the controller's reply objects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplyText {
     /// `Name(field=value)`, for a class.
@@ -48,6 +49,7 @@ pub enum ReplyText {
 
 /// The column separator of `kafka-features describe`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME FeatureTableFormat"]
 pub enum FeatureTableForm {
     Tabs,
     /// Spaces that align the columns.
@@ -58,7 +60,7 @@ impl ClientForms {
     /// The formats of `line`.
     pub fn of(line: Line) -> ClientForms {
         ClientForms {
-            highest_error_code: in_force(
+            highest_error_code: value_at(
                 line,
                 119,
                 &[
@@ -69,18 +71,18 @@ impl ClientForms {
                     (Line::V4_4, 136),
                 ],
             ),
-            alter_partition_topics: in_force(
+            alter_partition_topics: value_at(
                 line,
                 TopicNaming::ByName,
                 &[(Line::V4_0, TopicNaming::ById)],
             ),
-            fixed_replication_factor: in_force(
+            fixed_replication_factor: value_at(
                 line,
                 FixedReplicationFactor::Unknown,
                 &[(Line::V4_1, FixedReplicationFactor::Known)],
             ),
-            broker_replies: in_force(line, ReplyText::Class, &[(Line::V4_2, ReplyText::Record)]),
-            feature_table: in_force(
+            broker_replies: value_at(line, ReplyText::Class, &[(Line::V4_2, ReplyText::Record)]),
+            feature_table: value_at(
                 line,
                 FeatureTableForm::Tabs,
                 &[(Line::V4_3, FeatureTableForm::Columns)],

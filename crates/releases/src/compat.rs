@@ -1,4 +1,4 @@
-//! Names of earlier releases.
+//! Aliases that keep code written for earlier kraftsim releases compiling.
 
 use crate::{KnownBug, Rules};
 

@@ -6,8 +6,8 @@ use crate::bootstrap::LegacyFileDeletion;
 use crate::storage::BootstrapFile;
 use crate::{RuleChange, RuleError, Rules};
 
-/// Each row has dependent behaviours, the alternatives of which they need one, and the reason.
-const NEEDS: &[(&str, &str, &str)] = &[
+/// Rows of `(dependents, prerequisites, reason)`. Each dependent behaviour requires one of the prerequisites.
+const DEPENDENCY_TABLE: &[(&str, &str, &str)] = &[
     (
         "config.quorum_addresses=StaticVoters",
         "raft.voter_records=Unsupported",
@@ -45,19 +45,21 @@ const NEEDS: &[(&str, &str, &str)] = &[
     ),
 ];
 
-/// A row of [`NEEDS`] with its names resolved.
+/// A row of [`DEPENDENCY_TABLE`] with its names resolved.
 struct Dependency {
     dependents: Vec<RuleChange>,
-    needed: Vec<RuleChange>,
+    prerequisites: Vec<RuleChange>,
     reason: &'static str,
 }
 
 static DEPENDENCIES: LazyLock<Vec<Dependency>> = LazyLock::new(|| {
-    let resolved = NEEDS.iter().map(|(dependents, needed, reason)| Dependency {
-        dependents: parse_changes(dependents),
-        needed: parse_changes(needed),
-        reason,
-    });
+    let resolved = DEPENDENCY_TABLE
+        .iter()
+        .map(|(dependents, prerequisites, reason)| Dependency {
+            dependents: parse_changes(dependents),
+            prerequisites: parse_changes(prerequisites),
+            reason,
+        });
     resolved.collect()
 });
 
@@ -72,10 +74,10 @@ fn parse_changes(text: &str) -> Vec<RuleChange> {
 impl RuleChange {
     /// Whether one of the two behaviours cannot run without the other.
     pub fn is_coupled_with(self, other: RuleChange) -> bool {
-        let needs = |dependent, needed| {
-            DEPENDENCIES
-                .iter()
-                .any(|row| row.dependents.contains(&dependent) && row.needed.contains(&needed))
+        let needs = |dependent, other| {
+            DEPENDENCIES.iter().any(|row| {
+                row.dependents.contains(&dependent) && row.prerequisites.contains(&other)
+            })
         };
         needs(self, other) || needs(other, self)
     }
@@ -87,23 +89,24 @@ impl Rules {
         let overrides = self.release.changes();
         for Dependency {
             dependents,
-            needed,
+            prerequisites,
             reason,
         } in DEPENDENCIES.iter()
         {
             let is_involved = |change: &&RuleChange| {
                 dependents
                     .iter()
-                    .chain(needed)
-                    .any(|other| other.is_of_same_rule(**change))
+                    .chain(prerequisites)
+                    .any(|other| other.targets_same_rule(**change))
             };
             if let Some(change) = overrides.iter().find(is_involved)
                 && let Some(unmet) = dependents
                     .iter()
                     .find(|dependent| dependent.is_in_force(self))
-                && !needed.iter().any(|choice| choice.is_in_force(self))
+                && !prerequisites.iter().any(|choice| choice.is_in_force(self))
             {
-                let mut choices: Vec<String> = needed.iter().map(ToString::to_string).collect();
+                let mut choices: Vec<String> =
+                    prerequisites.iter().map(ToString::to_string).collect();
                 choices.push(format!(
                     "another behaviour of {}.{}",
                     unmet.room, unmet.name
@@ -119,7 +122,7 @@ impl Rules {
         Ok(())
     }
 
-    /// Two rules say whether the storage tool deletes the legacy file. If only one was changed since `before`, this updates the other.
+    /// Keeps `storage.bootstrap_file` and `bootstrap.legacy_file_deletion` consistent after either has changed since `before`.
     pub fn align_deletion(&mut self, before: &Rules) {
         use BootstrapFile::{LegacyFile, ZeroCheckpoint, ZeroCheckpointAndLegacyDeleted};
         use LegacyFileDeletion::{Formatter, Nobody};

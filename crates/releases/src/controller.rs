@@ -46,10 +46,10 @@ behaviours! {
     }
     /// Whether an activation checks and reports the `ZooKeeper` migration.
     ZkMigration {
-        /// It does. `zookeeper.metadata.migration.enable` and the state record decide about refusals, log messages
+        /// The activation does. `zookeeper.metadata.migration.enable` and the state record decide about refusals, log messages
         /// and the pre-migration mode.
         Supported,
-        /// It does not: migrations do not exist any more.
+        /// The activation does not: migrations do not exist any more.
         Gone,
     }
     /// Whether an activation writes `min.insync.replicas` for the whole cluster.
@@ -61,9 +61,9 @@ behaviours! {
     }
     /// The effect of replaying a feature record for `kraft.version`.
     KRaftVersionFeatureRecord {
-        /// It stores the level, as for any other feature.
+        /// The controller stores the level, as for any other feature.
         Stored,
-        /// It ignores the record. Only control records change kraft.version.
+        /// The controller ignores the record. Only control records change kraft.version.
         Skipped,
     }
     /// How the active controller organizes its periodic work.

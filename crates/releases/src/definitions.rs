@@ -13,13 +13,12 @@ use crate::Release;
 #[derive(Debug)]
 pub struct Definitions {
     rows: Vec<Definition>,
-    /// The positions of the rows, sorted by the length of the key and then by the key. Most comparisons end with the
-    /// length.
+    /// Sorted `(key length, key, row index)` entries. The length comes first to avoid most string comparisons.
     by_key: Vec<(usize, &'static str, usize)>,
     required: Vec<usize>,
     relations: Vec<Relation>,
     /// The positions of the relations that contain a key on either side.
-    relations_of: BTreeMap<&'static str, Vec<usize>>,
+    relations_by_key: BTreeMap<&'static str, Vec<usize>>,
 }
 
 pub(crate) const DEFINITIONS: &str = include_str!("../data/definitions.tsv");
@@ -64,6 +63,7 @@ pub enum Default {
 
 /// The values that are accepted.
 #[derive(Clone, Debug, PartialEq)]
+#[deprecated = "RENAME Validator"]
 pub enum Valid {
     /// All values of the type.
     Any,
@@ -105,6 +105,7 @@ pub enum Valid {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Relation {
     pub left: &'static str,
+    /// The comparison operator.
     pub is: Comparison,
     /// A key, a number, or names separated by commas.
     pub right: &'static str,
@@ -124,6 +125,7 @@ pub enum Comparison {
 
 impl Comparison {
     /// The relation in words, such as `at least`.
+    #[deprecated = "RENAME description"]
     pub fn words(self) -> &'static str {
         match self {
             Comparison::AtLeast => "at least",
@@ -162,7 +164,7 @@ impl Definitions {
 
     /// The relations that must hold if one of `keys` is in the file, in the order in which Kafka checks them.
     pub fn relations<'k>(&self, keys: impl Iterator<Item = &'k str>) -> Vec<&Relation> {
-        let indexes = keys.filter_map(|key| self.relations_of.get(key));
+        let indexes = keys.filter_map(|key| self.relations_by_key.get(key));
         let indexes: BTreeSet<usize> = indexes.flatten().copied().collect();
         let relations = indexes.into_iter();
         relations.map(|index| &self.relations[index]).collect()
@@ -170,7 +172,7 @@ impl Definitions {
 
     fn parse(release: Release) -> Definitions {
         let rows: Vec<Definition> = rows(DEFINITIONS, release)
-            .map(|columns| definition(&columns))
+            .map(|columns| parse_definition(&columns))
             .collect();
         let by_key = rows.iter().enumerate();
         let by_key = by_key.map(|(index, row)| (row.key.len(), row.key, index));
@@ -184,10 +186,10 @@ impl Definitions {
                 is_known(relation.left) && (names || is_known(relation.right))
             })
             .collect();
-        let mut relations_of: BTreeMap<_, Vec<usize>> = BTreeMap::new();
+        let mut relations_by_key: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (index, relation) in relations.iter().enumerate() {
             for key in [relation.left, relation.right] {
-                relations_of.entry(key).or_default().push(index);
+                relations_by_key.entry(key).or_default().push(index);
             }
         }
         let is_required = |row: &Definition| row.default == Default::Required;
@@ -197,14 +199,15 @@ impl Definitions {
             rows,
             by_key,
             relations,
-            relations_of,
+            relations_by_key,
         }
     }
 }
 
 fn index_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
-    let found = by_key.binary_search_by_key(&(key.len(), key), |(length, key, _)| (*length, key));
-    found.ok().map(|at| by_key[at].2)
+    let position =
+        by_key.binary_search_by_key(&(key.len(), key), |(length, key, _)| (*length, key));
+    position.ok().map(|at| by_key[at].2)
 }
 
 /// The rows of a table that apply to `release`, without their last column. That column contains the releases:
@@ -216,9 +219,9 @@ pub(crate) fn rows(
     let release = release.published();
     let contains_release = move |range: &str| {
         let (since, until) = range.split_once("..").unwrap_or(("", ""));
-        let named = |name: &str| name.parse::<Release>().expect("a table names releases");
-        (since.is_empty() || named(since) <= release)
-            && (until.is_empty() || release <= named(until))
+        let parse_release = |name: &str| name.parse::<Release>().expect("a table names releases");
+        (since.is_empty() || parse_release(since) <= release)
+            && (until.is_empty() || release <= parse_release(until))
     };
     table.lines().skip(1).filter_map(move |line| {
         let (columns, range) = line.rsplit_once('\t').expect("a table has columns");
@@ -241,7 +244,7 @@ fn parse_relations(release: Release) -> impl Iterator<Item = Relation> {
     })
 }
 
-fn definition(columns: &[&'static str]) -> Definition {
+fn parse_definition(columns: &[&'static str]) -> Definition {
     let kind = match columns[1] {
         "BOOLEAN" => ValueKind::Boolean,
         "SHORT" => ValueKind::Short,
@@ -262,11 +265,11 @@ fn definition(columns: &[&'static str]) -> Definition {
             "(none)" => Default::Absent,
             value => Default::Value(value),
         },
-        valid: valid(kind, columns[3]),
+        valid: parse_validator(kind, columns[3]),
     }
 }
 
-fn valid(kind: ValueKind, text: &'static str) -> Valid {
+fn parse_validator(kind: ValueKind, text: &'static str) -> Valid {
     let words = |list: &'static str| list.split(',').filter(|word| !word.is_empty()).collect();
     match text {
         "-" | "nonnull" => return Valid::Any,
@@ -284,12 +287,12 @@ fn valid(kind: ValueKind, text: &'static str) -> Valid {
             words: words(list),
             needs_item: distinct.contains("nonempty"),
         },
-        None => range(kind, text),
+        None => parse_range(kind, text),
     }
 }
 
 /// Reads `MIN..MAX` or `MIN..MAX,ALSO`. A missing bound means that there is no limit.
-fn range(kind: ValueKind, text: &str) -> Valid {
+fn parse_range(kind: ValueKind, text: &str) -> Valid {
     let (range, also) = text.split_once(',').unwrap_or((text, ""));
     let (min, max) = range.split_once("..").expect("a range has two bounds");
     if kind == ValueKind::Double {

@@ -36,6 +36,7 @@ pub fn known_keys() -> impl Iterator<Item = &'static str> {
 /// Splits a key that applies only to one listener, or to one SASL mechanism of a listener, into its prefix and the
 /// actual key: `listener.name.NAME.[MECHANISM.]KEY` (`4.4:core/…/server/DynamicBrokerConfig.scala`,
 /// `ListenerConfigRegex`).
+#[deprecated = "RENAME split_listener_prefix"]
 pub fn of_listener(key: &str) -> (&str, &str) {
     let rest = key.strip_prefix("listener.name.");
     let Some((_, rest)) = rest.and_then(|rest| rest.split_once('.')) else {
@@ -80,6 +81,7 @@ pub fn may_be_secret(key: &str) -> bool {
 /// Whether a key of a properties file may be printed. If a multi-line password lacks a backslash, its next line is read as a key, so
 /// an unknown key is shown only if it looks like a key, and if the file has no secret.
 #[doc(hidden)]
+#[deprecated = "RENAME may_print_key"]
 pub fn may_name(key: &str, file_has_secret: bool) -> bool {
     let is_key_char =
         |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
@@ -97,7 +99,7 @@ pub fn removed_in(key: &str, release: Release) -> Option<Release> {
         .find(|next| last < *next && *next <= release)
 }
 
-/// What to set instead of a removed key (`4.4:docs/getting-started/upgrade.md`).
+/// The setting that replaces a removed key (`4.4:docs/getting-started/upgrade.md`).
 pub fn replacement(key: &str) -> Option<&'static str> {
     Some(match key {
         "auto.include.jmx.reporter" => "metric.reporters",

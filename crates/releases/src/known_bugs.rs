@@ -27,6 +27,7 @@ pub const KNOWN_BUGS: &[KnownBug] = &{
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.text())]
 pub struct UnknownBug {
+    /// The name that the user entered.
     pub given: String,
     /// The known bug with the most similar name.
     pub nearest: &'static str,
@@ -66,49 +67,49 @@ impl UnknownBug {
     }
 }
 
-/// Bugs that only delay something.
-const DELAYS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
+const DELAY_ONLY_BUGS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 
-/// Bugs that need faults that random runs do not inject (they are outside the fault contract).
-const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
+/// Bugs that need faults that random runs do not inject (they are outside the fault model).
+const OUTSIDE_FAULT_MODEL: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
 
 /// Bugs that only the pedantic checks report.
-const PEDANTIC: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
+const PEDANTIC_BUGS: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
 impl KnownBug {
-    /// Whether the bug fails only a run that declares `pedantic`. Other searches keep it, so that seeds reproduce their runs.
+    /// Whether the bug fails only a run that declares `pedantic`. Other searches leave the bug active, so that seeds reproduce their runs.
     pub fn is_pedantic(&self) -> bool {
-        PEDANTIC.contains(&self.id)
+        PEDANTIC_BUGS.contains(&self.id)
     }
 
-    /// Whether the bug affects only runs that violate the fault contract. Searches do not try removing such a bug: its fix
+    /// Whether the bug affects only runs that exceed the fault model. Searches do not try removing such a bug: its fix
     /// changes the timing of many runs, so a failure would mostly disappear by chance.
+    #[deprecated = "RENAME is_outside_fault_model"]
     pub fn is_outside_the_contract(&self) -> bool {
-        OUTSIDE_THE_CONTRACT.contains(&self.id)
+        OUTSIDE_FAULT_MODEL.contains(&self.id)
     }
 
     /// Whether the bug only delays something. Without it, every later event happens at another time. If a run then ends
     /// differently, this does not show that the bug was the cause.
     pub fn only_delays(&self) -> bool {
-        DELAYS.contains(&self.id)
+        DELAY_ONLY_BUGS.contains(&self.id)
     }
 
     /// Finds a known bug by its name. `kafka-20839` and `20839` are also accepted.
-    pub fn named(given: &str) -> Result<&'static KnownBug, UnknownBug> {
-        let wanted = given.to_ascii_uppercase();
-        let found = KNOWN_BUGS
+    pub fn named(name: &str) -> Result<&'static KnownBug, UnknownBug> {
+        let id = name.to_ascii_uppercase();
+        let bug = KNOWN_BUGS
             .iter()
-            .find(|bug| bug.id == wanted || bug.id.strip_prefix("KAFKA-") == Some(&wanted));
-        found.ok_or_else(|| UnknownBug {
-            given: given.to_owned(),
-            nearest: crate::release::nearest(&wanted, KNOWN_BUGS.iter().map(|bug| bug.id)),
+            .find(|bug| bug.id == id || bug.id.strip_prefix("KAFKA-") == Some(&id));
+        bug.ok_or_else(|| UnknownBug {
+            given: name.to_owned(),
+            nearest: crate::release::nearest(&id, KNOWN_BUGS.iter().map(|bug| bug.id)),
         })
     }
 
     /// Whether a release itself has the bug.
     pub fn is_in(&self, release: Release) -> bool {
         let replaces = |change: &RuleChange| {
-            change.is_of(self.field) && !change.is_in_force(&release.base().rules())
+            change.targets(self.field) && !change.is_in_force(&release.base().rules())
         };
         self.affects.contains(&release.base()) && !release.changes().iter().any(replaces)
     }
@@ -135,12 +136,12 @@ impl Rules {
             .filter(|bug| bug.is_in(release))
             .map(|bug| (bug.id, bug))
             .collect();
-        Self::plain(release, release.rule_set()).with_bugs(bugs)
+        Self::without_bugs(release).with_bugs(bugs)
     }
 
     /// The rules of the same release with its patches and these known bugs. A known bug overrules a patch.
     fn with_bugs(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
-        let mut rules = self.rebuilt(active_bugs);
+        let mut rules = self.rebuild_with_bugs(active_bugs);
         for patch in PATCHES
             .iter()
             .filter(|patch| patch.release == self.release.base())
@@ -154,10 +155,10 @@ impl Rules {
     }
 
     /// Enables or suspends a rule change. Suspending keeps the name of the release, so that runs can be compared.
-    fn with_change(&self, change: RuleChange, is_on: bool) -> Self {
+    fn with_change(&self, change: RuleChange, is_enabled: bool) -> Self {
         let mut rules = self.clone();
         rules.suspended.retain(|suspended| *suspended != change);
-        if is_on {
+        if is_enabled {
             rules.release = rules.release.with_rule(change);
         } else if rules.release.changes().contains(&change) {
             rules.suspended.push(change);
@@ -165,19 +166,19 @@ impl Rules {
             return rules;
         }
         let (release, mut active_bugs) = (rules.release, self.active_bugs.clone());
-        if is_on {
-            active_bugs.retain(|_, bug| !change.is_of(bug.field) || bug.is_in(release));
+        if is_enabled {
+            active_bugs.retain(|_, bug| !change.targets(bug.field) || bug.is_in(release));
         } else {
             let restored = KNOWN_BUGS
                 .iter()
-                .filter(|bug| change.is_of(bug.field) && bug.is_in(release.base()));
+                .filter(|bug| change.targets(bug.field) && bug.is_in(release.base()));
             active_bugs.extend(restored.map(|bug| (bug.id, bug)));
         }
         rules.with_bugs(active_bugs)
     }
 
     /// The same rules with an additional known bug, mutant or [`RuleChange`]. If it is already active, nothing changes.
-    /// The name of a custom release adds its changes, but only to the rules of its base.
+    /// If `bug` names a custom release with the same base release, all of its rule changes are added.
     pub fn with(&self, bug: &str) -> Result<Self, UnknownBug> {
         if let Ok(change) = bug.parse() {
             return Ok(self.with_change(change, true));
@@ -223,16 +224,16 @@ impl Rules {
     }
 
     /// The id of a known bug, a mutant or a change that [`Self::with`] accepts.
-    pub fn known_bug(given: &str) -> Result<&'static str, UnknownBug> {
-        if let Ok(change) = given.parse::<RuleChange>() {
+    pub fn known_bug(name: &str) -> Result<&'static str, UnknownBug> {
+        if let Ok(change) = name.parse::<RuleChange>() {
             return Ok(change.id());
         }
-        if let Some(custom) = parse_custom(given) {
+        if let Some(custom) = parse_custom(name) {
             return Ok(custom.name());
         }
-        match Mutant::named(given) {
+        match Mutant::named(name) {
             Some(mutant) => Ok(mutant.name()),
-            None => KnownBug::named(given).map(|bug| bug.id),
+            None => KnownBug::named(name).map(|bug| bug.id),
         }
     }
 }

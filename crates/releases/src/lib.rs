@@ -4,7 +4,7 @@
 //! at one place. A [`KnownBug`] sets one field to its buggy behaviour, in the releases that have
 //! the bug and in those to which it is added. No other crate compares releases.
 //!
-//! This crate does not know logs, disks, messages or time, and does not carry out any rule.
+//! This crate only describes the rules. Other crates implement them.
 //!
 //! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
 //! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
@@ -37,7 +37,7 @@ pub mod controller;
 pub mod definitions;
 mod early_bugs;
 mod found_bugs;
-mod interned;
+mod interner;
 pub mod keys;
 pub mod known_bugs;
 pub mod listener;

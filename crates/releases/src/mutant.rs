@@ -17,6 +17,7 @@ macro_rules! mutant {
 
 /// The category of a mutant. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME MutantCategory"]
 pub enum Damage {
     /// The state in memory differs from the state on disk.
     Memory,
@@ -77,7 +78,7 @@ impl Damage {
 }
 
 macro_rules! mutants {
-    ($($damage:ident { $($variant:ident $name:literal in $place:literal: $summary:literal;)* })*) => {
+    ($($category:ident { $($variant:ident $name:literal in $file:literal: $summary:literal;)* })*) => {
         /// A bug that Kafka never had, injected to test the invariants.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Mutant {
@@ -85,7 +86,7 @@ macro_rules! mutants {
         }
 
         impl Mutant {
-            /// All mutants, grouped by their damage.
+            /// All mutants, grouped by category.
             pub const ALL: &[Mutant] = &[$($(Mutant::$variant,)*)*];
 
             /// The name for `--with`.
@@ -98,7 +99,7 @@ macro_rules! mutants {
             /// The file with the bug, relative to `crates`.
             pub fn place(self) -> &'static str {
                 match self {
-                    $($(Mutant::$variant => $place,)*)*
+                    $($(Mutant::$variant => $file,)*)*
                 }
             }
 
@@ -109,10 +110,10 @@ macro_rules! mutants {
                 }
             }
 
-            /// What the mutant damages, for the tables of the page.
+            /// The category of the mutant.
             pub fn damage(self) -> Damage {
                 match self {
-                    $($(Mutant::$variant => Damage::$damage,)*)*
+                    $($(Mutant::$variant => Damage::$category,)*)*
                 }
             }
         }
@@ -350,9 +351,9 @@ impl Mutant {
     }
 
     /// Finds a mutant by its name. Without the feature `mutants` it finds none, so that a run cannot silently omit the bug.
-    pub fn named(given: &str) -> Option<Mutant> {
+    pub fn named(name: &str) -> Option<Mutant> {
         let mut all = Mutant::ALL.iter().copied();
-        all.find(|mutant| ENABLED && mutant.name().eq_ignore_ascii_case(given))
+        all.find(|mutant| ENABLED && mutant.name().eq_ignore_ascii_case(name))
     }
 }
 
@@ -377,18 +378,18 @@ mod tests {
         for mutant in Mutant::ALL {
             let rules = Release::V4_4_0.rules();
             assert!(!rules.has(*mutant));
-            let with = rules.with(mutant.name()).unwrap();
-            assert!(with.has(*mutant));
-            assert!(with.without("KAFKA-20839").unwrap().has(*mutant));
-            assert!(!with.without(mutant.name()).unwrap().has(*mutant));
+            let mutated = rules.with(mutant.name()).unwrap();
+            assert!(mutated.has(*mutant));
+            assert!(mutated.without("KAFKA-20839").unwrap().has(*mutant));
+            assert!(!mutated.without(mutant.name()).unwrap().has(*mutant));
         }
     }
 
     #[test]
     fn every_category_has_a_mutant() {
         for damage in Damage::ALL {
-            let found = Mutant::ALL.iter().any(|mutant| mutant.damage() == damage);
-            assert!(found, "{damage:?}");
+            let has_mutant = Mutant::ALL.iter().any(|mutant| mutant.damage() == damage);
+            assert!(has_mutant, "{damage:?}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Reads the names of releases and of rule changes, and checks that the model can run what they name.
+//! Parses release names and rule changes, and rejects combinations of rules that the model cannot run.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 
 use crate::{Release, RuleChange, RuleRow, Rules, UnknownRelease, nearest};
 
-/// Why some rules cannot be used.
+/// An invalid rule change. The `given` fields hold the user's input.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RuleError {
@@ -29,10 +29,9 @@ pub enum RuleError {
     },
     #[error("{0} and {1} contradict each other: keep one of them")]
     Twice(RuleChange, RuleChange),
-    /// One of `choices` must be in force too.
+    /// The change also requires one of `choices`.
     #[error(
-        "{change} cannot run on {base}, because {reason}: {}",
-        alternatives(choices)
+        "{change} cannot run on {base}, because {reason}: choose {}", choices.join(" or ")
     )]
     Conflict {
         change: RuleChange,
@@ -42,11 +41,7 @@ pub enum RuleError {
     },
 }
 
-fn alternatives(choices: &[String]) -> String {
-    format!("choose {}", choices.join(" or "))
-}
-
-/// Names match in any case, and with `-`, `_` or nothing between their words.
+/// Converts a name to lower case and removes `-` and `_`, for lenient matching.
 fn normalized(name: &str) -> String {
     name.trim().replace(['-', '_'], "").to_ascii_lowercase()
 }
@@ -106,15 +101,15 @@ impl RuleChange {
                     .collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }
-            Some(several) => {
-                let choices = several.iter().map(RuleRow::full_name).collect();
+            Some(candidates) => {
+                let choices = candidates.iter().map(RuleRow::full_name).collect();
                 return Err(RuleError::AmbiguousRule { given, choices });
             }
         };
         let names = || row.behaviours.iter().map(|behaviour| behaviour.name);
-        let wanted = normalized(behaviour);
-        let found = names().find(|name| name.eq_ignore_ascii_case(&wanted));
-        let behaviour = found.ok_or_else(|| RuleError::UnknownBehaviour {
+        let normalized_name = normalized(behaviour);
+        let matching_name = names().find(|name| name.eq_ignore_ascii_case(&normalized_name));
+        let behaviour = matching_name.ok_or_else(|| RuleError::UnknownBehaviour {
             rule: row.full_name(),
             given: behaviour.to_owned(),
             choices: names().collect(),
@@ -147,9 +142,9 @@ impl Release {
     /// ```
     /// use releases::Release;
     ///
-    /// let own = Release::V4_4_0.with_rules(&["both_files=LegacyFile".parse()?])?;
-    /// assert_eq!(own.name(), "4.4.0+bootstrap.both_files=LegacyFile");
-    /// assert_eq!(own.name().parse(), Ok(own));
+    /// let custom = Release::V4_4_0.with_rules(&["both_files=LegacyFile".parse()?])?;
+    /// assert_eq!(custom.name(), "4.4.0+bootstrap.both_files=LegacyFile");
+    /// assert_eq!(custom.name().parse(), Ok(custom));
     /// # Ok::<(), releases::RuleError>(())
     /// ```
     ///
@@ -159,7 +154,7 @@ impl Release {
     pub fn with_rules(self, changes: &[RuleChange]) -> Result<Release, RuleError> {
         for (index, change) in changes.iter().enumerate() {
             let contradicts =
-                |other: &&RuleChange| other.is_of_same_rule(*change) && *other != change;
+                |other: &&RuleChange| other.targets_same_rule(*change) && *other != change;
             if let Some(other) = changes[..index].iter().find(contradicts) {
                 return Err(RuleError::Twice(*other, *change));
             }
@@ -189,6 +184,7 @@ impl FromStr for Release {
 
 impl UnknownRelease {
     /// The error in the rule changes, if the name has the form `RELEASE+…` with a known release.
+    #[deprecated = "RENAME rule_error"]
     pub fn of_rules(&self) -> Option<RuleError> {
         parse(&self.given)?.err()
     }
@@ -270,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_replaces_the_known_bug_of_its_base_and_yields_to_an_injected_one() {
+    fn a_rule_change_overrides_built_in_bugs_but_not_injected_bugs() {
         let custom: Release = "3.9.2+empty-log-test=metadata-version-unknown"
             .parse()
             .unwrap();

@@ -5,17 +5,17 @@ use crate::rule::{behaviours, rules};
 behaviours! {
     /// Whether a replica asks for pre-votes before it becomes a candidate.
     PreVote {
-        /// It immediately becomes a candidate.
+        /// The replica immediately becomes a candidate.
         Absent,
-        /// It becomes prospective, and asks for pre-votes (KIP-996).
+        /// The replica becomes prospective, and asks for pre-votes (KIP-996).
         Asked,
     }
     /// How the only voter of a quorum becomes leader.
     SingleVoterStart {
-        /// It becomes a candidate at its start, in any previous role, and leader through its own vote. If its
+        /// The voter becomes a candidate at its start, in any previous role, and leader through its own vote. If its
         /// previous role was candidate, it is already leader at this point, which causes an error.
         CandidateAtStart,
-        /// It becomes leader before its first poll, through its own pre-vote and vote. If its previous role was
+        /// The voter becomes leader before its first poll, through its own pre-vote and vote. If its previous role was
         /// candidate, its vote alone is enough.
         LeaderDuringInitialize,
     }
@@ -102,7 +102,7 @@ behaviours! {
         /// After a rejection, it waits for a backoff time and then asks for pre-votes. After a timeout, it
         /// immediately asks for pre-votes.
         BacksOffAfterRejection,
-        /// It waits for the end of its election timeout, and then asks for pre-votes.
+        /// The candidate waits for the end of its election timeout, and then asks for pre-votes.
         WaitsForTimeout,
     }
     /// The backoff time of a candidate after a lost election.
@@ -132,9 +132,9 @@ behaviours! {
     }
     /// Whether a leader that is not a voter any more counts itself for the majority.
     LeaderOutsideVoters {
-        /// It does not count itself.
+        /// The leader does not count itself.
         NotCounted,
-        /// It counts itself; this is a bug.
+        /// The leader counts itself; this is a bug.
         Counted,
     }
     /// Whether a replica still remembers its vote in an epoch when it knows the leader of the epoch.
@@ -155,7 +155,7 @@ behaviours! {
     AfterResignation {
         /// A voter becomes a candidate. An observer becomes unattached in the next epoch.
         VoterBecomesCandidate,
-        /// It becomes unattached in the next epoch.
+        /// The replica becomes unattached in the next epoch.
         BecomesUnattached,
     }
     /// When a voter sends its endpoints and its kraft.version range to the leader.
@@ -198,9 +198,9 @@ behaviours! {
     }
     /// What an observer does if it received nothing from the leader during a fetch timeout.
     ObserverFetchTimeout {
-        /// It asks only the bootstrap servers.
+        /// The observer asks only the bootstrap servers.
         AsksBootstrapServers,
-        /// It continues to fetch from the leader, or from the bootstrap servers while the leader does not respond.
+        /// The observer continues to fetch from the leader, or from the bootstrap servers while the leader does not respond.
         NoChange,
     }
     /// Whether a follower that is a voter wakes up at the end of the period for voter updates.
@@ -234,7 +234,7 @@ behaviours! {
     }
     /// What a replica does with the control records for kraft.version and for voter sets (KIP-853).
     VoterRecords {
-        /// It takes its voters from them.
+        /// The replica takes its voters from them.
         Followed,
         /// The process exits. Kafka 3.7 cannot read them. Kafka 3.8 reads them, but its RPCs lack the directory ids
         /// for such a quorum; kraftsim does not model what follows from this.
@@ -259,21 +259,21 @@ behaviours! {
     }
     /// What a replica does if a request or a response names a candidate or a leader that is not among its voters.
     UnknownVoter {
-        /// It responds to a request with `INCONSISTENT_VOTER_SET`, as an observer always does. If a response names such a
+        /// The replica responds to a request with `INCONSISTENT_VOTER_SET`, as an observer always does. If a response names such a
         /// leader, the process exits.
         Inconsistent,
-        /// It can vote for such a candidate. It takes only the epoch of such a leader.
+        /// The replica can vote for such a candidate. It takes only the epoch of such a leader.
         LeaderIgnored,
-        /// It can vote for such a candidate, and follows such a leader at the address in the message.
+        /// The replica can vote for such a candidate, and follows such a leader at the address in the message.
         Accepted,
     }
     /// How `quorum-state` is checked at the start.
     StoredElection {
-        /// Its voters must be those of the configuration, and its version must be 0. A file that is not JSON is deleted.
+        /// The file's voters must be those of the configuration, and its version must be 0. A file that is not JSON is deleted.
         SameVoters,
-        /// Its leader must be a voter.
+        /// The file's leader must be a voter.
         LeaderIsVoter,
-        /// It only has to be readable.
+        /// The file only has to be readable.
         Readable,
     }
     /// When a leader appends its batches, and how many may wait.
@@ -299,16 +299,16 @@ behaviours! {
     }
     /// How long a follower waits if a resigned leader does not name it as a successor.
     UnnamedSuccessor {
-        /// It does not wait.
+        /// The follower does not wait.
         StandsAtOnce,
         /// For the maximum backoff time.
         WaitsLongest,
     }
     /// Whether a leader offers the zero checkpoint to a replica with an empty log.
     ZeroCheckpointOffer {
-        /// It does, like any other snapshot. A replica that has this snapshot then never fetches a record.
+        /// The leader does, like any other snapshot. A replica that has this snapshot then never fetches a record.
         Offered,
-        /// It does not.
+        /// The leader does not.
         Withheld,
     }
     /// What happens if the connection of a `FETCH_SNAPSHOT` request fails.

@@ -57,7 +57,7 @@ impl RuleSet {
         }
     }
 
-    /// `3.9`, …, `kip-1170`.
+    /// The name of the rule set, such as `3.9` or `kip-1170`.
     pub fn name(self) -> &'static str {
         match self {
             RuleSet::V3_7 => "3.7",
@@ -79,59 +79,73 @@ impl fmt::Display for RuleSet {
     }
 }
 
-/// A Kafka release, the drafts of KIP-1170, or one of these with other rules.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Release {
-    V3_7_2,
-    V3_8_1,
-    V3_9_0,
-    V3_9_1,
-    V3_9_2,
-    V4_0_0,
-    V4_0_1,
-    V4_0_2,
-    V4_1_0,
-    V4_1_1,
-    V4_1_2,
-    V4_2_0,
-    V4_2_1,
-    V4_2_2,
-    V4_3_0,
-    V4_3_1,
-    V4_3_2,
-    V4_4_0,
+/// Declares [`Release`] from the variant, name and rule set of each release, oldest first.
+macro_rules! releases {
+    ($($(#[$doc:meta])* $variant:ident = $name:literal in $rule_set:ident,)+) => {
+        /// A Kafka release, the drafts of KIP-1170, or a custom variant of either.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+        pub enum Release {
+            $($(#[$doc])* $variant,)+
+            /// A release with overridden rules or real jars: see [`Release::with_rules`].
+            Custom(&'static CustomRelease),
+        }
+
+        impl Release {
+            /// All releases, oldest first. KIP-1170 comes last.
+            pub const ALL: [Release; [$($name),+].len()] = [$(Release::$variant),+];
+
+            /// The name of the release, such as `3.9.1` or `kip-1170`.
+            pub fn name(self) -> &'static str {
+                match self {
+                    $(Release::$variant => $name,)+
+                    Release::Custom(custom) => &custom.name,
+                }
+            }
+
+            /// The rules of this release without its known bugs.
+            pub fn rule_set(self) -> RuleSet {
+                [$(RuleSet::$rule_set),+][self.index()]
+            }
+
+            /// The position of the base release in [`Self::ALL`].
+            pub(crate) const fn index(self) -> usize {
+                enum Index { $($variant),+ }
+                match self {
+                    $(Release::$variant => Index::$variant as usize,)+
+                    Release::Custom(custom) => custom.base.index(),
+                }
+            }
+        }
+    };
+}
+
+releases! {
+    V3_7_2 = "3.7.2" in V3_7,
+    V3_8_1 = "3.8.1" in V3_8,
+    V3_9_0 = "3.9.0" in V3_9,
+    V3_9_1 = "3.9.1" in V3_9,
+    V3_9_2 = "3.9.2" in V3_9,
+    V4_0_0 = "4.0.0" in V4_0,
+    V4_0_1 = "4.0.1" in V4_0,
+    V4_0_2 = "4.0.2" in V4_0,
+    V4_1_0 = "4.1.0" in V4_1,
+    V4_1_1 = "4.1.1" in V4_1,
+    V4_1_2 = "4.1.2" in V4_1,
+    V4_2_0 = "4.2.0" in V4_2,
+    V4_2_1 = "4.2.1" in V4_2,
+    V4_2_2 = "4.2.2" in V4_2,
+    V4_3_0 = "4.3.0" in V4_3,
+    V4_3_1 = "4.3.1" in V4_3,
+    V4_3_2 = "4.3.2" in V4_3,
+    V4_4_0 = "4.4.0" in V4_4,
     /// KIP-1170 as first drafted; never released.
-    Kip1170,
-    /// A release with overridden rules or real jars: see [`Release::with_rules`].
-    Custom(&'static CustomRelease),
+    Kip1170 = "kip-1170" in Kip1170,
 }
 
 impl Release {
-    /// All releases, oldest first. KIP-1170 comes last.
-    pub const ALL: [Release; 19] = [
-        Release::V3_7_2,
-        Release::V3_8_1,
-        Release::V3_9_0,
-        Release::V3_9_1,
-        Release::V3_9_2,
-        Release::V4_0_0,
-        Release::V4_0_1,
-        Release::V4_0_2,
-        Release::V4_1_0,
-        Release::V4_1_1,
-        Release::V4_1_2,
-        Release::V4_2_0,
-        Release::V4_2_1,
-        Release::V4_2_2,
-        Release::V4_3_0,
-        Release::V4_3_1,
-        Release::V4_3_2,
-        Release::V4_4_0,
-        Release::Kip1170,
-    ];
-
     /// The releases from which random upgrade paths are drawn by default. The list does not grow, because a seed must
     /// keep generating the same path.
+    #[deprecated = "RENAME DEFAULT_UPGRADE_POOL"]
     pub const DRAWN: [Release; 12] = [
         Release::V3_9_1,
         Release::V3_9_2,
@@ -147,61 +161,9 @@ impl Release {
         Release::V4_4_0,
     ];
 
-    /// `3.9.1`, …, `kip-1170`.
-    pub fn name(self) -> &'static str {
-        match self {
-            Release::V3_7_2 => "3.7.2",
-            Release::V3_8_1 => "3.8.1",
-            Release::V3_9_0 => "3.9.0",
-            Release::V3_9_1 => "3.9.1",
-            Release::V3_9_2 => "3.9.2",
-            Release::V4_0_0 => "4.0.0",
-            Release::V4_0_1 => "4.0.1",
-            Release::V4_0_2 => "4.0.2",
-            Release::V4_1_0 => "4.1.0",
-            Release::V4_1_1 => "4.1.1",
-            Release::V4_1_2 => "4.1.2",
-            Release::V4_2_0 => "4.2.0",
-            Release::V4_2_1 => "4.2.1",
-            Release::V4_2_2 => "4.2.2",
-            Release::V4_3_0 => "4.3.0",
-            Release::V4_3_1 => "4.3.1",
-            Release::V4_3_2 => "4.3.2",
-            Release::V4_4_0 => "4.4.0",
-            Release::Kip1170 => "kip-1170",
-            Release::Custom(custom) => &custom.name,
-        }
-    }
-
     /// The release in [`Self::ALL`] with exactly this name.
     pub(crate) fn built_in(name: &str) -> Option<Release> {
         Self::ALL.into_iter().find(|release| release.name() == name)
-    }
-
-    /// The position of its base in [`Self::ALL`].
-    pub(crate) const fn index(self) -> usize {
-        match self {
-            Release::V3_7_2 => 0,
-            Release::V3_8_1 => 1,
-            Release::V3_9_0 => 2,
-            Release::V3_9_1 => 3,
-            Release::V3_9_2 => 4,
-            Release::V4_0_0 => 5,
-            Release::V4_0_1 => 6,
-            Release::V4_0_2 => 7,
-            Release::V4_1_0 => 8,
-            Release::V4_1_1 => 9,
-            Release::V4_1_2 => 10,
-            Release::V4_2_0 => 11,
-            Release::V4_2_1 => 12,
-            Release::V4_2_2 => 13,
-            Release::V4_3_0 => 14,
-            Release::V4_3_1 => 15,
-            Release::V4_3_2 => 16,
-            Release::V4_4_0 => 17,
-            Release::Kip1170 => 18,
-            Release::Custom(custom) => custom.base.index(),
-        }
     }
 
     /// The name for use in a sentence, such as `Kafka 4.4.0`.
@@ -226,22 +188,6 @@ impl Release {
         match self.base() {
             Release::Kip1170 => Release::V4_4_0,
             published => published,
-        }
-    }
-
-    /// The rules of this release without its known bugs.
-    pub fn rule_set(self) -> RuleSet {
-        match self {
-            Release::V3_7_2 => RuleSet::V3_7,
-            Release::V3_8_1 => RuleSet::V3_8,
-            Release::V3_9_0 | Release::V3_9_1 | Release::V3_9_2 => RuleSet::V3_9,
-            Release::V4_0_0 | Release::V4_0_1 | Release::V4_0_2 => RuleSet::V4_0,
-            Release::V4_1_0 | Release::V4_1_1 | Release::V4_1_2 => RuleSet::V4_1,
-            Release::V4_2_0 | Release::V4_2_1 | Release::V4_2_2 => RuleSet::V4_2,
-            Release::V4_3_0 | Release::V4_3_1 | Release::V4_3_2 => RuleSet::V4_3,
-            Release::V4_4_0 => RuleSet::V4_4,
-            Release::Kip1170 => RuleSet::Kip1170,
-            Release::Custom(custom) => custom.base.rule_set(),
         }
     }
 }

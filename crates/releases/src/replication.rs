@@ -5,10 +5,10 @@ use crate::rule::{behaviours, rules};
 behaviours! {
     /// How the active controller finds expired sessions of brokers.
     SessionTracking {
-        /// It keeps a list of the unfenced brokers, sorted by their last heartbeat, and schedules a check for the end
+        /// The controller keeps a list of the unfenced brokers, sorted by their last heartbeat, and schedules a check for the end
         /// of the first session.
         UnfencedBrokers,
-        /// It stores the time of the last heartbeat for every broker and epoch, fenced or not, before the request is
+        /// The controller stores the time of the last heartbeat for every broker and epoch, fenced or not, before the request is
         /// queued. A periodic task checks for expired sessions eight times in every session timeout.
         HeartbeatTimes,
     }

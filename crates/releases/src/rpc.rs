@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use records::feature::Line;
 
 use crate::raft::RaftApiVersions;
-use crate::rule::in_force;
+use crate::rule::value_at;
 
 /// An API, with its version range for each variant of [`RaftApiVersions`]. Versions that a release marks as unstable
 /// are not included.
@@ -76,39 +76,27 @@ impl RaftApiVersions {
 
 /// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
-pub(crate) fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
-    let range = match api_key {
-        // CreateTopics
-        19 => in_force(line, Some((0, 7)), &[(Line::V4_0, Some((2, 7)))]),
-        // DeleteTopics
-        20 => in_force(line, Some((0, 6)), &[(Line::V4_0, Some((1, 6)))]),
-        // ElectLeaders
-        43 => Some((0, 2)),
-        // IncrementalAlterConfigs
-        44 => Some((0, 1)),
-        // AlterPartitionReassignments
-        45 => in_force(line, Some((0, 0)), &[(Line::V4_1, Some((0, 1)))]),
-        // AlterPartition
-        56 => in_force(line, Some((0, 3)), &[(Line::V4_0, Some((2, 3)))]),
-        // UpdateFeatures
-        57 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
-        // Envelope
-        58 => Some((0, 0)),
-        // DescribeCluster
-        60 => in_force(line, Some((0, 1)), &[(Line::V4_0, Some((0, 2)))]),
-        // BrokerRegistration
-        62 => in_force(line, Some((0, 3)), &[(Line::V3_9, Some((0, 4)))]),
-        // BrokerHeartbeat
-        63 => in_force(line, Some((0, 1)), &[(Line::V4_3, Some((0, 2)))]),
-        // UnregisterBroker
-        64 => Some((0, 0)),
-        // AllocateProducerIds
-        67 => Some((0, 0)),
-        // AssignReplicasToDirs
-        73 => Some((0, 0)),
-        // UnregisterController
-        94 => in_force(line, None, &[(Line::V4_4, Some((0, 0)))]),
-        _ => None,
-    };
-    range.map(|(min, max)| min..=max)
+pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
+    Some(match api_key {
+        19 => value_at(line, 0, &[(Line::V4_0, 2)])..=7, // CreateTopics
+        20 => value_at(line, 0, &[(Line::V4_0, 1)])..=6, // DeleteTopics
+        30 | 31 => value_at(line, 0, &[(Line::V4_0, 1)])..=3, // CreateAcls, DeleteAcls
+        37 => 0..=3,                                     // CreatePartitions
+        43 => 0..=2,                                     // ElectLeaders
+        44 => 0..=1,                                     // IncrementalAlterConfigs
+        45 => 0..=value_at(line, 0, &[(Line::V4_1, 1)]), // AlterPartitionReassignments
+        49 => 0..=1,                                     // AlterClientQuotas
+        51 => 0..=0,                                     // AlterUserScramCredentials
+        56 => value_at(line, 0, &[(Line::V4_0, 2)])..=3, // AlterPartition
+        57 => 0..=value_at(line, 1, &[(Line::V4_0, 2)]), // UpdateFeatures
+        58 => 0..=0,                                     // Envelope
+        60 => 0..=value_at(line, 1, &[(Line::V4_0, 2)]), // DescribeCluster
+        62 => 0..=value_at(line, 3, &[(Line::V3_9, 4)]), // BrokerRegistration
+        63 => 0..=value_at(line, 1, &[(Line::V4_3, 2)]), // BrokerHeartbeat
+        64 => 0..=0,                                     // UnregisterBroker
+        67 => 0..=0,                                     // AllocateProducerIds
+        73 => 0..=0,                                     // AssignReplicasToDirs
+        94 if line >= Line::V4_4 => 0..=0,               // UnregisterController
+        _ => return None,
+    })
 }

@@ -15,7 +15,7 @@ pub trait Behaviours: Copy + 'static {
     const ALL: &'static [Behaviour];
     /// The entry of [`Self::ALL`] for this value.
     fn behaviour(self) -> &'static Behaviour;
-    /// Another behaviour, if there is one. Consecutive values of `choice` cycle through the others.
+    /// Another behaviour, if there is one. Consecutive values of `choice` cycle through the other behaviours.
     #[must_use]
     fn other(self, choice: u64) -> Self;
 }
@@ -29,7 +29,7 @@ pub struct RuleRow {
     pub name: &'static str,
     /// The question that the rule answers.
     pub question: &'static str,
-    /// The place in Kafka's source.
+    /// The location in Kafka's source.
     pub source: &'static str,
     /// The behaviour that applies.
     pub behaviour: &'static Behaviour,
@@ -39,7 +39,7 @@ pub struct RuleRow {
 
 /// The value that applies at `release`: that of the last change up to this release, or else the oldest. Changes are
 /// in ascending order.
-pub(crate) fn in_force<R: Copy + PartialOrd, T: Copy>(
+pub(crate) fn value_at<R: Copy + PartialOrd, T: Copy>(
     release: R,
     oldest: T,
     changes: &[(R, T)],
@@ -99,7 +99,7 @@ macro_rules! rules {
             /// The rules of this component in a rule set, without any known bug.
             pub(crate) fn of(rule_set: $crate::RuleSet) -> Self {
                 $name { $(
-                    $field: $crate::rule::in_force(
+                    $field: $crate::rule::value_at(
                         rule_set,
                         $kind::$oldest,
                         &[$(($crate::RuleSet::$since, $kind::$newer)),*],
@@ -147,16 +147,16 @@ pub(crate) use rules;
 
 #[cfg(test)]
 mod tests {
-    use super::in_force;
+    use super::value_at;
     use crate::RuleSet;
 
     #[test]
     fn the_last_change_up_to_a_rule_set_is_in_force() {
         let changes = [(RuleSet::V4_0, 'b'), (RuleSet::V4_4, 'c')];
-        let found: String = RuleSet::ALL
+        let values: String = RuleSet::ALL
             .iter()
-            .map(|rule_set| in_force(*rule_set, 'a', &changes))
+            .map(|rule_set| value_at(*rule_set, 'a', &changes))
             .collect();
-        assert_eq!(found, "aaabbbbcc");
+        assert_eq!(values, "aaabbbbcc");
     }
 }

@@ -8,8 +8,7 @@ use records::feature::FeatureTable;
 pub use crate::compat::quirk::Quirk;
 use crate::{
     BootstrapRules, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant, Mutants,
-    RaftRules, Release, ReplicationRules, RuleChange, RuleRow, RuleSet, SafeguardRules,
-    StorageRules,
+    RaftRules, Release, ReplicationRules, RuleChange, RuleRow, SafeguardRules, StorageRules,
 };
 
 /// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
@@ -45,15 +44,12 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// The rules of a rule set without any known bug. They are labelled with `release`.
-    pub(crate) fn plain(release: Release, rule_set: RuleSet) -> Self {
+    /// The rules of the release's rule set, without any known bug or patch.
+    pub(crate) fn without_bugs(release: Release) -> Self {
+        let rule_set = release.rule_set();
         Rules {
             release,
-            features: if release.is_jars() {
-                release.features()
-            } else {
-                FeatureTable::of(rule_set.line())
-            },
+            features: release.features(),
             config: ConfigRules::of(rule_set),
             storage: StorageRules::of(rule_set),
             bootstrap: BootstrapRules::of(rule_set),
@@ -70,8 +66,11 @@ impl Rules {
         }
     }
 
-    pub(crate) fn rebuilt(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
-        let mut rules = Self::plain(self.release, self.release.rule_set());
+    pub(crate) fn rebuild_with_bugs(
+        &self,
+        active_bugs: BTreeMap<&'static str, &'static KnownBug>,
+    ) -> Self {
+        let mut rules = Self::without_bugs(self.release);
         for bug in active_bugs.values() {
             (bug.apply)(&mut rules);
         }
@@ -87,7 +86,7 @@ impl Rules {
         let mut changes = self.release.changes().to_vec();
         changes.retain(|change| {
             !self.suspended.contains(change)
-                && self.active_bugs().all(|bug| !change.is_of(bug.field))
+                && self.active_bugs().all(|bug| !change.targets(bug.field))
         });
         if changes.is_empty() {
             return;
@@ -145,7 +144,7 @@ pub struct KnownBug {
     pub field: &'static str,
     /// Description of the bug and of the events that lead to it.
     pub summary: &'static str,
-    /// The place in Kafka's source.
+    /// The location in Kafka's source.
     pub source: &'static str,
     /// A scenario in the repository that shows the bug, if there is one.
     pub scenario: Option<&'static str>,

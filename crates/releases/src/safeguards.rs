@@ -1,9 +1,9 @@
-//! Steps and checks that Kafka once lacked, or still lacks.
+//! Rules for safeguards: steps and checks whose absence is a known Kafka bug.
 
 use crate::rule::{behaviours, rules};
 
 behaviours! {
-    /// Whether a release does one of these steps.
+    /// Whether a release has a safeguard.
     Safeguard {
         /// Yes.
         Present,
@@ -13,7 +13,7 @@ behaviours! {
 }
 
 rules! {
-    /// Steps and checks that prevent a bug. The bug consists in leaving out the step.
+    /// Steps and checks that prevent a bug. A known bug sets its safeguard to `Missing`.
     SafeguardRules, "safeguards" {
         /// Does a flush sync the directory after a new segment was created?
         new_segment_names_synced: Safeguard = Present;

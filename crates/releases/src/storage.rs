@@ -82,9 +82,9 @@ behaviours! {
     }
     /// What the tool does if the `meta.properties` of one directory is unreadable.
     UnreadableDirectory {
-        /// It formats nothing.
+        /// The tool formats nothing.
         Refused,
-        /// It formats the other directories.
+        /// The tool formats the other directories.
         Skipped,
     }
 }

@@ -66,10 +66,10 @@ impl SupportedConfigs {
     pub fn of(release: Release) -> Self {
         static ALL: [std::sync::OnceLock<SupportedConfigs>; Release::ALL.len()] =
             [const { std::sync::OnceLock::new() }; Release::ALL.len()];
-        *ALL[release.index()].get_or_init(|| Self::derived_for(release.base()))
+        *ALL[release.index()].get_or_init(|| Self::compute(release.base()))
     }
 
-    fn derived_for(release: Release) -> Self {
+    fn compute(release: Release) -> Self {
         let line = release.rule_set().line();
         if release < Release::V4_2_1 {
             SupportedConfigs::All
@@ -96,12 +96,12 @@ impl SupportedConfigs {
             CLIENT_METRICS => CLIENT_METRICS_CONFIGS.contains(&name),
             GROUP => GROUP_CONFIGS
                 .iter()
-                .any(|(known, since)| *known == name && *since <= line),
+                .any(|(config, since)| *config == name && *since <= line),
             _ => false,
         }
     }
 
-    /// Whether every release replays such a record.
+    /// Whether every release replays records for this resource type and config.
     pub fn in_every_release(resource_type: i8, name: &str) -> bool {
         let mut filters = Release::ALL.into_iter().map(Self::of);
         filters.all(|filter| filter.contains(resource_type, name))
@@ -110,5 +110,6 @@ impl SupportedConfigs {
 
 /// Whether any release defines `name` for groups or client metrics.
 pub(crate) fn is_group_or_metrics_config(name: &str) -> bool {
-    CLIENT_METRICS_CONFIGS.contains(&name) || GROUP_CONFIGS.iter().any(|(known, _)| *known == name)
+    CLIENT_METRICS_CONFIGS.contains(&name)
+        || GROUP_CONFIGS.iter().any(|(config, _)| *config == name)
 }

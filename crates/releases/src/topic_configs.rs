@@ -20,7 +20,7 @@ pub struct TopicConfig {
     pub visibility: Visibility,
     since: Line,
     until: Line,
-    /// Patch releases of earlier lines that have it too.
+    /// Patch releases of earlier lines to which the config was backported.
     backports: &'static [Release],
 }
 
@@ -56,7 +56,7 @@ pub enum ConfigKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Visibility {
     Public,
-    /// Clients can see it only if they have set it.
+    /// Clients can see the config only if they have set it.
     Internal,
 }
 
@@ -76,10 +76,10 @@ impl TopicConfig {
     /// The configurations of topics in a release, sorted by name.
     pub fn of_release(release: Release) -> impl Iterator<Item = &'static TopicConfig> {
         let line = release.rule_set().line();
-        let known = move |config: &&TopicConfig| {
+        let is_defined = move |config: &&TopicConfig| {
             config.is_in(line) || config.backports.contains(&release.base())
         };
-        TOPIC_CONFIGS.iter().filter(known)
+        TOPIC_CONFIGS.iter().filter(is_defined)
     }
 
     /// The configuration with this name in a release.
@@ -91,7 +91,7 @@ impl TopicConfig {
         self.since <= line && line <= self.until
     }
 
-    const fn also_in(mut self, releases: &'static [Release]) -> Self {
+    const fn backported_to(mut self, releases: &'static [Release]) -> Self {
         self.backports = releases;
         self
     }
@@ -124,7 +124,7 @@ const fn long(min: i64) -> ConfigKind {
 }
 
 /// A synonym that needs no unit conversion.
-const fn same(name: &'static str) -> Synonym {
+const fn synonym(name: &'static str) -> Synonym {
     Synonym { name, factor: None }
 }
 
@@ -166,50 +166,50 @@ const fn internal(name: &'static str, kind: ConfigKind) -> TopicConfig {
 
 #[rustfmt::skip]
 const TOPIC_CONFIGS: &[TopicConfig] = &[
-    config("cleanup.policy", ListOf(&["compact", "delete"]), "delete", &[same("log.cleanup.policy")]),
-    config("compression.gzip.level", NumberOr(1, 9, -1), "-1", &[same("compression.gzip.level")]).since(V3_8),
-    config("compression.lz4.level", Number(1, 17), "9", &[same("compression.lz4.level")]).since(V3_8),
-    config("compression.type", OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), "producer", &[same("compression.type")]),
-    config("compression.zstd.level", Number(-131_072, 22), "3", &[same("compression.zstd.level")]).since(V3_8),
-    config("delete.retention.ms", long(0), "86400000", &[same("log.cleaner.delete.retention.ms")]),
+    config("cleanup.policy", ListOf(&["compact", "delete"]), "delete", &[synonym("log.cleanup.policy")]),
+    config("compression.gzip.level", NumberOr(1, 9, -1), "-1", &[synonym("compression.gzip.level")]).since(V3_8),
+    config("compression.lz4.level", Number(1, 17), "9", &[synonym("compression.lz4.level")]).since(V3_8),
+    config("compression.type", OneOf(&["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"]), "producer", &[synonym("compression.type")]),
+    config("compression.zstd.level", Number(-131_072, 22), "3", &[synonym("compression.zstd.level")]).since(V3_8),
+    config("delete.retention.ms", long(0), "86400000", &[synonym("log.cleaner.delete.retention.ms")]),
     config("errors.deadletterqueue.group.enable", Boolean, "false", &[]).since(V4_4),
-    config("file.delete.delay.ms", long(0), "60000", &[same("log.segment.delete.delay.ms")]),
-    config("flush.messages", long(1), "9223372036854775807", &[same("log.flush.interval.messages")]),
-    config("flush.ms", long(0), "9223372036854775807", &[same("log.flush.interval.ms"), same("log.flush.scheduler.interval.ms")]),
+    config("file.delete.delay.ms", long(0), "60000", &[synonym("log.segment.delete.delay.ms")]),
+    config("flush.messages", long(1), "9223372036854775807", &[synonym("log.flush.interval.messages")]),
+    config("flush.ms", long(0), "9223372036854775807", &[synonym("log.flush.interval.ms"), synonym("log.flush.scheduler.interval.ms")]),
     config("follower.replication.throttled.replicas", ThrottledReplicas, "", &[]),
-    config("index.interval.bytes", int(0), "4096", &[same("log.index.interval.bytes")]),
+    config("index.interval.bytes", int(0), "4096", &[synonym("log.index.interval.bytes")]),
     internal("internal.segment.bytes", int(INT_MIN)).since(V4_1),
     config("leader.replication.throttled.replicas", ThrottledReplicas, "", &[]),
-    config("local.retention.bytes", long(-2), "-2", &[same("log.local.retention.bytes")]),
-    config("local.retention.ms", long(-2), "-2", &[same("log.local.retention.ms")]),
-    config("max.compaction.lag.ms", long(1), "9223372036854775807", &[same("log.cleaner.max.compaction.lag.ms")]),
-    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[same("max.decompressed.message.bytes")])
-        .since(V4_4).also_in(&[Release::V4_2_2, Release::V4_3_2]),
-    config("max.message.bytes", int(0), "1048588", &[same("message.max.bytes")]),
-    config("message.downconversion.enable", Boolean, "true", &[same("log.message.downconversion.enable")]).until(V3_9),
-    config("message.format.version", Text, "3.0-IV1", &[same("log.message.format.version")]).until(V3_9),
-    config("message.timestamp.after.max.ms", long(0), "9223372036854775807", &[same("log.message.timestamp.after.max.ms")]).until(V3_9),
-    config("message.timestamp.after.max.ms", long(0), "3600000", &[same("log.message.timestamp.after.max.ms")]).since(V4_0),
-    config("message.timestamp.before.max.ms", long(0), "9223372036854775807", &[same("log.message.timestamp.before.max.ms")]),
-    config("message.timestamp.difference.max.ms", long(0), "9223372036854775807", &[same("log.message.timestamp.difference.max.ms")]).until(V3_9),
-    config("message.timestamp.type", OneOf(&["CreateTime", "LogAppendTime"]), "CreateTime", &[same("log.message.timestamp.type")]),
-    config("min.cleanable.dirty.ratio", Ratio, "0.5", &[same("log.cleaner.min.cleanable.ratio")]),
-    config("min.compaction.lag.ms", long(0), "0", &[same("log.cleaner.min.compaction.lag.ms")]),
-    config("min.insync.replicas", int(1), "1", &[same("min.insync.replicas")]),
-    config("preallocate", Boolean, "false", &[same("log.preallocate")]),
-    config("remote.copy.lag.bytes", long(-1), "-1", &[same("log.remote.copy.lag.bytes")]).since(V4_4),
-    config("remote.copy.lag.ms", long(-1), "0", &[same("log.remote.copy.lag.ms")]).since(V4_4),
+    config("local.retention.bytes", long(-2), "-2", &[synonym("log.local.retention.bytes")]),
+    config("local.retention.ms", long(-2), "-2", &[synonym("log.local.retention.ms")]),
+    config("max.compaction.lag.ms", long(1), "9223372036854775807", &[synonym("log.cleaner.max.compaction.lag.ms")]),
+    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[synonym("max.decompressed.message.bytes")])
+        .since(V4_4).backported_to(&[Release::V4_2_2, Release::V4_3_2]),
+    config("max.message.bytes", int(0), "1048588", &[synonym("message.max.bytes")]),
+    config("message.downconversion.enable", Boolean, "true", &[synonym("log.message.downconversion.enable")]).until(V3_9),
+    config("message.format.version", Text, "3.0-IV1", &[synonym("log.message.format.version")]).until(V3_9),
+    config("message.timestamp.after.max.ms", long(0), "9223372036854775807", &[synonym("log.message.timestamp.after.max.ms")]).until(V3_9),
+    config("message.timestamp.after.max.ms", long(0), "3600000", &[synonym("log.message.timestamp.after.max.ms")]).since(V4_0),
+    config("message.timestamp.before.max.ms", long(0), "9223372036854775807", &[synonym("log.message.timestamp.before.max.ms")]),
+    config("message.timestamp.difference.max.ms", long(0), "9223372036854775807", &[synonym("log.message.timestamp.difference.max.ms")]).until(V3_9),
+    config("message.timestamp.type", OneOf(&["CreateTime", "LogAppendTime"]), "CreateTime", &[synonym("log.message.timestamp.type")]),
+    config("min.cleanable.dirty.ratio", Ratio, "0.5", &[synonym("log.cleaner.min.cleanable.ratio")]),
+    config("min.compaction.lag.ms", long(0), "0", &[synonym("log.cleaner.min.compaction.lag.ms")]),
+    config("min.insync.replicas", int(1), "1", &[synonym("min.insync.replicas")]),
+    config("preallocate", Boolean, "false", &[synonym("log.preallocate")]),
+    config("remote.copy.lag.bytes", long(-1), "-1", &[synonym("log.remote.copy.lag.bytes")]).since(V4_4),
+    config("remote.copy.lag.ms", long(-1), "0", &[synonym("log.remote.copy.lag.ms")]).since(V4_4),
     config("remote.log.copy.disable", Boolean, "false", &[]).since(V3_9),
     config("remote.log.delete.on.disable", Boolean, "false", &[]).since(V3_9),
     config("remote.storage.enable", Boolean, "false", &[]),
-    config("retention.bytes", long(i64::MIN), "-1", &[same("log.retention.bytes")]),
-    config("retention.ms", long(-1), "604800000", &[same("log.retention.ms"), minutes("log.retention.minutes"), hours("log.retention.hours")]),
-    config("segment.bytes", int(14), "1073741824", &[same("log.segment.bytes")]).until(V4_0),
-    config("segment.bytes", int(1_048_576), "1073741824", &[same("log.segment.bytes")]).since(V4_1),
-    config("segment.index.bytes", int(4), "10485760", &[same("log.index.size.max.bytes")]),
-    config("segment.jitter.ms", long(0), "0", &[same("log.roll.jitter.ms"), hours("log.roll.jitter.hours")]),
-    config("segment.ms", long(1), "604800000", &[same("log.roll.ms"), hours("log.roll.hours")]),
-    config("unclean.leader.election.enable", Boolean, "false", &[same("unclean.leader.election.enable")]),];
+    config("retention.bytes", long(i64::MIN), "-1", &[synonym("log.retention.bytes")]),
+    config("retention.ms", long(-1), "604800000", &[synonym("log.retention.ms"), minutes("log.retention.minutes"), hours("log.retention.hours")]),
+    config("segment.bytes", int(14), "1073741824", &[synonym("log.segment.bytes")]).until(V4_0),
+    config("segment.bytes", int(1_048_576), "1073741824", &[synonym("log.segment.bytes")]).since(V4_1),
+    config("segment.index.bytes", int(4), "10485760", &[synonym("log.index.size.max.bytes")]),
+    config("segment.jitter.ms", long(0), "0", &[synonym("log.roll.jitter.ms"), hours("log.roll.jitter.hours")]),
+    config("segment.ms", long(1), "604800000", &[synonym("log.roll.ms"), hours("log.roll.hours")]),
+    config("unclean.leader.election.enable", Boolean, "false", &[synonym("unclean.leader.election.enable")]),];
 
 #[cfg(test)]
 mod tests {

@@ -6,6 +6,7 @@ use crate::{RuleRow, Rules};
 
 /// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME ActiveRule"]
 pub enum RuleInForce {
     /// The component, the rule's name, and the name of its current behaviour.
     Rule([&'static str; 3]),
@@ -34,6 +35,7 @@ pub struct Variation {
 
 impl Rules {
     /// The active known bugs, and all rules that none of them sets and that have another possible behaviour.
+    #[deprecated = "RENAME active_rules"]
     pub fn in_force(&self) -> Vec<RuleInForce> {
         let can_vary = |row: &RuleRow| {
             let field = Some((row.room, row.name));
@@ -49,7 +51,7 @@ impl Rules {
             .collect()
     }
 
-    /// Applies those parts of a variation that are in force here.
+    /// Applies a variation, ignoring the entries that are not active in these rules.
     pub fn vary(&mut self, variation: &Variation) {
         if variation.varied.is_empty() {
             return;
@@ -82,7 +84,7 @@ mod tests {
     use crate::Release;
 
     /// The rules that are different after the variation.
-    fn changed(release: Release, varied: &[RuleInForce], choice: u64) -> Vec<RuleRow> {
+    fn changed_rules(release: Release, varied: &[RuleInForce], choice: u64) -> Vec<RuleRow> {
         let mut rules = release.rules();
         let (before, varied) = (rules.rows(), varied.to_vec());
         rules.vary(&Variation { varied, choice });
@@ -97,12 +99,13 @@ mod tests {
     fn each_variation_changes_one_rule_and_can_give_it_every_other_behaviour() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
             for rule in release.rules().in_force() {
-                let rows = changed(release, &[rule], u64::MAX);
+                let rows = changed_rules(release, &[rule], u64::MAX);
                 assert_eq!(rows.len(), 1, "{release}: {rule}");
                 if let RuleInForce::Rule([_, name, _]) = rule {
                     assert_eq!(rows[0].name, name);
                     let others = rows[0].behaviours.len() - 1;
-                    let behaviour = |choice| changed(release, &[rule], choice)[0].behaviour.name;
+                    let behaviour =
+                        |choice| changed_rules(release, &[rule], choice)[0].behaviour.name;
                     let chosen: BTreeSet<_> = (0..others as u64).map(behaviour).collect();
                     assert_eq!(chosen.len(), others, "{rule}");
                 }
@@ -113,13 +116,15 @@ mod tests {
     #[test]
     fn the_rules_of_another_release_change_nothing() {
         let active = Release::V3_9_2.rules().in_force();
-        let mut foreign = Release::V4_4_0.rules().in_force();
-        foreign.retain(|rule| !active.contains(rule));
-        assert_eq!(changed(Release::V3_9_2, &foreign, 0), []);
-        // Without its bug, 3.9 has the behaviour of 4.4. This must not be varied a second time.
-        foreign.push(RuleInForce::Quirk("KAFKA-14145"));
+        let mut inactive = Release::V4_4_0.rules().in_force();
+        inactive.retain(|rule| !active.contains(rule));
+        assert_eq!(changed_rules(Release::V3_9_2, &inactive, 0), []);
+        // Without KAFKA-14145, 3.9 has the behaviour of 4.4. That behaviour must not be varied a second time.
+        inactive.push(RuleInForce::Quirk("KAFKA-14145"));
         assert_eq!(
-            changed(Release::V3_9_2, &foreign, 0)[0].behaviour.name,
+            changed_rules(Release::V3_9_2, &inactive, 0)[0]
+                .behaviour
+                .name,
             "Pushed"
         );
     }

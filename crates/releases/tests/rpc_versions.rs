@@ -14,10 +14,10 @@ fn rpc_versions_match_the_jars() {
         .split('\t')
         .collect();
     let column = |name: &str| {
-        let found = header.iter().position(|column| *column == name);
-        found.unwrap_or_else(|| panic!("no column {name}"))
+        let index = header.iter().position(|column| *column == name);
+        index.unwrap_or_else(|| panic!("no column {name}"))
     };
-    let mut compared = 0;
+    let mut comparisons = 0;
     for line in FACTS.lines().filter(|line| line.starts_with("api\t")) {
         let values: Vec<&str> = line.split('\t').collect();
         let api_key: i16 = values[column("api_key")].parse().expect("a number");
@@ -27,7 +27,7 @@ fn rpc_versions_match_the_jars() {
         assert_eq!(
             values[column("latest_unstable")],
             "-",
-            "none of them is unstable"
+            "no raft RPC has an unstable version"
         );
         for rule_set in RuleSet::ALL {
             let line = match rule_set {
@@ -44,10 +44,10 @@ fn rpc_versions_match_the_jars() {
                 Some((first, last)) if first == last => first.to_string(),
                 Some((first, last)) => format!("{first}-{last}"),
             };
-            let fact = values[column(&format!("valid_{line}"))];
-            assert_eq!(range, fact, "{} on {release}", values[column("api")]);
-            compared += 1;
+            let expected = values[column(&format!("valid_{line}"))];
+            assert_eq!(range, expected, "{} on {release}", values[column("api")]);
+            comparisons += 1;
         }
     }
-    assert_eq!(compared, 2 * 11 * 9);
+    assert_eq!(comparisons, 2 * 11 * 9);
 }

@@ -1,4 +1,4 @@
-//! The simulation crates under one name. This crate has no code of its own.
+//! Re-exports the simulation crates. This crate has no code of its own.
 //!
 //! Reading order: [`world`] (machines, network, disks, and the order of events), [`invariants`], [`scenario`] (the language
 //! and its execution), [`run`] and [`observer`] (the engine), [`explore`] and [`search`] (random runs, shrinking),
@@ -80,7 +80,7 @@ pub mod invariants {
 
     pub use crate::compat::Judged;
 
-    /// What the invariants see of a run.
+    /// The observations of a run that the invariants check.
     pub mod observation {
         #[doc(hidden)]
         pub use ::invariants::observation::AdminChange as Wish;
@@ -107,7 +107,7 @@ pub mod observer {
     pub use node::{Callback as Heard, Listener as Hearer};
 }
 
-/// Upgrades and restarts of given directories.
+/// Simulates upgrades and restarts on copies of a cluster's log directories.
 pub mod rehearse {
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;

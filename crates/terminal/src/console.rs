@@ -29,7 +29,7 @@ pub enum Tone {
     Strong,
     /// Success, or an active controller.
     Good,
-    /// A failure, or a process that ended.
+    /// A failure, or a process that exited.
     Bad,
     /// Something that the user should check.
     Warning,

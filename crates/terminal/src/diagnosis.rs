@@ -1,4 +1,4 @@
-//! The format of errors: description, place, expected and found values, and advice.
+//! The format of errors: description, location, expected and found values, and advice.
 
 use std::{fmt, io};
 
@@ -27,28 +27,28 @@ pub const MAX_LISTED: usize = 20;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnosis {
     message: String,
-    place: Option<String>,
+    location: Option<String>,
     expected: Option<String>,
     found: Vec<String>,
     advice: Option<String>,
 }
 
 impl Diagnosis {
-    /// Begins with the description: one sentence without a full stop.
+    /// Creates an error from its description: one sentence without a full stop.
     pub fn new(message: impl Into<String>) -> Self {
         Diagnosis {
             message: message.into(),
-            place: None,
+            location: None,
             expected: None,
             found: Vec::new(),
             advice: None,
         }
     }
 
-    /// The place of the error: a file, possibly with a line number or a byte position.
+    /// Sets the location of the error: a file, possibly with a line number or a byte position.
     #[must_use]
-    pub fn at(mut self, place: impl Into<String>) -> Self {
-        self.place = Some(place.into());
+    pub fn at(mut self, location: impl Into<String>) -> Self {
+        self.location = Some(location.into());
         self
     }
 
@@ -59,7 +59,7 @@ impl Diagnosis {
         self
     }
 
-    /// The found value.
+    /// Adds an actual value.
     #[must_use]
     pub fn found(mut self, found: impl Into<String>) -> Self {
         self.found.push(found.into());
@@ -68,12 +68,13 @@ impl Diagnosis {
 
     /// Lists the entries that were not read, one on each line. A long list is shortened.
     #[must_use]
-    pub fn found_each(mut self, not_read: &[NotRead]) -> Self {
-        self.found.extend(listed(not_read));
+    #[deprecated = "RENAME with_unreadable"]
+    pub fn found_each(mut self, unreadable: &[NotRead]) -> Self {
+        self.found.extend(listed(unreadable));
         self
     }
 
-    /// What the user can do.
+    /// Sets a hint on how to fix the error.
     #[must_use]
     pub fn advice(mut self, advice: impl Into<String>) -> Self {
         self.advice = Some(advice.into());
@@ -86,14 +87,14 @@ impl fmt::Display for Diagnosis {
         writeln!(f, "error: {}", visible(&self.message))?;
 
         let parts = [
-            ("at:", self.place.as_slice()),
+            ("at:", self.location.as_slice()),
             ("expected:", self.expected.as_slice()),
             ("found:", self.found.as_slice()),
             ("hint:", self.advice.as_slice()),
         ];
         for (name, lines) in parts {
-            for (at, line) in lines.iter().enumerate() {
-                let name = if at == 0 { name } else { "" };
+            for (index, line) in lines.iter().enumerate() {
+                let name = if index == 0 { name } else { "" };
                 writeln!(f, "  {name:<9} {}", visible(line))?;
             }
         }
@@ -102,21 +103,22 @@ impl fmt::Display for Diagnosis {
 }
 
 /// The entries that were not read, one on each line. A long list is shortened.
-pub fn listed(not_read: &[NotRead]) -> Vec<String> {
-    let mut lines: Vec<String> = not_read
+#[deprecated = "RENAME list_unreadable"]
+pub fn listed(unreadable: &[NotRead]) -> Vec<String> {
+    let mut lines: Vec<String> = unreadable
         .iter()
         .take(MAX_LISTED)
         .map(ToString::to_string)
         .collect();
-    if not_read.len() > MAX_LISTED {
-        lines.push(format!("and {} more", not_read.len() - MAX_LISTED));
+    if unreadable.len() > MAX_LISTED {
+        lines.push(format!("and {} more", unreadable.len() - MAX_LISTED));
     }
     lines
 }
 
 impl std::error::Error for Diagnosis {}
 
-/// Why a command has no result. If Kafka would refuse something, this is a result and not an error.
+/// An error that prevents a command from completing. A rejection by the simulated Kafka is a normal result, not an error.
 #[derive(Debug, thiserror::Error)]
 pub enum CommandError {
     /// Wrong usage or bad input; the exit status is 2.

@@ -11,8 +11,7 @@ pub enum Exit {
     Interrupted,
     /// 1: a violation, a failed expectation, a refused format, or damage.
     Failed,
-    /// 2: wrong usage or bad input. This includes input that was not read completely, because a part allows no
-    /// conclusion about the whole.
+    /// 2: wrong usage or bad input. This includes input that was not read completely.
     BadInput,
 }
 
@@ -36,8 +35,8 @@ impl Exit {
     }
 
     /// Interrupted if some of the requested work was not done.
-    pub fn interrupted_if(cut_short: bool) -> Self {
-        if cut_short {
+    pub fn interrupted_if(is_incomplete: bool) -> Self {
+        if is_incomplete {
             Exit::Interrupted
         } else {
             Exit::Held

@@ -1,4 +1,4 @@
-//! A layer between the commands and the output streams of the process.
+//! Wraps standard output and standard error to escape control characters and to tolerate closed pipes.
 //!
 //! Commands write to both streams without checking who reads them. If the reader has closed a stream, the guard
 //! ignores all further output, so that the command can finish with its normal exit status. The guard also makes sure
@@ -10,7 +10,7 @@ use determinism::{is_hidden, push_escape};
 
 use crate::Style;
 
-/// The handling of write errors.
+/// The kind of output stream, which determines how write errors are handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     /// Results: it is not an error if the reader closes the stream, but a full disk is an error.
@@ -70,10 +70,10 @@ impl<'a> Guard<'a> {
     /// incomplete.
     fn next_token(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
         if bytes[0] == 0x1b && self.style == Style::Colour {
-            match colour(bytes) {
-                Colour::Complete(length) => return Some((length, None)),
-                Colour::Prefix => return None,
-                Colour::None => {}
+            match match_colour(bytes) {
+                ColourMatch::Complete(length) => return Some((length, None)),
+                ColourMatch::Prefix => return None,
+                ColourMatch::None => {}
             }
         }
         let length = match bytes[0] {
@@ -88,7 +88,7 @@ impl<'a> Guard<'a> {
         let character = std::str::from_utf8(&bytes[..length]).ok();
         let character = character.and_then(|text| text.chars().next());
         let Some(character) = character else {
-            // These bytes are not text. No command writes them.
+            // Invalid UTF-8 becomes the replacement character.
             return Some((1, Some(String::from("\u{fffd}"))));
         };
         if !is_hidden(character) || matches!(character, '\n' | '\t') {
@@ -100,25 +100,25 @@ impl<'a> Guard<'a> {
     }
 }
 
-enum Colour {
+enum ColourMatch {
     Complete(usize),
     Prefix,
     None,
 }
 
-/// `ESC [ digits and semicolons m`
-fn colour(bytes: &[u8]) -> Colour {
-    for (at, byte) in bytes.iter().enumerate().take(MAX_COLOUR_BYTES) {
-        match (at, byte) {
+/// Matches an ANSI colour sequence (`ESC [`, digits and semicolons, `m`) at the start of `bytes`.
+fn match_colour(bytes: &[u8]) -> ColourMatch {
+    for (position, byte) in bytes.iter().enumerate().take(MAX_COLOUR_BYTES) {
+        match (position, byte) {
             (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
-            (2.., b'm') => return Colour::Complete(at + 1),
-            _ => return Colour::None,
+            (2.., b'm') => return ColourMatch::Complete(position + 1),
+            _ => return ColourMatch::None,
         }
     }
     if bytes.len() < MAX_COLOUR_BYTES {
-        Colour::Prefix
+        ColourMatch::Prefix
     } else {
-        Colour::None
+        ColourMatch::None
     }
 }
 
@@ -131,26 +131,26 @@ impl Write for Guard<'_> {
             joined = [std::mem::take(&mut self.pending).as_slice(), buf].concat();
             joined.as_slice()
         };
-        let (mut written, mut at) = (0, 0);
-        while at < bytes.len() {
-            let plain = matches!(bytes[at], b' '..=b'~' | b'\n' | b'\t');
-            if plain {
-                at += 1;
+        let (mut written, mut position) = (0, 0);
+        while position < bytes.len() {
+            let is_plain = matches!(bytes[position], b' '..=b'~' | b'\n' | b'\t');
+            if is_plain {
+                position += 1;
                 continue;
             }
-            match self.next_token(&bytes[at..]) {
-                Some((length, None)) => at += length,
+            match self.next_token(&bytes[position..]) {
+                Some((length, None)) => position += length,
                 Some((length, Some(escape))) => {
-                    self.forward(&bytes[written..at])?;
+                    self.forward(&bytes[written..position])?;
                     self.forward(escape.as_bytes())?;
-                    at += length;
-                    written = at;
+                    position += length;
+                    written = position;
                 }
                 None => break,
             }
         }
-        self.forward(&bytes[written..at])?;
-        self.pending = bytes[at..].to_vec();
+        self.forward(&bytes[written..position])?;
+        self.pending = bytes[position..].to_vec();
         Ok(buf.len())
     }
 
@@ -211,10 +211,9 @@ mod tests {
         assert_eq!(whole, "é\u{1b}[31m日\\u001b[2J\\u009b.");
     }
 
-    /// A writer that fails.
-    struct Broken(io::ErrorKind);
+    struct FailingWriter(io::ErrorKind);
 
-    impl Write for Broken {
+    impl Write for FailingWriter {
         fn write(&mut self, _: &[u8]) -> io::Result<usize> {
             Err(self.0.into())
         }
@@ -226,11 +225,11 @@ mod tests {
 
     #[test]
     fn a_closed_pipe_is_not_an_error() {
-        let mut broken = Broken(io::ErrorKind::BrokenPipe);
+        let mut broken = FailingWriter(io::ErrorKind::BrokenPipe);
         let mut guard = Guard::new(&mut broken, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_ok() && guard.flush().is_ok());
         assert!(guard.is_closed);
-        let mut full = Broken(io::ErrorKind::StorageFull);
+        let mut full = FailingWriter(io::ErrorKind::StorageFull);
         let mut guard = Guard::new(&mut full, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_err());
         let mut guard = Guard::new(&mut full, Stream::Diagnostics, Style::Plain);

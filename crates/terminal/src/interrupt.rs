@@ -1,4 +1,4 @@
-//! Ctrl-C, and the progress of long commands.
+//! Handles Ctrl-C and shows progress bars for long commands.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,7 +12,7 @@ pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
     unless_stopped(|| RECEIVED.load(Ordering::Relaxed), run)
 }
 
-/// A bar on standard error, if that is a terminal.
+/// Creates a progress bar on standard error. The bar is hidden unless standard error is a terminal.
 pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(Some(count), ProgressDrawTarget::stderr());
     let style = ProgressStyle::with_template(template);
@@ -26,7 +26,7 @@ pub struct Interrupt(&'static AtomicBool);
 static RECEIVED: AtomicBool = AtomicBool::new(false);
 static HANDLER: OnceLock<()> = OnceLock::new();
 
-/// `timeout` signals the program and then its process group. Signals within this time are one request.
+/// Signals within this interval count as one, because `timeout(1)` signals both the program and its process group.
 const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The status that a shell reports for a program that SIGINT terminated.

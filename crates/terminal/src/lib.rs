@@ -1,4 +1,4 @@
-//! What a command needs to talk to its user: output streams, error messages, exit statuses, progress bars and Ctrl-C.
+//! Terminal support for commands: output streams, error messages, exit statuses, progress bars and Ctrl-C.
 //!
 //! Reading order: [`Console`] (the streams and their style), [`guard`] (keeps control characters out of them), [`Diagnosis`]
 //! (the format of errors), [`Exit`], [`Interrupt`].

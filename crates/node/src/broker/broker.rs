@@ -29,7 +29,7 @@ const REPLICA_DELAY: Time = Time::from_millis(500);
 #[derive(Clone, Debug)]
 pub struct Broker {
     config: Arc<NodeConfig>,
-    /// `None` if its release is unknown.
+    /// `None` if the broker's release is unknown.
     rules: Option<Arc<Rules>>,
     features: &'static FeatureTable,
     lifecycle: Lifecycle,
@@ -38,11 +38,11 @@ pub struct Broker {
     image: MetadataImage,
     offset: Option<i64>,
     has_loaded_logs: bool,
-    /// When it next compares its replicas with the image.
+    /// When the broker next compares its replicas with the image.
     replicas_due: Option<Time>,
     replica_channel: RequestChannel<ControllerRequest>,
     /// The time of a state change that [`Self::poll`] has not handled yet.
-    woken: Option<Time>,
+    wakeup_at: Option<Time>,
     is_stopped: bool,
     has_wrong_metadata: bool,
     warnings: Vec<String>,
@@ -104,10 +104,11 @@ impl Broker {
         })
     }
 
-    /// A broker of which only the registration is known. It has the timeouts of `host`, which also provides its images.
+    /// Creates a broker from its registration record. The broker uses the timeouts of `host`, the node that provides its images.
     ///
     /// Without `rules`, the broker keeps its registered features and, if it is in service, its incarnation. Otherwise it restarts
     /// after a clean shutdown. `ids` are the new incarnation id, and the log directory id to use if none is registered.
+    #[deprecated = "RENAME from_registration"]
     pub fn of_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
@@ -173,14 +174,14 @@ impl Broker {
             has_loaded_logs: false,
             replicas_due: None,
             replica_channel: RequestChannel::new(RETRY_TIMEOUT),
-            woken: None,
+            wakeup_at: None,
             is_stopped: false,
             has_wrong_metadata: false,
             warnings: Vec::new(),
         }
     }
 
-    /// The loader has published the metadata up to this offset.
+    /// Handles a new image from the metadata loader. `offset` is the last offset in the image.
     pub fn image_published(&mut self, now: Time, image: &MetadataImage, offset: i64) {
         let is_first = self.offset.replace(offset).is_none();
         let drops_update = self
@@ -196,7 +197,7 @@ impl Broker {
         self.image = image.clone();
         self.replicas_due.get_or_insert(now + REPLICA_DELAY);
         if is_first {
-            self.woken = Some(now);
+            self.wakeup_at = Some(now);
         }
         // `4.4:metadata/…/publisher/BrokerRegistrationTracker.java`
         let lacks_directories = self
@@ -207,7 +208,7 @@ impl Broker {
         }
     }
 
-    /// The loader of a node that is only a broker logs a fault and continues. Only the first fault becomes a warning.
+    /// Records a loader fault, which is not fatal on a broker-only node. Only the first fault becomes a warning.
     pub(crate) fn loader_failed(&mut self, fault: &LoadingFault) {
         if !std::mem::replace(&mut self.has_wrong_metadata, true) {
             self.warnings
@@ -216,6 +217,7 @@ impl Broker {
     }
 
     /// Handles a response; `None` means a lost connection. Lifecycle requests have even numbers, and replica requests odd numbers.
+    #[deprecated = "RENAME on_response"]
     pub fn answered(
         &mut self,
         now: Time,
@@ -230,7 +232,7 @@ impl Broker {
             && let Some(outcome) = outcome
         {
             self.lifecycle.on_response(now, outcome);
-            self.woken = Some(now);
+            self.wakeup_at = Some(now);
         }
     }
 
@@ -241,7 +243,7 @@ impl Broker {
         match self.state() {
             BrokerState::PendingControlledShutdown => {}
             BrokerState::Running if is_controlled => self.lifecycle.begin_controlled_shutdown(now),
-            _ => (self.lifecycle.state, self.woken) = (BrokerState::ShuttingDown, Some(now)),
+            _ => (self.lifecycle.state, self.wakeup_at) = (BrokerState::ShuttingDown, Some(now)),
         }
     }
 
@@ -251,7 +253,7 @@ impl Broker {
             .replicas_due
             .filter(|_| self.has_loaded_logs && !self.replica_channel.is_busy());
         let deadlines = [
-            self.woken,
+            self.wakeup_at,
             self.lifecycle.next_at(),
             replicas,
             self.replica_channel.next_at(),
@@ -272,7 +274,7 @@ impl Broker {
         mut disk: Option<&mut dyn Disk>,
         expansions: &mut IsrExpansions,
     ) -> Result<Vec<(NodeId, u32, ControllerRequest)>, BrokerFault> {
-        self.woken = None;
+        self.wakeup_at = None;
         if self.state() == BrokerState::ShuttingDown {
             let epoch = self
                 .lifecycle
@@ -285,7 +287,7 @@ impl Broker {
             return Ok(Vec::new());
         }
         // Kafka sends the registration before it installs its publishers.
-        let has_response = self.lifecycle.epoch.is_some() || self.lifecycle.refusal.is_some();
+        let has_response = self.lifecycle.epoch.is_some() || self.lifecycle.last_error.is_some();
         if !self.has_loaded_logs && self.offset.is_some() && has_response {
             self.load_logs(disk.as_mut().map(|disk| &mut **disk as &mut dyn Disk))?;
         }
@@ -406,12 +408,12 @@ impl Broker {
         self.lifecycle.registration.broker_id
     }
 
-    /// The id of this process.
+    /// The incarnation id of this broker process.
     pub fn incarnation(&self) -> Uuid {
         self.lifecycle.registration.incarnation_id
     }
 
-    /// The rules of its release, if that is known.
+    /// The rules of the broker's release; `None` if the release is unknown.
     pub fn rules(&self) -> Option<&Arc<Rules>> {
         self.rules.as_ref()
     }
@@ -420,29 +422,29 @@ impl Broker {
         self.lifecycle.state
     }
 
-    /// Whether its shutdown is complete.
+    /// Whether the shutdown is complete.
     pub fn is_stopped(&self) -> bool {
         self.is_stopped
     }
 
-    /// Whether it runs, and has nothing to tell the controller except heartbeats.
+    /// Whether the broker is running and has no pending requests other than heartbeats.
     pub fn is_settled(&self) -> bool {
         self.state() == BrokerState::Running
             && self.replicas_due.is_none()
             && !self.replica_channel.is_busy()
     }
 
-    /// Why the controller has refused its last registration or heartbeat.
+    /// Why the controller rejected the broker's last registration or heartbeat.
     pub fn refusal(&self) -> Option<String> {
         self.lifecycle.last_rejection()
     }
 
-    /// The metadata on which it acts, and the offset of its last record.
+    /// The broker's metadata image and the last offset in that image; `None` before the first image.
     pub fn metadata(&self) -> Option<(&MetadataImage, i64)> {
         self.offset.map(|offset| (&self.image, offset))
     }
 
-    /// The errors that it has logged and survived.
+    /// The non-fatal errors that the broker has logged.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }

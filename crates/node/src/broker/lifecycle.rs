@@ -21,11 +21,11 @@ const REGISTRATION_TIMEOUT_MS: u64 = 60_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum BrokerState {
-    /// It registers, and reads the metadata up to its registration.
+    /// The broker registers, and reads the metadata up to its registration.
     Starting,
-    /// It has caught up, and is still fenced.
+    /// The broker has caught up, and is still fenced.
     Recovery,
-    /// It was unfenced. The controller may have fenced it again since.
+    /// The broker was unfenced. The controller may have fenced it again since.
     Running,
     PendingControlledShutdown,
     ShuttingDown,
@@ -33,6 +33,7 @@ pub enum BrokerState {
 
 impl BrokerState {
     /// A phrase that completes "the broker …".
+    #[deprecated = "RENAME description"]
     pub fn words(self) -> &'static str {
         match self {
             BrokerState::Starting => "starts",
@@ -54,14 +55,13 @@ pub(super) struct Status {
 #[derive(Clone, Debug)]
 #[expect(
     clippy::struct_excessive_bools,
-    reason = "they are independent, as in Kafka"
+    reason = "the flags are independent, as in Kafka"
 )]
 pub(super) struct Lifecycle {
     pub(super) registration: BrokerRegistration,
     pub(super) state: BrokerState,
     pub(super) epoch: Option<i64>,
-    /// The error of the last response.
-    pub(super) refusal: Option<RequestError>,
+    pub(super) last_error: Option<RequestError>,
     pub(super) channel: RequestChannel<ControllerRequest>,
     interval: Time,
     registration_deadline: Time,
@@ -94,7 +94,7 @@ impl Lifecycle {
             registration,
             state: BrokerState::Starting,
             epoch: None,
-            refusal: None,
+            last_error: None,
             channel: RequestChannel::new(interval),
             interval,
             registration_deadline: now
@@ -125,14 +125,14 @@ impl Lifecycle {
             .min()
     }
 
-    /// The logs are loaded, so the broker stops asking to stay fenced once it has caught up.
+    /// Marks the broker as ready to be unfenced if it has caught up. Called once the logs are loaded.
     pub(super) fn on_logs_loaded(&mut self, now: Time) {
         if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.is_ready, true) {
             self.schedule(now, Time::ZERO);
         }
     }
 
-    /// The same incarnation registers again, with its log directories.
+    /// Schedules another registration of the same incarnation, to report its log directories.
     pub(super) fn register_again(&mut self, now: Time) {
         self.is_registered = false;
         self.schedule(now, Time::ZERO);
@@ -155,10 +155,10 @@ impl Lifecycle {
         status: impl FnOnce() -> Status,
     ) -> Result<(), BrokerFault> {
         if self.epoch.is_none() && now >= self.registration_deadline {
-            let why = self
+            let reason = self
                 .last_rejection()
                 .unwrap_or_else(|| "no active controller responded".to_owned());
-            return Err(BrokerFault::NotRegistered { why });
+            return Err(BrokerFault::NotRegistered { why: reason });
         }
         if self.next_request.take_if(|at| *at <= now).is_none() {
             return Ok(());
@@ -190,7 +190,7 @@ impl Lifecycle {
     }
 
     pub(super) fn last_rejection(&self) -> Option<String> {
-        self.refusal.as_ref().map(|error| match error {
+        self.last_error.as_ref().map(|error| match error {
             RequestError::UnsupportedVersion { version, .. } => format!(
                 "its release does not support a feature that is finalized at level {version}"
             ),
@@ -198,7 +198,7 @@ impl Lifecycle {
         })
     }
 
-    /// After a failure, the next request always waits for a whole interval.
+    /// Schedules a retry after a full heartbeat interval.
     pub(super) fn on_failure(&mut self, now: Time) {
         self.is_overdue = false;
         if !mutant!(self.mutants, HeartbeatNotRepeated) {
@@ -211,7 +211,7 @@ impl Lifecycle {
         now: Time,
         outcome: &Result<ControllerResponse, RequestError>,
     ) {
-        self.refusal = outcome.as_ref().err().cloned();
+        self.last_error = outcome.as_ref().err().cloned();
         match outcome {
             Ok(ControllerResponse::BrokerRegistered { epoch }) => {
                 (self.epoch, self.is_registered) = (Some(*epoch), true);

@@ -35,8 +35,8 @@ pub(super) struct LogDirs {
     broker: NodeId,
     dirs: Vec<LogDir>,
     /// Whether the `meta.properties` of a directory was unreadable, so that its id is unknown.
-    lacks_directory: bool,
-    /// The index of the directory, and the path of the folder.
+    has_unreadable_dir: bool,
+    /// For each partition, the index of its log directory and the path of its folder.
     folders: BTreeMap<Partition, (usize, String)>,
 }
 
@@ -51,7 +51,7 @@ impl LogDirs {
         };
         LogDirs {
             broker,
-            lacks_directory: ids.len() < configured,
+            has_unreadable_dir: ids.len() < configured,
             dirs: ids.into_iter().map(dir).collect(),
             folders: BTreeMap::new(),
         }
@@ -83,7 +83,7 @@ impl LogDirs {
             .first()
             .copied()
             .flatten()
-            .filter(|_| epochs.len() == 1 && !self.lacks_directory))
+            .filter(|_| epochs.len() == 1 && !self.has_unreadable_dir))
     }
 
     pub(super) fn close(&mut self, disk: &mut dyn Disk, epoch: i64) -> Result<(), BrokerFault> {
@@ -222,7 +222,7 @@ impl LogDirs {
             .collect())
     }
 
-    /// A replica that may lie in a failed directory stays offline.
+    /// Creates the folder of a replica, unless the replica may already exist in a failed log directory.
     fn create(
         &mut self,
         disk: &mut dyn Disk,
@@ -231,8 +231,8 @@ impl LogDirs {
         assigned: Uuid,
     ) -> Result<(), BrokerFault> {
         let online = || (0..self.dirs.len()).filter(|index| self.dirs[*index].is_online);
-        let may_move =
-            assigned.is_reserved() || !self.lacks_directory && online().count() == self.dirs.len();
+        let may_move = assigned.is_reserved()
+            || !self.has_unreadable_dir && online().count() == self.dirs.len();
         let emptiest = online()
             .min_by_key(|index| self.dirs[*index].partitions)
             .filter(|_| may_move);
@@ -259,18 +259,18 @@ impl LogDirs {
 
     fn for_each_online(
         &mut self,
-        mut work: impl FnMut(&mut Self, usize) -> Result<(), BrokerFault>,
+        mut operation: impl FnMut(&mut Self, usize) -> Result<(), BrokerFault>,
     ) -> Result<(), BrokerFault> {
         for index in 0..self.dirs.len() {
             if self.dirs[index].is_online {
-                let result = work(self, index);
+                let result = operation(self, index);
                 self.handle_io_error(index, result)?;
             }
         }
         Ok(())
     }
 
-    /// An I/O error takes a directory offline. It is fatal only for the last one.
+    /// Takes a directory offline after an I/O error. The error is returned only if no directory remains online.
     fn handle_io_error(
         &mut self,
         index: usize,
@@ -286,7 +286,8 @@ impl LogDirs {
     }
 }
 
-/// A malformed line is an I/O error, and a missing line an unchecked exception
+/// Converts a damaged `partition.metadata` to a fault.
+/// In Kafka, a malformed line is an I/O error, and a missing line an unchecked exception
 /// (`3.9:storage/…/checkpoint/PartitionMetadataReadBuffer.java`; `loadLogs` in `3.9:core/…/log/LogManager.scala`).
 fn unreadable_topic_id(path: String, damage: &Corrupt) -> BrokerFault {
     if damage.damage == Damage::Torn {
@@ -305,7 +306,7 @@ fn write(disk: &mut dyn Disk, file: &str, content: &Bytes) -> Result<(), DiskErr
     disk.sync(file)
 }
 
-/// [`Disk`] renames only files.
+/// Renames a folder file by file, because [`Disk`] cannot rename directories.
 fn rename_folder(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), DiskError> {
     disk.create_dir_all(to)?;
     for entry in disk.list(from)? {

@@ -1,4 +1,4 @@
-//! Content of the metadata that a broker's release rejects.
+//! Validates the topic configs and dynamic broker configs in the metadata against the broker's release.
 
 use config::{ConfigError, ServerConfig};
 use image::MetadataImage;
@@ -38,7 +38,7 @@ pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Resul
     Ok(())
 }
 
-/// A broker logs an error for an invalid dynamic config, and runs without it (`fromPersistentProps` in
+/// Returns a warning for each invalid dynamic config. A broker logs such a config and runs without it (`fromPersistentProps` in
 /// `4.4:core/…/server/DynamicBrokerConfig.scala`).
 pub(super) fn ignored_broker_configs(
     image: &MetadataImage,

@@ -4,7 +4,7 @@
 
 #[expect(
     clippy::module_inception,
-    reason = "the main type's file bears its name"
+    reason = "the file is named after its main type"
 )]
 mod broker;
 mod fault;

@@ -1,4 +1,4 @@
-//! What leaders tell the controller about their ISRs (`4.4:core/…/cluster/Partition.scala`).
+//! Computes the ISR expansions that partition leaders request from the controller (`4.4:core/…/cluster/Partition.scala`).
 //!
 //! No data is replicated, so a follower counts as caught up once it is unfenced and its log directory is online.
 

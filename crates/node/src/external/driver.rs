@@ -1,4 +1,4 @@
-//! The interface between the world and the driver of an external process.
+//! The interface between the simulation and a driver, which runs real Kafka classes as an external process.
 
 use std::collections::BTreeMap;
 use std::panic::RefUnwindSafe;
@@ -15,7 +15,7 @@ use releases::Release;
 
 use crate::{Callback, Listener, Thread};
 
-/// Executes the tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
+/// Executes the storage tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
 pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
     /// Runs `kafka-storage format`. If the tool fails, the outputs contain an [`Output::Fault`].
     fn format(
@@ -46,6 +46,7 @@ pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
     /// The driver that runs this release's jars; `None` if none is bound.
+    #[deprecated = "RENAME for_release"]
     pub fn of(release: Release) -> Option<&'static dyn Driver> {
         Some(release.runner()?.downcast_ref::<Runner>()?.0)
     }
@@ -58,6 +59,7 @@ pub struct DriverError(pub String);
 
 /// The clocks and the randomness of one command.
 #[derive(Clone, Copy, Debug)]
+#[deprecated = "RENAME CommandContext"]
 pub struct Moment {
     pub now: Time,
     pub wall_ms: i64,
@@ -67,6 +69,7 @@ pub struct Moment {
 
 /// A call of the storage tool.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME FormatCommand"]
 pub struct Format<'a> {
     pub moment: Moment,
     pub properties: &'a BTreeMap<String, String>,
@@ -80,6 +83,7 @@ pub struct Format<'a> {
 
 /// The start of a process.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME StartCommand"]
 pub struct Start<'a> {
     pub moment: Moment,
     pub properties: &'a BTreeMap<String, String>,
@@ -113,7 +117,7 @@ pub enum Input {
         correlation_id: i32,
         frame: Result<Bytes, Errors>,
     },
-    /// `None` is a timeout.
+    /// The response to the controller registration; `None` if the request timed out.
     RegistrationResponse(Option<Bytes>),
     Stop,
 }
@@ -127,21 +131,22 @@ pub enum Output {
         address: Address,
         frame: Bytes,
     },
-    /// An empty frame closes the connection.
+    /// The response to the request with this token. An empty frame closes the connection.
     Response {
         token: u64,
         frame: Bytes,
     },
     Registration(Bytes),
     Callback(Listener, Callback),
-    /// Raft has taken this request from its queue.
+    /// Raft has dequeued the request with this token.
+    #[deprecated = "RENAME RequestDequeued"]
     Taken(u64),
     Voters(Vec<VoterNode>),
     /// The leader epoch cache: each epoch with its start offset.
     Epochs(Vec<(i32, i64)>),
     /// The loader's image.
     Image(Metadata),
-    /// The controller's last stable offset, with its state there if that has changed.
+    /// The controller's last stable offset, and the metadata at that offset; `None` if the metadata is unchanged.
     Stable(i64, Option<Metadata>),
     Activated(Activated),
     Fault(Fault),
@@ -162,8 +167,9 @@ pub struct Metadata {
     pub is_complete: bool,
 }
 
-/// What a controller has appended when it became active.
+/// The records that a controller appended when it became active.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME ActivationReport"]
 pub struct Activated {
     pub epoch: i32,
     /// Whether raft has replaced the bootstrap records with which the process started.
@@ -179,7 +185,8 @@ pub struct Fault {
     pub severity: Severity,
     /// The simple class name of the root cause.
     pub exception: Option<&'static str>,
-    /// The class and the method of Kafka that threw it.
+    /// The class and the method of Kafka that threw the exception.
+    #[deprecated = "RENAME method"]
     pub place: &'static str,
     pub message: String,
 }
@@ -189,13 +196,14 @@ pub struct Fault {
 pub enum Severity {
     Logged,
     Fatal,
+    /// The thread is in an infinite loop.
     Endless,
 }
 
 /// The scalar state that a process reports after each step.
 #[derive(Clone, Debug)]
 pub struct State {
-    /// In the order of [`Thread::ALL`].
+    /// The time of each thread's next event, in the order of [`Thread::ALL`].
     pub next_at: [Time; Thread::ALL.len()],
     pub directory_id: Uuid,
     pub role: Role,
@@ -213,6 +221,7 @@ pub struct State {
     pub idle_polls: i64,
     pub waiting_fetches: i64,
     /// The last offset in the loader's image.
+    #[deprecated = "RENAME loaded_offset"]
     pub loaded: i64,
     pub is_catching_up: bool,
     pub loader_leader: LeaderAndEpoch,

@@ -1,7 +1,7 @@
-//! A process that runs outside the model: real Kafka classes. It is not a stable API.
+//! Runs real Kafka classes as a node of the simulation. This module is not a stable API.
 //!
-//! Reading order: [`Driver`] (what executes the steps), [`Step`] and [`Output`] (what passes between the two), [`ExternalNode`] (the
-//! process as the world sees it), `traffic` (from payloads to Kafka's bytes and back), `observed` (from outputs to the view).
+//! Reading order: [`Driver`] (executes steps), [`Step`] and [`Output`] (the driver's input and output), [`ExternalNode`] (the
+//! simulated node), `traffic` (encodes and decodes messages), `observed` (stores the state that the process reports).
 
 mod driver;
 mod observed;

@@ -1,4 +1,4 @@
-//! [`Observed`]: what an external process has reported about itself, in the types of the model.
+//! [`ReportedState`]: the state that a process running real Kafka classes has reported, converted to the simulator's types.
 
 use bytes::Bytes;
 use config::ServerConfig;
@@ -24,7 +24,7 @@ const LEVEL_CHECKS: [&str; 3] = [
 ];
 
 #[derive(Clone, Debug)]
-pub(crate) struct Observed {
+pub(crate) struct ReportedState {
     pub(crate) state: State,
     pub(crate) voters: VoterSet,
     pub(crate) epochs: Vec<(i32, i64)>,
@@ -35,7 +35,7 @@ pub(crate) struct Observed {
     pub(crate) activations: Vec<Activation>,
     /// Kafka's messages for all faults.
     pub(crate) warnings: Vec<String>,
-    /// The last fault that the controller has survived.
+    /// The controller's last non-fatal fault.
     pub(crate) controller_fault: Option<String>,
     /// The first fatal fault, with its exception.
     pub(crate) exit: Option<(ExitReason, Option<&'static str>)>,
@@ -48,10 +48,10 @@ fn has_file(disk: &mut dyn Disk, directory: &str, name: &str) -> bool {
     entries.iter().any(|entry| entry.name == name)
 }
 
-impl Observed {
+impl ReportedState {
     pub(super) fn new(state: State, server: &ServerConfig, disk: &mut dyn Disk) -> Self {
         let (directory, name) = (&server.metadata_log_dir, raft_log::legacy::FILE_NAME);
-        Observed {
+        ReportedState {
             state,
             voters: VoterSet::empty(),
             epochs: Vec::new(),
@@ -70,13 +70,14 @@ impl Observed {
     pub(super) fn record_activation(
         &mut self,
         at: Time,
-        activated: &Activated,
+        report: &Activated,
         rules: &Rules,
     ) -> Result<(), DriverError> {
-        let records = decode_records(&activated.records)?;
-        let is_bootstrap = records
-            .iter()
-            .any(|entry| matches!(entry.record, MetadataRecord::FeatureLevel(_)));
+        let records = decode_records(&report.records)?;
+        let contains = |predicate: fn(&MetadataRecord) -> bool| {
+            records.iter().any(|entry| predicate(&entry.record))
+        };
+        let is_bootstrap = contains(|record| matches!(record, MetadataRecord::FeatureLevel(_)));
         let version = records
             .iter()
             .rev()
@@ -85,20 +86,17 @@ impl Observed {
         let name = version.and_then(|version| rules.features.metadata_version(version));
         let name = name.map_or_else(String::new, |info| info.name.to_owned());
         let source = match (&self.legacy_file, rules.bootstrap.default_source) {
-            _ if activated.uses_zero_checkpoint => BootstrapSource::ZeroCheckpoint,
+            _ if report.uses_zero_checkpoint => BootstrapSource::ZeroCheckpoint,
             (Some(path), _) => BootstrapSource::LegacyFile(path.clone()),
             (None, DefaultSource::NewestProduction) => BootstrapSource::Default,
             (None, DefaultSource::Configured) => BootstrapSource::Configured(name.clone()),
         };
-        let has_transaction = records
-            .iter()
-            .any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)));
-        let aborts = records
-            .iter()
-            .any(|entry| matches!(entry.record, MetadataRecord::AbortTransaction(_)));
+        let has_transaction =
+            contains(|record| matches!(record, MetadataRecord::BeginTransaction(_)));
+        let has_abort = contains(|record| matches!(record, MetadataRecord::AbortTransaction(_)));
         self.activations.push(Activation {
             at,
-            epoch: activated.epoch,
+            epoch: report.epoch,
             log: if is_bootstrap {
                 LogContent::Empty
             } else {
@@ -106,7 +104,7 @@ impl Observed {
             },
             source: is_bootstrap.then_some(source),
             bootstrap_records: if is_bootstrap {
-                activated.bootstrap_records
+                report.bootstrap_records
             } else {
                 0
             },
@@ -116,7 +114,7 @@ impl Observed {
             } else {
                 Shape::Atomic
             },
-            aborted_transaction: activated.open_transaction.filter(|_| aborts),
+            aborted_transaction: report.open_transaction.filter(|_| has_abort),
             metadata_version: name,
             message: String::new(),
         });
@@ -125,7 +123,7 @@ impl Observed {
 
     /// Returns an error if the fault terminates the process.
     pub(super) fn record_fault(&mut self, thread: Thread, fault: &Fault) -> Result<(), Ended> {
-        let exit = exit_of(thread, fault);
+        let exit = termination_for(thread, fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
         }
@@ -133,9 +131,9 @@ impl Observed {
             self.warnings
                 .push(format!("Kafka logs {}: {}", fault.summary(), fault.message));
         }
-        exit.map_or(Ok(()), |(ended, reason)| {
+        exit.map_or(Ok(()), |(termination, reason)| {
             self.exit.get_or_insert((reason, fault.exception));
-            Err(ended)
+            Err(termination)
         })
     }
 }
@@ -146,17 +144,20 @@ impl Fault {
         let exception = self.exception.unwrap_or("a fault");
         match self.place {
             "" => exception.to_owned(),
-            place => format!("{exception} in {place}"),
+            method => format!("{exception} in {method}"),
         }
     }
 }
 
-pub(super) fn image_of(metadata: &Metadata, rules: &Rules) -> Result<MetadataImage, DriverError> {
+pub(super) fn decode_image(
+    metadata: &Metadata,
+    rules: &Rules,
+) -> Result<MetadataImage, DriverError> {
     let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
     for record in decode_records(&metadata.records)? {
         if metadata.has_version || record.record.metadata_version().is_none() {
-            let applied = image.apply(&record, &dialect, &mut Delta::default());
-            applied.map_err(|error| {
+            let result = image.apply(&record, &dialect, &mut Delta::default());
+            result.map_err(|error| {
                 DriverError(format!("kraftsim cannot load the node's metadata: {error}"))
             })?;
         }
@@ -164,8 +165,8 @@ pub(super) fn image_of(metadata: &Metadata, rules: &Rules) -> Result<MetadataIma
     Ok(image)
 }
 
-/// How a fault ends its process; `None` if it does not.
-pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReason)> {
+/// The termination and exit reason that a fault causes; `None` if the fault is only logged.
+pub(super) fn termination_for(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReason)> {
     let reason = match fault.severity {
         Severity::Logged => return None,
         Severity::Endless => {
@@ -188,11 +189,11 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
         }
         Severity::Fatal => ExitReason::Thrown(fault.place),
     };
-    let ended = Ended::Fault {
+    let termination = Ended::Fault {
         thread,
         reason: fault.summary(),
     };
-    Some((ended, reason))
+    Some((termination, reason))
 }
 
 fn decode_records(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {

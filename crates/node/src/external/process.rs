@@ -1,4 +1,4 @@
-//! [`ExternalNode`]: queues the inputs of an external process, and turns the events of the world into its steps.
+//! [`ExternalNode`]: queues the inputs of an external process, and turns simulation events into driver steps.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -13,9 +13,9 @@ use raft::message::Errors;
 use releases::Rules;
 
 use super::driver::{Driver, DriverError, Handle, Input, Moment, Output, Runner, Start, Step};
-use super::observed::{Observed, exit_of, image_of};
-use super::stable::Stable;
-use super::traffic::Traffic;
+use super::observed::{ReportedState, decode_image, termination_for};
+use super::stable::StableState;
+use super::traffic::MessageBridge;
 use crate::config::endpoint_of;
 use crate::{
     Callback, Destination, Ended, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
@@ -28,10 +28,10 @@ use crate::{
 pub struct ExternalNode {
     pub(crate) config: Arc<NodeConfig>,
     pub(crate) rules: Arc<Rules>,
-    pub(crate) observed: Observed,
-    pub(crate) traffic: Traffic,
+    pub(crate) observed: ReportedState,
+    pub(crate) traffic: MessageBridge,
     pub(crate) lifecycle: Lifecycle,
-    pub(crate) stable: Stable,
+    pub(crate) stable: StableState,
     driver: &'static dyn Driver,
     /// The number of steps that the process has executed, and its handle. Clones share both.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
@@ -44,6 +44,7 @@ pub struct ExternalNode {
 
 /// Why an external process did not start.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME StartFailure"]
 pub struct Refusal {
     pub error: StartError,
     pub reason: ExitReason,
@@ -62,7 +63,7 @@ impl Refusal {
 }
 
 impl ExternalNode {
-    /// Whether a process with this input is external. A node that is only a broker stays modelled.
+    /// Whether a node with this configuration and release runs real Kafka classes. A node that is only a broker stays modelled.
     pub fn is_needed(config: &NodeConfig, rules: &Rules) -> bool {
         rules.release.is_jars() && config.server().has_role(ProcessRole::Controller)
     }
@@ -74,9 +75,9 @@ impl ExternalNode {
             return Err(Refusal::driver_failed(&DriverError(message)));
         };
         Self::start_with(driver, start, now, disk).unwrap_or_else(|error| {
-            let refusal = Refusal::driver_failed(&error);
+            let start_failure = Refusal::driver_failed(&error);
             driver.fail(error);
-            Err(refusal)
+            Err(start_failure)
         })
     }
 
@@ -90,7 +91,7 @@ impl ExternalNode {
         let (server, mut seeds) = (config.server(), start.chance.process.fork("external"));
         let listeners =
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
-        let newest = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
+        let newest_version = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
         let command = Start {
             moment: Moment {
                 now,
@@ -100,7 +101,7 @@ impl ExternalNode {
             properties: &server.lines,
             directories: server.all_directories(),
             raft_rng: start.chance.process.fork("raft").state(),
-            versions: Api::all().filter_map(newest).collect(),
+            versions: Api::all().filter_map(newest_version).collect(),
             endpoints: listeners.into_iter().map(endpoint_of).collect(),
         };
         let (handle, outputs) = driver.start(&command, disk)?;
@@ -109,15 +110,15 @@ impl ExternalNode {
             _ => None,
         });
         let Some(state) = state else {
-            return refusal(&outputs).map(Err);
+            return start_failure(&outputs).map(Err);
         };
         let mut node = ExternalNode {
-            observed: Observed::new(state, server, disk),
-            traffic: Traffic::new(server, disk),
+            observed: ReportedState::new(state, server, disk),
+            traffic: MessageBridge::new(server, disk),
             config: config.clone(),
             rules,
             lifecycle: Lifecycle::Running,
-            stable: Stable::default(),
+            stable: StableState::default(),
             driver,
             handle: Arc::new(Mutex::new((0, handle))),
             steps: 0,
@@ -128,7 +129,7 @@ impl ExternalNode {
         Ok(
             match node.apply_outputs(now, Thread::Raft, outputs.clone())? {
                 Ok(()) => Ok(node),
-                Err(_) => Err(refusal(&outputs)?),
+                Err(_) => Err(start_failure(&outputs)?),
             },
         )
     }
@@ -174,9 +175,9 @@ impl ExternalNode {
             };
             guard.1.step(&step, disk)?
         };
-        let before = self.observed.state.snapshot;
+        let previous_snapshot = self.observed.state.snapshot;
         let outcome = self.apply_outputs(now, thread, outputs)?;
-        if is_snapshot_response && self.observed.state.snapshot != before {
+        if is_snapshot_response && self.observed.state.snapshot != previous_snapshot {
             self.observed.fetched_snapshot = self.observed.state.snapshot;
         }
         Ok(outcome)
@@ -207,15 +208,15 @@ impl ExternalNode {
                 Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
                 Output::Epochs(epochs) => self.observed.epochs = epochs,
                 Output::Image(metadata) => {
-                    self.observed.image = image_of(&metadata, &self.rules)?;
+                    self.observed.image = decode_image(&metadata, &self.rules)?;
                     self.observed.is_image_complete = metadata.is_complete;
                 }
-                Output::Stable(offset, changed) => {
-                    self.stable.advance(offset, changed.as_ref(), &self.rules)?;
+                Output::Stable(offset, metadata) => {
+                    self.stable
+                        .advance(offset, metadata.as_ref(), &self.rules)?;
                 }
-                Output::Activated(activated) => {
-                    self.observed
-                        .record_activation(now, &activated, &self.rules)?;
+                Output::Activated(report) => {
+                    self.observed.record_activation(now, &report, &self.rules)?;
                 }
                 Output::Fault(fault) => {
                     outcome = outcome.and(self.observed.record_fault(thread, &fault));
@@ -237,8 +238,8 @@ impl ExternalNode {
     }
 }
 
-/// The reason for a start that has failed.
-fn refusal(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
+/// Extracts the cause of a failed start from the driver's outputs.
+fn start_failure(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
     let mut faults = outputs.iter().filter_map(|output| match output {
         Output::Crashed => Some(Refusal {
             error: StartError::Crashed,
@@ -246,8 +247,8 @@ fn refusal(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
             exception: None,
         }),
         Output::Fault(fault) => {
-            let (ended, reason) = exit_of(Thread::Raft, fault)?;
-            let error = match ended {
+            let (termination, reason) = termination_for(Thread::Raft, fault)?;
+            let error = match termination {
                 Ended::Hangs { reason, .. } => StartError::Hangs(reason),
                 _ => StartRefusal::Config(format!("{}: {}", fault.summary(), fault.message)).into(),
             };

@@ -1,4 +1,4 @@
-//! [`Traffic`]: the open requests of an external process. The world carries typed payloads, and the process reads and writes Kafka's bytes.
+//! [`MessageBridge`]: converts between typed payloads and the wire frames of an external process, and tracks pending requests.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,12 +25,12 @@ use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Ver
 /// For admin requests whose schema has no default timeout: Kafka expires a request with a timeout of 0 at once.
 const TIMEOUT_MS: i32 = 60_000;
 
-/// An input with the thread that takes it.
-type Queued = Option<(Thread, Input)>;
+/// An input and the thread that handles it; `None` if there is nothing to deliver.
+type ThreadInput = Option<(Thread, Input)>;
 
 /// A request of another process that waits for its response.
 #[derive(Clone, Debug)]
-struct Received {
+struct PendingRequest {
     from: Destination,
     request: Payload,
     api: Api,
@@ -38,11 +38,11 @@ struct Received {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Traffic {
+pub(crate) struct MessageBridge {
     pub(super) outbox: VecDeque<(Destination, Payload)>,
-    /// The request that raft has taken in the last step.
+    /// The request that raft has dequeued in the last step.
     pub(crate) handled: Option<HandledRequest>,
-    /// Raft's responses in the last step. A process reports them before it reports the request that it has taken.
+    /// Raft's responses in the last step. A process reports them before it reports the dequeued request.
     responses: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     pub(crate) cluster_id: String,
@@ -50,7 +50,7 @@ pub(crate) struct Traffic {
     sent: BTreeMap<i32, ((i32, Address), RequestHeader)>,
     /// The correlation id of the last `FETCH_SNAPSHOT` request.
     snapshot_request: Option<i32>,
-    received: BTreeMap<u64, Received>,
+    received: BTreeMap<u64, PendingRequest>,
     next_token: u64,
     registration: RequestChannel<ControllerRegistration>,
     registration_version: i16,
@@ -64,7 +64,7 @@ fn raft_response(correlation_id: i32, frame: Result<Bytes, Errors>) -> (Thread, 
     (Thread::Raft, input)
 }
 
-fn undecodable(error: impl std::fmt::Display) -> DriverError {
+fn codec_error(error: impl std::fmt::Display) -> DriverError {
     DriverError(format!(
         "kraftsim cannot carry a message of the node: {error}"
     ))
@@ -73,31 +73,31 @@ fn undecodable(error: impl std::fmt::Display) -> DriverError {
 fn strip_size(frame: Result<Bytes, protocol::wire::EncodeError>) -> Result<Bytes, DriverError> {
     frame
         .map(|frame| frame.slice(SIZE_BYTES..))
-        .map_err(undecodable)
+        .map_err(codec_error)
 }
 
-/// Decodes a request. A field that kraftsim does not know would be lost on the way, and so change what Kafka does.
+/// Decodes a request. Unknown tagged fields are an error, because dropping them could change Kafka's behaviour.
 fn decode_request(frame: &Bytes) -> Result<(RequestHeader, Payload), DriverError> {
-    let frame = Frame::<RequestHeader>::decode(frame).map_err(undecodable)?;
+    let frame = Frame::<RequestHeader>::decode(frame).map_err(codec_error)?;
     if frame.unknown_tagged_fields != protocol::wire::UnknownTaggedFields::none() {
         let api = frame.header.api.name();
-        return Err(undecodable(format!(
+        return Err(codec_error(format!(
             "its {api} request has an unknown tagged field"
         )));
     }
     let payload =
-        transit::typed(frame.header.correlation_id, frame.message).map_err(undecodable)?;
+        transit::typed(frame.header.correlation_id, frame.message).map_err(codec_error)?;
     Ok((frame.header, payload))
 }
 
-impl Traffic {
+impl MessageBridge {
     pub(super) fn new(server: &ServerConfig, disk: &mut dyn Disk) -> Self {
         let name = meta_properties::FILE_NAME;
         let file = disk.read(&path::join(&server.metadata_log_dir, name));
         let meta = file
             .ok()
             .and_then(|file| MetaProperties::parse(name, &file).ok());
-        Traffic {
+        MessageBridge {
             outbox: VecDeque::new(),
             handled: None,
             responses: Vec::new(),
@@ -118,7 +118,7 @@ impl Traffic {
         sender: Sender<'_>,
         payload: Payload,
         rules: &Rules,
-    ) -> Result<Queued, DriverError> {
+    ) -> Result<ThreadInput, DriverError> {
         match &payload {
             Payload::RaftResponse {
                 correlation_id,
@@ -151,10 +151,10 @@ impl Traffic {
         sender: Sender<'_>,
         request: Payload,
         rules: &Rules,
-    ) -> Result<Queued, DriverError> {
+    ) -> Result<ThreadInput, DriverError> {
         let Some((api, version, message)) = self.negotiate(&request, sender.versions, rules)?
         else {
-            self.outbox.extend(unsupported(sender, &request));
+            self.outbox.extend(unsupported_version(sender, &request));
             return Ok(None);
         };
         let (correlation_id, thread) = match &request {
@@ -176,7 +176,7 @@ impl Traffic {
         self.next_token += 1;
         self.received.insert(
             token,
-            Received {
+            PendingRequest {
                 from,
                 request,
                 api,
@@ -198,7 +198,7 @@ impl Traffic {
             Payload::RaftRequest { request, .. } => {
                 let api = request.api();
                 let version = newest(api.into()).map(|_| match versions {
-                    Versions::Newest(theirs) => api.common_version(&rules.raft, theirs),
+                    Versions::Newest(sender_rules) => api.common_version(&rules.raft, sender_rules),
                     Versions::Exactly(version) => version,
                 });
                 let message = |version| {
@@ -265,7 +265,7 @@ impl Traffic {
         now: Time,
         request: RequestId,
         error: Errors,
-    ) -> Queued {
+    ) -> ThreadInput {
         match request {
             RequestId::Raft(correlation_id) => {
                 self.sent.remove(&correlation_id)?;
@@ -310,7 +310,9 @@ impl Traffic {
 
     fn summarize(&self, request: &Payload) -> Option<HandledRequest> {
         match request {
-            Payload::RaftRequest { request, .. } => HandledRequest::of(request, &self.cluster_id),
+            Payload::RaftRequest { request, .. } => {
+                HandledRequest::from_request(request, &self.cluster_id)
+            }
             _ => None,
         }
     }
@@ -320,42 +322,37 @@ impl Traffic {
             .received
             .get(&token)
             .and_then(|received| self.summarize(&received.request));
-        let answered = self.responses.iter().find(|(other, _)| *other == token);
+        let completed = self.responses.iter().find(|(other, _)| *other == token);
         // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
-        let is_hidden = |handled: &HandledRequest| {
+        let is_error_masked = |handled: &HandledRequest| {
             handled.api == ApiKey::FetchSnapshot
                 && handled.error == Some(Errors::UNKNOWN_SERVER_ERROR)
         };
-        self.handled = answered
+        self.handled = completed
             .map(|(_, handled)| *handled)
             .or(waiting)
-            .filter(|handled| !is_hidden(handled));
+            .filter(|handled| !is_error_masked(handled));
     }
 
     pub(super) fn on_response(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
-        let Some(Received {
-            from,
-            request,
-            api,
-            version,
-        }) = self.received.remove(&token)
-        else {
+        let Some(pending) = self.received.remove(&token) else {
             return Ok(());
         };
         if frame.is_empty() {
-            return Err(undecodable(format!(
+            return Err(codec_error(format!(
                 "it closes the connection of a {} request",
-                api.name()
+                pending.api.name()
             )));
         }
-        let reply = transit::reply(&request, api, version, frame).map_err(undecodable)?;
+        let reply = transit::reply(&pending.request, pending.api, pending.version, frame)
+            .map_err(codec_error)?;
         if let (Payload::RaftResponse { response, .. }, Some(mut handled)) =
-            (&reply, self.summarize(&request))
+            (&reply, self.summarize(&pending.request))
         {
             handled.on_response(response);
             self.responses.push((token, handled));
         }
-        self.outbox.push_back((from, reply));
+        self.outbox.push_back((pending.from, reply));
         Ok(())
     }
 
@@ -365,7 +362,7 @@ impl Traffic {
         frame: &Bytes,
     ) -> Result<(), DriverError> {
         let (header, Payload::Registration { registration, .. }) = decode_request(frame)? else {
-            return Err(undecodable(
+            return Err(codec_error(
                 "its registration manager sends another request",
             ));
         };
@@ -399,7 +396,7 @@ impl Traffic {
 }
 
 /// The response that the sender's network client makes if it finds no version for a request.
-fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
+fn unsupported_version(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
     let (node, connection) = (sender.node, sender.connection);
     if let Payload::RaftRequest {
         correlation_id,
@@ -412,7 +409,7 @@ fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Pa
             correlation_id: *correlation_id,
         };
         return Some(
-            requester.answer(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)),
+            requester.respond(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)),
         );
     }
     let reason = "the node has no version of this request that can express it";
@@ -421,5 +418,5 @@ fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Pa
         reason,
     );
     ControllerRequester::new(node, connection, request.request_id()?)
-        .answer(Err(RequestError::Refused(error)))
+        .respond(Err(RequestError::Refused(error)))
 }

@@ -59,9 +59,9 @@ mod tests {
                 rows.find(|row| patch.field.split_once('.') == Some((row.room, row.name)))
                     .unwrap()
             };
-            let plain = Rules::plain(patch.release, patch.release.rule_set());
+            let without_bugs = Rules::without_bugs(patch.release);
             let patched = patch.release.rules();
-            assert_ne!(row(&patched), row(&plain), "{}", patch.field);
+            assert_ne!(row(&patched), row(&without_bugs), "{}", patch.field);
             let changed = patched
                 .with("KAFKA-12619")
                 .unwrap()

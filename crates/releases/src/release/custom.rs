@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use super::Release;
 use super::runner::Jars;
 use crate::RuleChange;
-use crate::interned::Interned;
+use crate::interner::Interner;
 
 /// The content of [`Release::Custom`].
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -18,14 +18,14 @@ pub struct CustomRelease {
 }
 
 impl CustomRelease {
-    pub(super) fn interned(
+    pub(super) fn intern(
         base: Release,
         changes: Vec<RuleChange>,
         name: String,
         jars: Option<Jars>,
     ) -> Release {
-        static ALL: Interned<CustomRelease> = Interned::new();
-        Release::Custom(ALL.get(CustomRelease {
+        static ALL: Interner<CustomRelease> = Interner::new();
+        Release::Custom(ALL.intern(CustomRelease {
             base,
             changes,
             name,
@@ -37,13 +37,13 @@ impl CustomRelease {
 impl Release {
     pub(crate) fn with_rule(self, change: RuleChange) -> Release {
         let (base, mut changes) = (self.base(), self.changes().to_vec());
-        changes.retain(|other| !other.is_of_same_rule(change));
+        changes.retain(|other| !other.targets_same_rule(change));
         changes.push(change);
         changes.sort_unstable();
         let name = changes
             .iter()
             .fold(base.to_string(), |name, change| format!("{name}+{change}"));
-        CustomRelease::interned(base, changes, name, None)
+        CustomRelease::intern(base, changes, name, None)
     }
 
     /// The release of [`Release::ALL`] on which this one is based; `self` unless it is custom.
@@ -55,7 +55,7 @@ impl Release {
         }
     }
 
-    /// The rules in which it differs from its [base](Self::base).
+    /// The rules in which this release differs from its [base](Self::base).
     pub fn changes(self) -> &'static [RuleChange] {
         match self {
             Release::Custom(custom) => &custom.changes,

@@ -11,14 +11,15 @@ use super::runner::{Jars, Runner};
 
 #[doc(hidden)]
 impl Release {
-    /// `BASE+jars` for the first set of jars in a run, and `BASE+jars2` for the second. It cannot run until it is [bound](Self::bound_to).
+    /// The release for the `number`th set of jars, named `BASE+jars`, `BASE+jars2`, etc. It must be [bound](Self::bound_to) to run.
     #[must_use]
+    #[deprecated = "RENAME with_jars"]
     pub fn of_jars(self, number: u8) -> Release {
         let name = match number {
             1 => format!("{}+jars", self.base()),
             _ => format!("{}+jars{number}", self.base()),
         };
-        CustomRelease::interned(self.base(), Vec::new(), name, Some(Jars::default()))
+        CustomRelease::intern(self.base(), Vec::new(), name, Some(Jars::default()))
     }
 
     /// A release with the same name, which `runner` runs.
@@ -28,7 +29,7 @@ impl Release {
             runner: Some(runner),
             build: None,
         });
-        CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), jars)
+        CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), jars)
     }
 
     /// The same jars, with the feature levels and records of a build.
@@ -38,10 +39,10 @@ impl Release {
             build: Some(build),
             ..self.jars().unwrap_or_default()
         };
-        CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
+        CustomRelease::intern(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
     }
 
-    /// The feature levels of its jars, or else of its release line.
+    /// The feature levels of the release's jars, or else of its release line.
     pub fn features(self) -> &'static FeatureTable {
         let build = self.jars().and_then(|jars| jars.build);
         build.map_or(FeatureTable::of(self.rule_set().line()), |build| {
@@ -49,7 +50,7 @@ impl Release {
         })
     }
 
-    /// Whether its controllers are Kafka's classes, and not the model.
+    /// Whether the release's controllers run real Kafka classes instead of the model.
     pub fn is_jars(self) -> bool {
         self.jars().is_some()
     }
@@ -66,7 +67,8 @@ impl Release {
         }
     }
 
-    /// Reads a name that [`Self::of_jars`] gives. `parse` refuses it, because only scenarios can be bound to jars.
+    /// Parses a name such as `4.4.0+jars`. `FromStr` rejects such names, because only scenarios can be bound to jars.
+    #[deprecated = "RENAME parse_jars_name"]
     pub fn with_jars_suffix(name: &str) -> Option<Release> {
         let (base, number) = name.split_once("+jars")?;
         let base = Release::built_in(base)?;
@@ -85,13 +87,13 @@ mod tests {
     #[test]
     fn a_name_round_trips_without_its_runner() {
         static RUNNERS: [u8; 2] = [1, 2];
-        let named = Release::V4_0_2.of_jars(2);
-        let bound = named.bound_to(&RUNNERS[0]);
-        assert_eq!(Release::with_jars_suffix(bound.name()), Some(named));
-        assert!(named.is_jars() && named.runner().is_none());
+        let unbound = Release::V4_0_2.of_jars(2);
+        let bound = unbound.bound_to(&RUNNERS[0]);
+        assert_eq!(Release::with_jars_suffix(bound.name()), Some(unbound));
+        assert!(unbound.is_jars() && unbound.runner().is_none());
         assert_eq!(bound.runner().unwrap().downcast_ref(), Some(&1_u8));
-        assert_ne!(bound, named.bound_to(&RUNNERS[1]));
+        assert_ne!(bound, unbound.bound_to(&RUNNERS[1]));
         assert_ne!(Release::V4_0_2.bound_to(&RUNNERS[0]), Release::V4_0_2);
-        assert!(named.name().parse::<Release>().is_err());
+        assert!(unbound.name().parse::<Release>().is_err());
     }
 }

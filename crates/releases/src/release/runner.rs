@@ -9,7 +9,7 @@ use records::build::Build;
 /// The driver of the jars. It is type-erased, because its trait is defined in a downstream crate.
 pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
 
-/// The jars of a release. A name alone gives no runner, so that a scenario file can never choose code to execute.
+/// The jars of a release. Parsing a release name never sets a runner, so that a scenario file can never choose code to execute.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Jars {
     pub(super) runner: Option<&'static Runner>,

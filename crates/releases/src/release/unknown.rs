@@ -1,27 +1,28 @@
-//! What to tell a user who names a release that cannot be simulated.
+//! Builds the error message and the suggestions for a release name that cannot be simulated.
 
 use std::cmp::Reverse;
 
 use super::Release;
 
-/// The oldest `(major, minor)` whose directories a modelled release can start on: `KRaft` became ready for production with it.
+/// The oldest `(major, minor)` whose directories a modelled release can start on: `KRaft` became ready for production in 3.3.
 const OLDEST_READABLE: (u32, u32) = (3, 3);
 
 /// There is no release with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct UnknownRelease {
+    /// The name that the user entered.
     pub given: String,
     /// The release with the most similar name. Suggest it only if [`Self::not_modelled`] is `None`.
     pub nearest: Release,
 }
 
 impl UnknownRelease {
-    pub(crate) fn new(given: &str) -> Self {
-        let version = given.trim_start_matches(['v', 'V']);
-        let base = version.split('+').next().unwrap_or(given);
+    pub(crate) fn new(input: &str) -> Self {
+        let version = input.trim_start_matches(['v', 'V']);
+        let base = version.split('+').next().unwrap_or(input);
         let nearest = Release::built_in(nearest(base, Release::ALL.map(Release::name)));
         UnknownRelease {
-            given: given.to_owned(),
+            given: input.to_owned(),
             nearest: nearest.expect("nearest picks one of the names"),
         }
     }
@@ -29,15 +30,15 @@ impl UnknownRelease {
     /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. It suggests no substitute,
     /// because even patch releases differ in what they accept (KAFKA-18281).
     pub fn not_modelled(&self) -> Option<String> {
-        let given = self.given.split('+').next()?;
-        let version = given.trim_start_matches(['v', 'V']);
+        let input = self.given.split('+').next()?;
+        let version = input.trim_start_matches(['v', 'V']);
         let matches_version =
             |release: Release| release.name() == version || release.rule_set().name() == version;
         if Release::ALL.into_iter().any(matches_version) {
             return None;
         }
         let version = version.trim_start_matches("cp-");
-        let (major, minor) = line_of(version)?;
+        let (major, minor) = major_minor(version)?;
         let (line, origin) = match confluent_to_kafka(major, minor) {
             Some(line @ (kafka_major, kafka_minor)) => (
                 line,
@@ -48,13 +49,13 @@ impl UnknownRelease {
             None => ((major, minor), String::new()),
         };
         Some(format!(
-            "release `{given}` is not modelled{origin}{}",
+            "release `{input}` is not modelled{origin}{}",
             advice(line)
         ))
     }
 }
 
-fn line_of(version: &str) -> Option<(u32, u32)> {
+fn major_minor(version: &str) -> Option<(u32, u32)> {
     let mut numbers = version.split(['.', '-']).map(str::parse::<u32>);
     Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
 }
@@ -73,7 +74,7 @@ fn advice(line: (u32, u32)) -> String {
     let names = Release::ALL.map(Release::name);
     let same_line: Vec<&str> = names
         .into_iter()
-        .filter(|name| line_of(name) == Some(line))
+        .filter(|name| major_minor(name) == Some(line))
         .collect();
     let (major, minor) = line;
     if !same_line.is_empty() {
@@ -84,7 +85,7 @@ fn advice(line: (u32, u32)) -> String {
     } else if line < OLDEST_READABLE {
         ": before Kafka 3.3, KRaft was a preview, and kraftsim does not support its directories"
             .to_owned()
-    } else if Some(line) < line_of(names[0]) {
+    } else if Some(line) < major_minor(names[0]) {
         format!(
             ", but kraftsim reads the directories of Kafka {major}.{minor}. Such a cluster can be rehearsed from a restart \
              on a modelled release: name the release to which you upgrade. A rolling upgrade from {major}.{minor} is not simulated"
@@ -94,17 +95,17 @@ fn advice(line: (u32, u32)) -> String {
     }
 }
 
-/// The name with the smallest edit distance to `given`. If several names have the same distance, the result is the
+/// The name with the smallest edit distance to `input`. If several names have the same distance, the result is the
 /// one with the longest common prefix, and then the last one, which is the newest release.
-pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
+pub fn nearest<'a>(input: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
     let prefix_len = |name: &str| {
-        given
+        input
             .chars()
             .zip(name.chars())
             .take_while(|(a, b)| a == b)
             .count()
     };
-    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), prefix_len(name));
+    let closeness = |name: &&str| (Reverse(strsim::levenshtein(input, name)), prefix_len(name));
     names.into_iter().max_by_key(closeness).unwrap_or("")
 }
 
@@ -118,7 +119,7 @@ mod tests {
 
     #[test]
     fn only_releases_of_the_same_line_are_named() {
-        for (given, line) in [
+        for (input, line) in [
             ("7.9.0", "3.9"),
             ("cp-7.7.1", "3.7"),
             ("8.0.1-ccs", "4.0"),
@@ -128,13 +129,13 @@ mod tests {
             ("6.2.1", "2.8"),
             ("4.9.0", "4.9"),
         ] {
-            let explanation = explanation(given).replace(given, "");
+            let explanation = explanation(input).replace(input, "");
             for release in Release::ALL {
                 let is_same = release.rule_set().name() == line;
                 assert_eq!(
                     explanation.contains(release.name()),
                     is_same,
-                    "{given}: {explanation}"
+                    "{input}: {explanation}"
                 );
             }
         }
@@ -142,7 +143,7 @@ mod tests {
 
     #[test]
     fn a_restart_is_offered_only_for_readable_directories() {
-        for (given, is_offered) in [
+        for (input, is_offered) in [
             ("3.2.3", false),
             ("3.3.2", true),
             ("7.6.1", true),
@@ -151,9 +152,9 @@ mod tests {
             ("5.0.0", false),
         ] {
             assert_eq!(
-                explanation(given).contains("from a restart"),
+                explanation(input).contains("from a restart"),
                 is_offered,
-                "{given}"
+                "{input}"
             );
         }
         assert!(explanation("7.6.1").contains("Confluent Platform 7.6 is based on Kafka 3.6"));

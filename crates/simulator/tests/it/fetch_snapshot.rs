@@ -10,9 +10,9 @@ use simulator::{MessageFate, MessageRule, Wire, World};
 use crate::world::{VOTERS, add_formatted_voters, config_with};
 
 const LEADER: NodeId = NodeId(1);
-const LATE: NodeId = NodeId(3);
+const FOLLOWER: NodeId = NodeId(3);
 /// How far the leader's log start offset must be ahead of the follower's log end.
-const RECORDS: i64 = 100_000;
+const MIN_LAG: i64 = 100_000;
 
 fn config(id: i32) -> NodeConfig {
     let election = if id == LEADER.0 { "200" } else { "1000" };
@@ -28,7 +28,7 @@ fn config(id: i32) -> NodeConfig {
     config_with(id, &entries)
 }
 
-fn started(release: Release) -> Run {
+fn start_cluster(release: Release) -> Run {
     let mut world = World::new(1);
     world.set_wire(Wire::On);
     add_formatted_voters(&mut world, release, config);
@@ -42,27 +42,27 @@ fn node(run: &Run, id: NodeId) -> Option<&Node> {
     run.world().machine(id)?.node()
 }
 
-fn settled(run: &Run, id: NodeId) -> bool {
+fn is_registered(run: &Run, id: NodeId) -> bool {
     node(run, id).is_some_and(|node| node.registration_state() == RegistrationState::Settled)
 }
 
-/// Leaves `LATE` behind until the log start is `RECORDS` ahead, restarts it, and checks that it gets the same records
+/// Leaves `FOLLOWER` behind until the log start is `MIN_LAG` ahead, restarts it, and checks that it gets the same records
 /// as the others.
-fn catches_up(release: Release) {
-    let mut run = started(release);
-    let all = |run: &Run| VOTERS.iter().all(|id| settled(run, NodeId(*id)));
-    assert!(run.run_until(Time::from_secs(20), all), "nobody leads");
+fn assert_follower_catches_up(release: Release) {
+    let mut run = start_cluster(release);
+    let is_ready = |run: &Run| VOTERS.iter().all(|id| is_registered(run, NodeId(*id)));
+    assert!(run.run_until(Time::from_secs(20), is_ready), "no leader");
     assert!(node(&run, LEADER).unwrap().is_active());
-    let end_at_crash = node(&run, LATE).unwrap().replica().log_end_offset();
-    run.world_mut().crash(LATE);
+    let end_at_crash = node(&run, FOLLOWER).unwrap().replica().log_end_offset();
+    run.world_mut().crash(FOLLOWER);
 
     let is_far_ahead = |run: &Run| {
         let leader = node(run, LEADER).unwrap();
-        leader.replica().log().start_offset() >= end_at_crash + RECORDS
+        leader.replica().log().start_offset() >= end_at_crash + MIN_LAG
     };
     assert!(
         run.run_until(Time::from_secs(400), is_far_ahead),
-        "the log start stays"
+        "the log start offset did not advance"
     );
     let target = node(&run, LEADER).unwrap().replica().log_end_offset();
 
@@ -74,33 +74,36 @@ fn catches_up(release: Release) {
         count: 1,
         fate: MessageFate::Dropped,
     });
-    run.world_mut().start(LATE);
+    run.world_mut().start(FOLLOWER);
     let caught_up = |run: &Run| {
-        let late = node(run, LATE).unwrap();
-        let committed = late.replica().high_watermark().unwrap_or(0);
-        settled(run, LATE) && committed >= target
+        let follower = node(run, FOLLOWER).unwrap();
+        let committed = follower.replica().high_watermark().unwrap_or(0);
+        is_registered(run, FOLLOWER) && committed >= target
     };
     assert!(
         run.run_until(Time::from_secs(60), caught_up),
-        "it stays behind"
+        "the follower did not catch up"
     );
     run.run_for(Time::from_secs(2));
-    let (late, leader) = (node(&run, LATE).unwrap(), node(&run, LEADER).unwrap());
+    let (follower, leader) = (node(&run, FOLLOWER).unwrap(), node(&run, LEADER).unwrap());
     assert!(
-        late.replica().log().start_offset() >= end_at_crash + RECORDS,
-        "its log begins at a checkpoint that it was given"
+        follower.replica().log().start_offset() >= end_at_crash + MIN_LAG,
+        "the follower's log must start at the fetched snapshot"
     );
-    assert_eq!(late.image().hash(), leader.image().hash());
-    assert_eq!(late.image().cluster().controllers().count(), VOTERS.len());
+    assert_eq!(follower.image().hash(), leader.image().hash());
+    assert_eq!(
+        follower.image().cluster().controllers().count(),
+        VOTERS.len()
+    );
     assert_eq!(run.world().wire_faults(), [] as [&str; 0]);
 }
 
 #[test]
 fn a_follower_catches_up_on_4_4_0() {
-    catches_up(Release::V4_4_0);
+    assert_follower_catches_up(Release::V4_4_0);
 }
 
 #[test]
 fn a_follower_catches_up_on_3_9_2() {
-    catches_up(Release::V3_9_2);
+    assert_follower_catches_up(Release::V3_9_2);
 }

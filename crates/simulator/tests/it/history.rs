@@ -1,4 +1,4 @@
-//! Reconstructing earlier states of a run.
+//! Tests that `History` reconstructs earlier states of a run. A stop is a point of the run whose state can be restored.
 
 use records::NodeId;
 use simulator::run::condition::Fact;
@@ -7,7 +7,7 @@ use simulator::scenario::parse;
 use simulator::scenario::run::History;
 
 /// Commands of every kind that takes time or waits.
-const TEXT: &str = "\
+const SCENARIO: &str = "\
 controllers 1 2 3
 set 1 controller.quorum.election.timeout.ms 200
 format all
@@ -36,14 +36,14 @@ fn history(text: &str) -> History {
 /// `History` caches a state after each action. The no-op `heal`s add cached states without changing the run.
 #[test]
 fn a_state_does_not_depend_on_where_its_replay_starts() {
-    let sparse = history(TEXT);
-    let dense = history(&TEXT.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
+    let sparse = history(SCENARIO);
+    let dense = history(&SCENARIO.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
     assert_eq!(sparse.outcome().journal, dense.outcome().journal);
     for (stop, expected) in sparse.stops().iter().enumerate() {
-        let mut same = dense.stops().iter();
-        let same = same.position(|stop| stop.entries == expected.entries);
-        let same = same.expect("the journals are the same");
-        let (state, other) = (sparse.state(stop), dense.state(same));
+        let mut stops = dense.stops().iter();
+        let index = stops.position(|stop| stop.entries == expected.entries);
+        let index = index.expect("the journals are the same");
+        let (state, other) = (sparse.state(stop), dense.state(index));
         assert_eq!(state.hash(), other.hash(), "{expected:?}");
         // The events replayed since the cached state match the original run.
         let prefix = &sparse.outcome().journal[..expected.entries.end];
@@ -61,7 +61,7 @@ fn the_last_state_is_the_end_of_the_run() {
 
 #[test]
 fn the_journal_ends_at_the_selected_state() {
-    let history = history(TEXT);
+    let history = history(SCENARIO);
     let middle = history.stops().len() / 2;
     let run = history.state_with_journal(middle);
     let prefix_len = history.stops()[middle].entries.end;
@@ -72,8 +72,8 @@ fn the_journal_ends_at_the_selected_state() {
 }
 
 #[test]
-fn a_condition_is_found_where_it_begins_to_hold() {
-    let history = history(TEXT);
+fn next_where_finds_the_first_state_that_satisfies_a_condition() {
+    let history = history(SCENARIO);
     let leads = |epoch| Condition::from(Fact::Leads(Spanned::made(NodeId(1)), epoch));
     let first = history.next_where(&leads(1), 0).unwrap();
     assert!(!history.state(first - 1).holds(&leads(1)));

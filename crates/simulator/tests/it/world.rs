@@ -1,4 +1,4 @@
-//! The result of a world must depend only on its seed and on the calls.
+//! Tests the determinism, fault injection and event scheduling of `World`, the simulated cluster.
 
 use std::fmt::Write as _;
 
@@ -40,7 +40,7 @@ pub(crate) fn config_with(id: i32, overrides: &[(&'static str, &str)]) -> NodeCo
 }
 
 /// Three formatted controllers that are not started.
-fn formatted(seed: u64, release: Release) -> Run {
+fn formatted_cluster(seed: u64, release: Release) -> Run {
     let config = |id| config_with(id, &[("metadata.max.idle.interval.ms", "0")]);
     let mut world = World::new(seed);
     add_formatted_voters(&mut world, release, config);
@@ -56,11 +56,11 @@ pub(crate) fn add_formatted_voters(
     for id in VOTERS {
         let config = config(id);
         world.add(config.clone(), release.rules());
-        let mut draws = SeededDraws::new(Rng::from_seed(id as u64), 1_700_000_000_000);
+        let mut rng = SeededDraws::new(Rng::from_seed(id as u64), 1_700_000_000_000);
         let disk = world.disk_mut(NodeId(id)).unwrap();
         let request = FormatRequest::new("cluster");
-        let plan = plan(&rules, config.server(), &request, disk, &mut draws).unwrap();
-        plan.write(disk, &mut draws).unwrap();
+        let plan = plan(&rules, config.server(), &request, disk, &mut rng).unwrap();
+        plan.write(disk, &mut rng).unwrap();
         disk.settle();
     }
 }
@@ -71,28 +71,27 @@ fn start_all(run: &mut Run) {
     }
 }
 
-fn active(run: &Run) -> Option<NodeId> {
-    let active = run
-        .world()
+fn active_id(run: &Run) -> Option<NodeId> {
+    run.world()
         .machines()
         .filter_map(|machine| machine.node())
-        .find(|node| node.is_active());
-    active.map(node::Node::id)
+        .find(|node| node.is_active())
+        .map(node::Node::id)
 }
 
 /// Starts the controllers, and returns the active one.
 fn start_and_elect(run: &mut Run) -> NodeId {
     start_all(run);
-    assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
+    assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
     run.run_for(Time::from_secs(2));
-    active(run).unwrap()
+    active_id(run).unwrap()
 }
 
 /// Starts the controllers, crashes the active one, and restarts it.
 fn fail_over(run: &mut Run) {
     let first = start_and_elect(run);
     run.world_mut().crash(first);
-    assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
+    assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
     run.world_mut().start(first);
     run.run_for(Time::from_secs(3));
 }
@@ -102,7 +101,7 @@ fn the_same_seed_has_the_same_hash() {
     for seed in 1..6 {
         let hashes: Vec<(u64, u64)> = (0..2)
             .map(|_| {
-                let mut run = formatted(seed, Release::V4_4_0);
+                let mut run = formatted_cluster(seed, Release::V4_4_0);
                 fail_over(&mut run);
                 (run.world().hash(), run.world().events())
             })
@@ -114,21 +113,21 @@ fn the_same_seed_has_the_same_hash() {
 /// A debug build writes the file, and both debug and release builds are compared with it.
 #[test]
 fn hashes_match_the_golden_file() {
-    let mut found = String::new();
+    let mut actual = String::new();
     for release in [Release::V3_9_2, Release::V4_1_2, Release::V4_4_0] {
         for seed in 1..4 {
-            let mut run = formatted(seed, release);
+            let mut run = formatted_cluster(seed, release);
             fail_over(&mut run);
             let (hash, events) = (run.world().hash(), run.world().events());
-            writeln!(found, "{release} {seed} {hash:016x} {events}").unwrap();
+            writeln!(actual, "{release} {seed} {hash:016x} {events}").unwrap();
         }
     }
-    expect_test::expect_file!["hashes.txt"].assert_eq(&found);
+    expect_test::expect_file!["hashes.txt"].assert_eq(&actual);
 }
 
 #[test]
 fn a_clone_continues_like_the_original() {
-    let mut run = formatted(7, Release::V4_4_0);
+    let mut run = formatted_cluster(7, Release::V4_4_0);
     start_all(&mut run);
     run.run_for(Time::from_millis(1_900));
     let mut clone = run.clone();
@@ -139,12 +138,12 @@ fn a_clone_continues_like_the_original() {
         (run.world().hash(), run.world().events()),
         (clone.world().hash(), clone.world().events())
     );
-    assert!(active(&run).is_some());
+    assert!(active_id(&run).is_some());
 }
 
 #[test]
 fn a_node_restarts_after_a_crash_at_a_disk_operation() {
-    let mut run = formatted(3, Release::V4_4_0);
+    let mut run = formatted_cluster(3, Release::V4_4_0);
     let name = NamePattern::new("quorum-state");
     let fault = DiskFault {
         operation: Some(Operation::Sync),
@@ -160,12 +159,12 @@ fn a_node_restarts_after_a_crash_at_a_disk_operation() {
     run.world_mut().start(NodeId(2));
     run.run_for(Time::from_secs(6));
     assert!(run.world().machine(NodeId(2)).unwrap().node().is_some());
-    assert!(active(&run).is_some());
+    assert!(active_id(&run).is_some());
 }
 
 #[test]
 fn a_paused_leader_is_replaced_and_learns_the_new_epoch() {
-    let mut run = formatted(4, Release::V4_4_0);
+    let mut run = formatted_cluster(4, Release::V4_4_0);
     let first = start_and_elect(&mut run);
     run.world_mut().pause(first);
     run.run_for(Time::from_secs(10));
@@ -173,26 +172,26 @@ fn a_paused_leader_is_replaced_and_learns_the_new_epoch() {
     run.run_for(Time::from_secs(5));
     let nodes = || run.world().machines().filter_map(|machine| machine.node());
     assert_eq!(nodes().filter(|node| node.is_active()).count(), 1);
-    assert_ne!(active(&run), Some(first));
+    assert_ne!(active_id(&run), Some(first));
     let epochs: Vec<i32> = nodes().map(node::Node::epoch).collect();
     assert_eq!(epochs, [epochs[0]; 3]);
 }
 
 #[test]
 fn a_clean_shutdown_hands_over_the_leadership() {
-    let mut run = formatted(5, Release::V4_4_0);
+    let mut run = formatted_cluster(5, Release::V4_4_0);
     let first = start_and_elect(&mut run);
     run.world_mut().stop(first);
     let handed_over = |run: &Run| {
         let down = run.world().machine(first).unwrap().down();
-        down == Some(&Down::Ended(node::Ended::Stopped)) && active(run).is_some()
+        down == Some(&Down::Ended(node::Ended::Stopped)) && active_id(run).is_some()
     };
     assert!(run.run_until(Time::from_secs(3), handed_over));
 }
 
 #[test]
 fn another_release_starts_on_the_same_directories() {
-    let mut run = formatted(6, Release::V4_3_1);
+    let mut run = formatted_cluster(6, Release::V4_3_1);
     fail_over(&mut run);
     for id in VOTERS {
         run.world_mut().stop(NodeId(id));
@@ -202,7 +201,7 @@ fn another_release_starts_on_the_same_directories() {
         run.world_mut().start(NodeId(id));
         run.run_for(Time::from_secs(3));
     }
-    assert!(active(&run).is_some());
+    assert!(active_id(&run).is_some());
     assert!(
         run.world()
             .machines()
@@ -213,7 +212,7 @@ fn another_release_starts_on_the_same_directories() {
 #[test]
 fn every_controller_writes_checkpoints_and_starts_from_them() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
-        let mut run = formatted(8, release);
+        let mut run = formatted_cluster(8, release);
         for id in VOTERS {
             let limit = [("metadata.log.max.record.bytes.between.snapshots", "500")];
             run.world_mut()
@@ -232,18 +231,18 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
             run.world_mut().crash(NodeId(id));
         }
         start_all(&mut run);
-        assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
+        assert!(run.run_until(Time::from_secs(10), |run| active_id(run).is_some()));
         let node = run.world().machine(NodeId(1)).unwrap().node().unwrap();
-        let from = node.replica().log().latest_snapshot_id().unwrap();
-        assert!(from.offset > 0, "{from}");
+        let snapshot_id = node.replica().log().latest_snapshot_id().unwrap();
+        assert!(snapshot_id.offset > 0, "{snapshot_id}");
     }
 }
 
-/// The log has a segment that begins after the end of the previous one, with no record in between. Kafka reads there
-/// forever.
+/// The log has a segment that begins after the end of the previous one, with no record in between. Kafka loops forever
+/// when it reads this gap.
 #[test]
 fn an_endless_loop_is_reported_and_is_not_an_exit() {
-    let mut run = formatted(5, Release::V4_4_0);
+    let mut run = formatted_cluster(5, Release::V4_4_0);
     let disk = run.world_mut().disk_mut(NodeId(1)).unwrap();
     for name in ["00000000000000000000.log", "00000000000000000100.log"] {
         let path = format!("/node-1/data/__cluster_metadata-0/{name}");
@@ -257,12 +256,12 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
         down.to_string(),
         "endless loop in the raft thread: Kafka reads the log for ever: nothing is at offset 0, and the log ends at 100"
     );
-    assert!(run.run_until(Time::from_secs(20), |run| active(run).is_some()));
+    assert!(run.run_until(Time::from_secs(20), |run| active_id(run).is_some()));
 }
 
 #[test]
-fn applying_the_first_enabled_event_is_a_step() {
-    let mut run = formatted(1, Release::V4_4_0);
+fn applying_the_first_enabled_event_equals_step() {
+    let mut run = formatted_cluster(1, Release::V4_4_0);
     start_all(&mut run);
     let (mut stepped, mut applied) = (run.world().clone(), run.world().clone());
     stepped.stop(NodeId(3));
@@ -276,11 +275,11 @@ fn applying_the_first_enabled_event_is_a_step() {
 }
 
 #[test]
-fn an_early_delivery_changes_the_run_and_cannot_repeat() {
-    let mut run = formatted(1, Release::V4_4_0);
+fn an_out_of_order_delivery_changes_the_hash_and_applies_only_once() {
+    let mut run = formatted_cluster(1, Release::V4_4_0);
     start_all(&mut run);
     let world = run.world_mut();
-    let late = loop {
+    let delivery = loop {
         let later = world.enabled().into_iter().skip(1);
         if let Some(event) = later
             .rev()
@@ -292,23 +291,29 @@ fn an_early_delivery_changes_the_run_and_cannot_repeat() {
     };
     let mut default_order = world.clone();
     default_order.step();
-    let Choice::Deliver(number) = late.choice else {
+    let Choice::Deliver(number) = delivery.choice else {
         unreachable!()
     };
     assert!(world.apply(Choice::Timer(number)).is_err());
-    assert_eq!(world.apply(late.choice), Ok(late.at));
+    assert_eq!(world.apply(delivery.choice), Ok(delivery.at));
     assert_ne!(world.hash(), default_order.hash());
-    assert!(world.apply(late.choice).is_err());
-    assert!(world.step() >= Some(late.at), "the clock does not go back");
+    assert!(world.apply(delivery.choice).is_err());
+    assert!(
+        world.step() >= Some(delivery.at),
+        "the clock does not go back"
+    );
 }
 
 #[test]
-fn a_manual_world_elects_a_leader_by_choices_alone() {
-    let (seeded, mut world) = (formatted(1, Release::V4_4_0), World::manual(1));
+fn a_manually_scheduled_world_elects_a_leader() {
+    let (seeded, mut world) = (formatted_cluster(1, Release::V4_4_0), World::manual(1));
     for machine in seeded.world().machines() {
         // Without a network's delays, voters fetch every few microseconds until the first election.
-        let short = [("controller.quorum.election.timeout.ms", "20")];
-        world.add(config_with(machine.id().0, &short), machine.rules().clone());
+        let overrides = [("controller.quorum.election.timeout.ms", "20")];
+        world.add(
+            config_with(machine.id().0, &overrides),
+            machine.rules().clone(),
+        );
         *world.disk_mut(machine.id()).unwrap() = machine.disk().clone();
         world.start(machine.id());
     }
