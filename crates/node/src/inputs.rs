@@ -11,11 +11,7 @@ use crate::{Destination, Node, Payload, RequestId, Sender, Versions};
 impl Node {
     /// Delivers a message.
     pub fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
-        let Sender {
-            node,
-            connection,
-            versions,
-        } = sender;
+        let (node, connection) = (sender.node, sender.connection);
         let requester = |request| ControllerRequester::new(node, connection, request);
         match payload {
             Payload::RaftRequest {
@@ -27,7 +23,7 @@ impl Node {
                     connection,
                     correlation_id,
                 };
-                self.receive_request(now, requester, versions, request);
+                self.receive_request(now, requester, sender.versions, request);
             }
             Payload::RaftResponse {
                 correlation_id,

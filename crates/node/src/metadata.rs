@@ -85,12 +85,8 @@ impl Metadata {
     /// When the registration thread has work.
     pub(crate) fn next_registration_at(&self) -> Option<Time> {
         let broker = self.broker.as_deref().and_then(Broker::next_at);
-        self.registrar
-            .as_ref()
-            .and_then(Registrar::next_at)
-            .into_iter()
-            .chain(broker)
-            .min()
+        let registrar = self.registrar.as_ref().and_then(Registrar::next_at);
+        registrar.into_iter().chain(broker).min()
     }
 
     /// Runs one event of the loader, and passes its publications to the subscribers.

@@ -14,18 +14,12 @@ pub(crate) struct Requester {
 
 impl Requester {
     pub(crate) fn respond(self, response: Response) -> (Destination, Payload) {
-        let Requester {
-            node,
-            connection,
-            correlation_id,
-        } = self;
-        (
-            Destination::Answer { node, connection },
-            Payload::RaftResponse {
-                correlation_id,
-                response,
-            },
-        )
+        let payload = Payload::RaftResponse {
+            correlation_id: self.correlation_id,
+            response,
+        };
+        let (node, connection) = (self.node, self.connection);
+        (Destination::Answer { node, connection }, payload)
     }
 }
 

@@ -87,12 +87,8 @@ impl Rules {
     /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
     pub fn check(&self) -> Result<(), RuleError> {
         let overrides = self.release.changes();
-        for Dependency {
-            dependents,
-            prerequisites,
-            reason,
-        } in DEPENDENCIES.iter()
-        {
+        for row in DEPENDENCIES.iter() {
+            let (dependents, prerequisites) = (&row.dependents, &row.prerequisites);
             let is_involved = |change: &&RuleChange| {
                 dependents
                     .iter()
@@ -114,7 +110,7 @@ impl Rules {
                 return Err(RuleError::Conflict {
                     change: *change,
                     base: self.release.base(),
-                    reason,
+                    reason: row.reason,
                     choices,
                 });
             }

@@ -180,47 +180,38 @@ impl Rules {
     /// The same rules with an additional known bug, mutant or [`RuleChange`]. If it is already active, nothing changes.
     /// If `bug` names a custom release with the same base release, all of its rule changes are added.
     pub fn with(&self, bug: &str) -> Result<Self, UnknownBug> {
-        if let Ok(change) = bug.parse() {
-            return Ok(self.with_change(change, true));
-        }
-        if let Some(custom) = parse_custom(bug) {
-            let changes = custom
-                .changes()
-                .iter()
-                .filter(|_| custom.base() == self.release.base());
-            return Ok(changes.fold(self.clone(), |rules, change| {
-                rules.with_change(*change, true)
-            }));
-        }
-        if let Some(mutant) = Mutant::named(bug) {
-            let mut rules = self.clone();
-            rules.mutants.inject(mutant);
-            return Ok(rules);
-        }
-        let bug = KnownBug::named(bug)?;
-        let mut active_bugs = self.active_bugs.clone();
-        active_bugs.insert(bug.id, bug);
-        Ok(self.with_bugs(active_bugs))
+        self.with_enabled(bug, true)
     }
 
     /// The same rules without this known bug, mutant or [`RuleChange`]. If it is not active, nothing changes.
     pub fn without(&self, bug: &str) -> Result<Self, UnknownBug> {
-        if let Ok(change) = bug.parse() {
-            return Ok(self.with_change(change, false));
+        self.with_enabled(bug, false)
+    }
+
+    fn with_enabled(&self, name: &str, is_enabled: bool) -> Result<Self, UnknownBug> {
+        if let Ok(change) = name.parse() {
+            return Ok(self.with_change(change, is_enabled));
         }
-        if let Some(custom) = parse_custom(bug) {
-            return Ok(custom.changes().iter().fold(self.clone(), |rules, change| {
-                rules.with_change(*change, false)
-            }));
-        }
-        if let Some(mutant) = Mutant::named(bug) {
-            let mut rules = self.clone();
-            rules.mutants.remove(mutant);
+        let mut rules = self.clone();
+        if let Some(custom) = parse_custom(name) {
+            if !is_enabled || custom.base() == self.release.base() {
+                for change in custom.changes() {
+                    rules = rules.with_change(*change, is_enabled);
+                }
+            }
             return Ok(rules);
         }
-        let mut active_bugs = self.active_bugs.clone();
-        active_bugs.remove(KnownBug::named(bug)?.id);
-        Ok(self.with_bugs(active_bugs))
+        if let Some(mutant) = Mutant::named(name) {
+            rules.mutants.set(mutant, is_enabled);
+            return Ok(rules);
+        }
+        let bug = KnownBug::named(name)?;
+        if is_enabled {
+            rules.active_bugs.insert(bug.id, bug);
+        } else {
+            rules.active_bugs.remove(bug.id);
+        }
+        Ok(self.with_bugs(rules.active_bugs))
     }
 
     /// The id of a known bug, a mutant or a change that [`Self::with`] accepts.

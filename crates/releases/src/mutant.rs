@@ -334,12 +334,12 @@ impl Mutants {
         self.0 & mutant.bit() != 0
     }
 
-    pub(crate) fn inject(&mut self, mutant: Mutant) {
-        self.0 |= mutant.bit();
-    }
-
-    pub(crate) fn remove(&mut self, mutant: Mutant) {
-        self.0 &= !mutant.bit();
+    pub(crate) fn set(&mut self, mutant: Mutant, is_enabled: bool) {
+        if is_enabled {
+            self.0 |= mutant.bit();
+        } else {
+            self.0 &= !mutant.bit();
+        }
     }
 }
 

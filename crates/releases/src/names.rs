@@ -80,25 +80,12 @@ impl RuleChange {
         let row = match RULES_BY_NAME.get(&normalized(rule)).map(Vec::as_slice) {
             Some([row]) => row,
             None => {
-                let rows = Release::V4_4_0.rules().rows();
-                let closest = nearest(
-                    rule.rsplit('.').next().unwrap_or(rule),
-                    rows.iter().map(|row| row.name),
-                );
-                let component = rows
-                    .iter()
-                    .find(|row| row.name == closest)
-                    .map(|row| row.room);
-                let mut choices: Vec<&RuleRow> = rows
-                    .iter()
-                    .filter(|row| Some(row.room) == component)
-                    .collect();
-                choices.sort_by_key(|row| row.name != closest);
-                let choices = choices
-                    .into_iter()
-                    .take(8)
-                    .map(RuleRow::full_name)
-                    .collect();
+                let mut rows = Release::V4_4_0.rules().rows();
+                let short_name = rule.rsplit('.').next().unwrap_or(rule);
+                let closest = nearest(short_name, rows.iter().map(|row| row.name));
+                rows.sort_by_key(|row| row.name != closest);
+                let same_component = rows.iter().filter(|row| row.room == rows[0].room);
+                let choices = same_component.take(8).map(RuleRow::full_name).collect();
                 return Err(RuleError::UnknownRule { given, choices });
             }
             Some(candidates) => {
@@ -239,14 +226,13 @@ mod tests {
                     assert_eq!(custom.name().parse(), Ok(custom));
                     let rules = custom.rules();
                     assert!(change.is_in_force(&rules), "{custom}");
-                    let others = rules
+                    let mut others = rules
                         .rows()
                         .into_iter()
                         .filter(|new| !before.contains(new) && new.as_change() != change);
                     let coupled = ["legacy_file_deletion", "bootstrap_file"];
                     assert!(
                         others
-                            .into_iter()
                             .all(|new| coupled.contains(&new.name) && coupled.contains(&row.name)),
                         "{custom}"
                     );

@@ -30,14 +30,11 @@ fn rpc_versions_match_the_jars() {
             "no raft RPC has an unstable version"
         );
         for rule_set in RuleSet::ALL {
-            let line = match rule_set {
-                RuleSet::Kip1170 => RuleSet::V4_4,
-                other => other,
-            };
             let release = releases::Release::ALL
                 .into_iter()
                 .find(|release| release.rule_set() == rule_set)
                 .expect("every rule set has a release");
+            let line = release.published().rule_set();
             let supported = release.rules().raft.api_versions.versions(api_key);
             let range = match supported.map(std::ops::RangeInclusive::into_inner) {
                 None => "-".to_owned(),

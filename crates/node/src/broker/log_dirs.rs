@@ -79,11 +79,10 @@ impl LogDirs {
             }));
         }
         epochs.dedup();
-        Ok(epochs
-            .first()
-            .copied()
-            .flatten()
-            .filter(|_| epochs.len() == 1 && !self.has_unreadable_dir))
+        match epochs[..] {
+            [epoch] if !self.has_unreadable_dir => Ok(epoch),
+            _ => Ok(None),
+        }
     }
 
     pub(super) fn close(&mut self, disk: &mut dyn Disk, epoch: i64) -> Result<(), BrokerFault> {

@@ -96,17 +96,18 @@ fn fail_over(run: &mut Run) {
     run.run_for(Time::from_secs(3));
 }
 
+/// Runs a failover, and returns the state hash and the number of events.
+fn failover_outcome(seed: u64, release: Release) -> (u64, u64) {
+    let mut run = formatted_cluster(seed, release);
+    fail_over(&mut run);
+    (run.world().hash(), run.world().events())
+}
+
 #[test]
 fn the_same_seed_has_the_same_hash() {
     for seed in 1..6 {
-        let hashes: Vec<(u64, u64)> = (0..2)
-            .map(|_| {
-                let mut run = formatted_cluster(seed, Release::V4_4_0);
-                fail_over(&mut run);
-                (run.world().hash(), run.world().events())
-            })
-            .collect();
-        assert_eq!(hashes[0], hashes[1], "seed {seed}");
+        let outcome = || failover_outcome(seed, Release::V4_4_0);
+        assert_eq!(outcome(), outcome(), "seed {seed}");
     }
 }
 
@@ -116,9 +117,7 @@ fn hashes_match_the_golden_file() {
     let mut actual = String::new();
     for release in [Release::V3_9_2, Release::V4_1_2, Release::V4_4_0] {
         for seed in 1..4 {
-            let mut run = formatted_cluster(seed, release);
-            fail_over(&mut run);
-            let (hash, events) = (run.world().hash(), run.world().events());
+            let (hash, events) = failover_outcome(seed, release);
             writeln!(actual, "{release} {seed} {hash:016x} {events}").unwrap();
         }
     }
