@@ -112,11 +112,9 @@ impl MetaProperties {
             (id_key(self.version), node_id.as_deref()),
             ("directory.id", directory_id.as_deref()),
         ];
-        properties.extend(
-            optional
-                .iter()
-                .filter_map(|(key, value)| value.map(|value| (*key, value))),
-        );
+        for (key, value) in optional {
+            properties.extend(value.map(|value| (key, value)));
+        }
         store(&properties, date)
     }
 }

@@ -333,17 +333,6 @@ mod tests {
         Properties::parse("p", &Bytes::copy_from_slice(text.as_bytes())).unwrap()
     }
 
-    fn pairs(text: &str) -> Vec<(String, String)> {
-        parse(text)
-            .iter()
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-            .collect()
-    }
-
-    fn pair(key: &str, value: &str) -> (String, String) {
-        (key.to_owned(), value.to_owned())
-    }
-
     #[test]
     fn keys_and_values_as_java_splits_them() {
         for (text, key, value) in [
@@ -363,9 +352,9 @@ mod tests {
             ("=b", "", "b"),
             ("a=b\\\n#c", "a", "b#c"),
         ] {
-            assert_eq!(pairs(text), [pair(key, value)], "{text:?}");
+            assert!(parse(text).iter().eq([(key, value)]), "{text:?}");
         }
-        assert_eq!(pairs("# c\n\n ! d\\\na=1\n"), [pair("a", "1")]);
+        assert!(parse("# c\n\n ! d\\\na=1\n").iter().eq([("a", "1")]));
         assert_eq!(parse("a=1\na=2\n").get("a"), Some("2"));
         assert_eq!(parse("a=1\nb=2\n").position("b"), Some(4));
         assert_eq!(parse("a=1\\\n 2\n\nb=2\n").line_number("b"), Some(4));

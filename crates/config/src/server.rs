@@ -52,11 +52,7 @@ impl ServerConfig {
     /// Parses the same properties again with the rules of another release.
     #[deprecated = "RENAME reparse_with"]
     pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
-        let lines = self.lines.iter();
-        ServerConfig::parse(
-            rules,
-            lines.map(|(key, value)| (key.as_str(), value.as_str())),
-        )
+        ServerConfig::parse(rules, &self.lines)
     }
 
     /// Builds the configuration. The checks are in the order of Kafka's constructor, so that the same error is found first.

@@ -104,10 +104,7 @@ impl MemDisk {
 impl Disk for MemDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
         let key = self.existing_directory(Operation::List, dir)?;
-        let prefix = match key.as_str() {
-            "" | "/" => key.clone(),
-            _ => format!("{key}/"),
-        };
+        let prefix = path::join(&key, "");
         let mut entries = Vec::new();
         let child_name = |path: &str| {
             let name = path.strip_prefix(&prefix)?;

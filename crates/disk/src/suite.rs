@@ -55,28 +55,18 @@ fn ok<T>(result: Result<T>) -> T {
 }
 
 #[track_caller]
-fn assert_not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
+fn assert_not_found<T: std::fmt::Debug>(result: Result<T>, expected: Operation) {
     match result {
-        Err(DiskError::NotFound {
-            operation: actual, ..
-        }) if actual == operation => {}
-        other => panic!(
-            "expected `{}` to find nothing, got {other:?}",
-            operation.name()
-        ),
+        Err(DiskError::NotFound { operation, .. }) => assert_eq!(operation, expected),
+        other => panic!("expected {expected:?} to find nothing, got {other:?}"),
     }
 }
 
 #[track_caller]
-fn assert_refused<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
+fn assert_refused<T: std::fmt::Debug>(result: Result<T>, expected: Operation) {
     match result {
-        Err(DiskError::Failed {
-            operation: actual, ..
-        }) if actual == operation => {}
-        other => panic!(
-            "expected `{}` to be refused, got {other:?}",
-            operation.name()
-        ),
+        Err(DiskError::Failed { operation, .. }) => assert_eq!(operation, expected),
+        other => panic!("expected {expected:?} to be refused, got {other:?}"),
     }
 }
 

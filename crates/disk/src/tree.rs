@@ -301,9 +301,7 @@ impl Walk<'_> {
                         Err(error) => self.record_error(path, error)?,
                     }
                 }
-                (Want::Whole | Want::File, EntryKind::File { size }) => {
-                    self.enqueue_file(path, size)
-                }
+                (Want::Whole | Want::File, EntryKind::File { size }) => self.enqueue(path, size),
                 (Want::File | Want::Openable, EntryKind::Directory) => {
                     self.contents
                         .leave_out(path, "a directory, not a regular file");
@@ -326,7 +324,7 @@ impl Walk<'_> {
         self.contents.add(ReadFile::named(path, size));
     }
 
-    fn enqueue_file(&mut self, relative_path: String, size: u64) {
+    fn enqueue(&mut self, relative_path: String, size: u64) {
         match (self.budget.file(size), &mut self.pending_files) {
             (Ok(()), Some(pending_files)) => pending_files.push((relative_path, size)),
             (Err(error @ LimitExceeded::Bytes { .. }), Some(_)) => {
@@ -358,11 +356,11 @@ impl Walk<'_> {
                     size: listed_size,
                     content: Some(content),
                     grew_by: final_size - read,
-                })
+                });
             }
             _ => {
                 let final_size =
-                    final_size.map_or("it is gone".to_owned(), |final_size| final_size.to_string());
+                    final_size.map_or("it is gone".to_owned(), |size| size.to_string());
                 let reason = format!(
                     "it changed while it was read: {listed_size} bytes were listed, {read} read, then {final_size}"
                 );

@@ -7,7 +7,7 @@ use records::feature::{FeatureTable, Line};
 use releases::definitions::{Comparison, Default, Definition, Relation, Valid, ValueKind};
 use releases::{ConfigRules, Definitions};
 
-use super::error::{abbreviate, invalid_value};
+use super::error::{abbreviate, invalid_value, reject};
 use super::{ConfigError, quorum};
 use crate::whole_number;
 
@@ -34,21 +34,9 @@ fn is_space(character: char) -> bool {
     matches!(character, ' ' | '\t' | '\n' | '\u{b}' | '\u{c}' | '\r')
 }
 
-/// The comma-separated items, without blanks around the commas.
+/// Splits a trimmed value at its commas, and removes the whitespace around each item.
 pub(super) fn items(text: &str) -> impl Iterator<Item = &str> {
-    let last = text.split(',').count() - 1;
-    text.split(',').enumerate().map(move |(index, item)| {
-        let item = if index > 0 {
-            item.trim_start_matches(is_space)
-        } else {
-            item
-        };
-        if index < last {
-            item.trim_end_matches(is_space)
-        } else {
-            item
-        }
-    })
+    text.split(',').map(|item| item.trim_matches(is_space))
 }
 
 impl Values<'_> {
@@ -107,11 +95,8 @@ impl Values<'_> {
                 let (left, right, comparison) =
                     (relation.left, relation.right, relation.is.words());
                 let found = self.text(left).unwrap_or("nothing");
-                let problem = format!("{left} is {found}");
-                return Err(ConfigError::Inconsistent {
-                    problem,
-                    remedy: format!("it must be {comparison} {right}"),
-                });
+                let remedy = format!("it must be {comparison} {right}");
+                return reject(format!("{left} is {found}"), &remedy);
             }
         }
         Ok(())

@@ -44,22 +44,15 @@ fn exceeded_limits_are_reported() {
     let mut disk = MemDisk::new();
     put(&mut disk, "r/a", b"1234");
     put(&mut disk, "r/b", b"1234");
-    let mut budget = Budget {
-        entries: 10,
-        bytes: 5,
+    let mut read_within = |entries, bytes| {
+        let mut budget = Budget { entries, bytes };
+        let contents = read_tree(&mut disk, "r", &mut budget, &mut |_| Want::Whole);
+        contents.unwrap().parts()
     };
-    let (files, not_read) = read_tree(&mut disk, "r", &mut budget, &mut |_| Want::Whole)
-        .unwrap()
-        .parts();
+    let (files, not_read) = read_within(10, 5);
     assert_eq!(files.len(), 0);
     assert!(not_read[0].to_string().starts_with("b: with its 4 bytes"));
-    let mut budget = Budget {
-        entries: 1,
-        bytes: 50,
-    };
-    let (files, not_read) = read_tree(&mut disk, "r", &mut budget, &mut |_| Want::Whole)
-        .unwrap()
-        .parts();
+    let (files, not_read) = read_within(1, 50);
     assert_eq!((files.len(), not_read.len()), (1, 1));
     let deep = format!("r/{}f", "d/".repeat(MAX_DEPTH + 1));
     put(&mut disk, &deep, b"1");
@@ -162,11 +155,7 @@ fn concurrent_changes_other_than_appends_are_reported() {
     assert_eq!(files, ["f"]);
     assert_eq!(not_read, ["g: it went away while it was read"]);
     let mut fails = ChangingDisk::new("r/f", |_| {
-        Err(DiskError::Failed {
-            operation: crate::Operation::Read,
-            path: "r/f".to_owned(),
-            reason: "input/output error".to_owned(),
-        })
+        crate::refuse(crate::Operation::Read, "r/f", "input/output error")
     });
     let (files, not_read) = read_all(&mut fails, "r");
     assert_eq!(files, ["g"]);

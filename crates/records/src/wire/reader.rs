@@ -141,9 +141,7 @@ impl<'a> Reader<'a> {
             bytes: self.take(path, len)?,
             position: 0,
             base,
-            shared: self.shared,
-            max_string_len: self.max_string_len,
-            trace: self.trace,
+            ..*self
         })
     }
 

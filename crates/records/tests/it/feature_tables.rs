@@ -16,6 +16,11 @@ fn number(row: &Row, column: &str) -> i16 {
         .unwrap_or_else(|_| panic!("{column}: {} is not a number", row[column]))
 }
 
+#[track_caller]
+fn assert_column(row: &Row, column: &str, actual: impl std::fmt::Display) {
+    assert_eq!(actual.to_string(), row[column], "{column} in {row:?}");
+}
+
 fn yes_no(yes: bool) -> &'static str {
     if yes { "yes" } else { "no" }
 }
@@ -41,41 +46,32 @@ fn metadata_versions_match_every_row() {
     assert_eq!(rows.len(), level_count);
     for row in &rows {
         let (table, info) = entry(row, "level");
-        let label = format!("{} on {}", info.name, table.line);
         let version = info.version;
-        assert_eq!(info.name, row["metadata_version"], "{label}");
-        assert_eq!(info.release(), row["release_line"], "{label}");
+        assert_column(row, "metadata_version", info.name);
+        assert_column(row, "release_line", info.release());
         let constant = format!("IBP_{}", info.name.replace(['.', '-'], "_"));
-        assert_eq!(constant, row["enum_name"], "{label}");
+        assert_column(row, "enum_name", constant);
         let stability = if table.is_production(version) {
             "production"
         } else {
             "unstable"
         };
-        assert_eq!(stability, row["stability"], "{label}");
+        assert_column(row, "stability", stability);
         let marker = match version {
             _ if version == table.latest_production => "latest-production",
             _ if version == table.latest_testing => "latest-testing",
             _ => "-",
         };
-        assert_eq!(marker, row["marker"], "{label}");
-        assert_eq!(
+        assert_column(row, "marker", marker);
+        assert_column(
+            row,
+            "can_be_bootstrap_mv",
             yes_no(version >= table.minimum_bootstrap),
-            row["can_be_bootstrap_mv"],
-            "{label}"
         );
         let changed = info.changes_metadata == MetadataChange::Changed;
-        assert_eq!(yes_no(changed), row["metadata_changed"], "{label}");
-        assert_eq!(
-            info.replica_fetch_version,
-            number(row, "replica_fetch_ver"),
-            "{label}"
-        );
-        assert_eq!(
-            info.list_offsets_version,
-            number(row, "list_offsets_ver"),
-            "{label}"
-        );
+        assert_column(row, "metadata_changed", yes_no(changed));
+        assert_column(row, "replica_fetch_ver", info.replica_fetch_version);
+        assert_column(row, "list_offsets_ver", info.list_offsets_version);
         check_capabilities(table, info, row);
         check_record_versions(table, version, row);
         check_activation(table, version, row);
@@ -105,13 +101,7 @@ fn check_capabilities(table: &FeatureTable, info: &MetadataVersionInfo, row: &Ro
             Capability::CidrAcl => ("cidr_acl", supported),
             Capability::ControllerUnregistration => ("controller_unregistration", supported),
         };
-        assert_eq!(
-            yes_no(expected),
-            row[column],
-            "{column} at {} on {}",
-            info.name,
-            table.line
-        );
+        assert_column(row, column, yes_no(expected));
     }
 }
 
@@ -127,11 +117,7 @@ fn check_record_versions(table: &FeatureTable, version: MetadataVersion, row: &R
     ] {
         let written = record_version_for(table.line, kind, version);
         let written = written.map_or("-".to_owned(), |version| version.to_string());
-        assert_eq!(
-            written, row[column],
-            "{column} at {version} on {}",
-            table.line
-        );
+        assert_column(row, column, written);
     }
 }
 
@@ -167,14 +153,9 @@ fn limits_match_every_row() {
             ("minimum_supported", table.minimum_supported),
             ("minimum_bootstrap", table.minimum_bootstrap),
         ] {
-            assert_eq!(
-                version.0,
-                number(row, &format!("{column}_level")),
-                "{column} of {}",
-                table.line
-            );
+            assert_column(row, &format!("{column}_level"), version);
             let info = table.metadata_version(version).expect("a limit is a level");
-            assert_eq!(info.name, row[column], "{column} of {}", table.line);
+            assert_column(row, column, info.name);
         }
         assert_eq!(table.metadata_versions[0].version, table.minimum_supported);
         assert_eq!(
@@ -195,12 +176,11 @@ fn features_match_every_row() {
             .expect("the line has the feature");
         let level_id = number(row, "level");
         let level = feature.level(level_id).expect("the feature has the level");
-        let label = format!("{} on {}", level.name, table.line);
-        assert_eq!(level.name, row["level_name"], "{label}");
+        assert_column(row, "level_name", level.name);
         let since = table
             .metadata_version(level.bootstrap_metadata_version)
             .expect("a level");
-        assert_eq!(since.name, row["bootstrap_mv"], "{label}");
+        assert_column(row, "bootstrap_mv", since.name);
         let dependencies: Vec<String> = level
             .dependencies
             .iter()
@@ -211,7 +191,7 @@ fn features_match_every_row() {
         } else {
             dependencies.join(",")
         };
-        assert_eq!(dependencies, row["depends_on"], "{label}");
+        assert_column(row, "depends_on", dependencies);
         let default_at: Vec<&str> = table
             .metadata_versions
             .iter()
@@ -222,23 +202,15 @@ fn features_match_every_row() {
             (Some(first), Some(last)) => format!("{first}..{last}"),
             _ => "-".to_owned(),
         };
-        assert_eq!(range, row["default_at_mv_range"], "{label}");
-        assert_eq!(
+        assert_column(row, "default_at_mv_range", range);
+        assert_column(
+            row,
+            "production_ready",
             yes_no(level_id <= feature.latest_production),
-            row["production_ready"],
-            "{label}"
         );
-        assert_eq!(
-            feature.latest_production,
-            number(row, "latest_production"),
-            "{label}"
-        );
-        assert_eq!(
-            feature.latest_testing(),
-            number(row, "latest_testing"),
-            "{label}"
-        );
-        assert_eq!(feature.minimum(), number(row, "minimum"), "{label}");
+        assert_column(row, "latest_production", feature.latest_production);
+        assert_column(row, "latest_testing", feature.latest_testing());
+        assert_column(row, "minimum", feature.minimum());
         check_dependency_text(table, level.dependencies, row);
         let levels = levels_by_branch.entry(row["branch"].clone()).or_default();
         levels.push((row["feature"].clone(), level_id));
@@ -286,13 +258,7 @@ fn defaults_match_every_row() {
         assert_eq!(info.name, row["metadata_version"]);
         let mut feature_names = BTreeSet::new();
         for (name, level) in table.default_levels(info.version) {
-            assert_eq!(
-                level.to_string(),
-                row[name],
-                "{name} at {} on {}",
-                info.name,
-                table.line
-            );
+            assert_column(row, name, level);
             feature_names.insert(name);
         }
         let columns = row.keys().filter(|name| name.ends_with(".version"));

@@ -22,13 +22,14 @@ fn assert_metadata_record(bytes: &[u8], record: impl Into<MetadataRecord>) {
     assert_eq!(record.encoded_len(), Ok(bytes.len()));
 }
 
-fn assert_control_record(key: &[u8], value: &[u8], record: impl Into<ControlRecord>) {
+fn assert_control_record(key_hex: &str, value_hex: &str, record: impl Into<ControlRecord>) {
+    let (key, value) = (hex(key_hex), hex(value_hex));
     let record = record.into();
-    assert_eq!(ControlRecord::decode(key, value).as_ref(), Ok(&record));
+    assert_eq!(ControlRecord::decode(&key, &value).as_ref(), Ok(&record));
     let (mut written_key, mut written_value) = (Vec::new(), Vec::new());
     record.encode_key(&mut written_key);
     record.encode_value(&mut written_value).expect("writable");
-    assert_eq!((&written_key[..], &written_value[..]), (key, value));
+    assert_eq!((written_key, written_value), (key, value));
 }
 
 fn voters() -> VotersRecord {
@@ -87,38 +88,32 @@ fn bootstrap_records() {
 #[test]
 fn control_records_of_checkpoints() {
     assert_control_record(
-        &hex("00000003"),
-        &hex("0000 0000000000000000 00"),
+        "00000003",
+        "0000 0000000000000000 00",
         SnapshotHeaderRecord::default(),
     );
     let last_contained_log_timestamp = 0x01a2_2911_7cbd;
     assert_control_record(
-        &hex("00000003"),
-        &hex("0000 000001a229117cbd 00"),
+        "00000003",
+        "0000 000001a229117cbd 00",
         SnapshotHeaderRecord {
             last_contained_log_timestamp,
             ..Default::default()
         },
     );
+    assert_control_record("00000004", "0000 00", SnapshotFooterRecord::default());
     assert_control_record(
-        &hex("00000004"),
-        &hex("0000 00"),
-        SnapshotFooterRecord::default(),
-    );
-    assert_control_record(
-        &hex("00000005"),
-        &hex("0000 0001 00"),
+        "00000005",
+        "0000 0001 00",
         KRaftVersionRecord {
             kraft_version: 1,
             ..Default::default()
         },
     );
     assert_control_record(
-        &hex("00000006"),
-        &hex(
-            "0000 02 00000001 8b5bc1fbe357459e93bd141d1c9ec7fa 02 0b 434f4e54524f4c4c4552 \
+        "00000006",
+        "0000 02 00000001 8b5bc1fbe357459e93bd141d1c9ec7fa 02 0b 434f4e54524f4c4c4552 \
              0a 3132372e302e302e31 4af9 00 0000 0001 00 00 00",
-        ),
         voters(),
     );
 }
@@ -131,8 +126,8 @@ fn leader_changes_in_both_versions() {
         ..Default::default()
     };
     assert_control_record(
-        &hex("00000002"),
-        &hex("0000 00000001 02 00000001 00 02 00000001 00 00"),
+        "00000002",
+        "0000 00000001 02 00000001 00 02 00000001 00 00",
         LeaderChangeMessage {
             leader_id: 1,
             voters: vec![voter(Uuid::ZERO)],
@@ -142,8 +137,8 @@ fn leader_changes_in_both_versions() {
     );
     let directory = "00000000000000000000000000000001";
     assert_control_record(
-        &hex("00000002"),
-        &hex(&format!("0001 00000001 02 00000001 {directory} 00 01 00")),
+        "00000002",
+        &format!("0001 00000001 02 00000001 {directory} 00 01 00"),
         LeaderChangeMessage {
             version: 1,
             leader_id: 1,
@@ -159,7 +154,7 @@ fn a_future_version_is_read_in_the_newest_layout() {
         version: 255,
         ..Default::default()
     };
-    assert_control_record(&hex("00000004"), &hex("00ff 00"), footer);
+    assert_control_record("00000004", "00ff 00", footer);
     let record = VersionedRecord::decode(&hex("01 14 7f 00")).expect("NoOp in version 127");
     assert_eq!(record, VersionedRecord::new(127, NoOpRecord::default()));
 }
@@ -172,11 +167,10 @@ fn unknown_control_records_are_kept() {
         ("00010003", "00"),
         ("0000000300", "00"),
     ] {
-        let (key, value) = (hex(key), hex(value));
-        let record = ControlRecord::decode(&key, &value).expect("any type is kept");
+        let record = ControlRecord::decode(&hex(key), &hex(value)).expect("any type is kept");
         assert_eq!(record.type_name(), "Unknown");
         assert_eq!((record.kind(), record.version()), (None, None));
-        assert_control_record(&key, &value, record);
+        assert_control_record(key, value, record);
     }
 }
 
