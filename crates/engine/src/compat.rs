@@ -1,4 +1,4 @@
-//! What only earlier releases need: their names, and the wording that their transcripts and run hashes contain.
+//! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 
 use std::fmt;
 
@@ -6,7 +6,7 @@ use scenario::Problem;
 use scenario::action::Declaration;
 use world::Detail;
 
-use crate::observer::{Current, JournalEntry, JournalEvent};
+use crate::observer::{CurrentWording, JournalEntry, JournalEvent};
 pub use crate::playback::FinalNodeState as Left;
 use crate::playback::Session;
 pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
@@ -48,7 +48,7 @@ impl Session<'_, '_> {
 impl fmt::Display for JournalEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(node) = self.node else {
-            return Current(self).fmt(f);
+            return CurrentWording(self).fmt(f);
         };
         match &self.what {
             JournalEvent::Refused(reason) => write!(f, "node {node} does not start: {reason}"),
@@ -67,7 +67,7 @@ impl fmt::Display for JournalEntry {
             JournalEvent::Answered { command, outcome } => {
                 write!(f, "node {node} answers `{command}`: {outcome}")
             }
-            _ => Current(self).fmt(f),
+            _ => CurrentWording(self).fmt(f),
         }
     }
 }

@@ -1,4 +1,3 @@
-use bytes::Bytes;
 use determinism::visible;
 use raft_log::batch::{Batch, RecordView};
 use records::build::Schemas;
@@ -19,7 +18,7 @@ pub fn batch_lines(batch: &Batch) -> Vec<RecordLine> {
     let mut offset = batch.base_offset();
     batch
         .records()
-        .map(|found| match found {
+        .map(|result| match result {
             Ok(view) => {
                 offset = view.offset;
                 (offset, describe(batch, &view))
@@ -31,9 +30,9 @@ pub fn batch_lines(batch: &Batch) -> Vec<RecordLine> {
 }
 
 fn describe(batch: &Batch, view: &RecordView) -> String {
-    let value = bytes_of(view.value.as_ref());
+    let value = view.value.as_deref().unwrap_or_default();
     let decoded = if batch.is_control() {
-        ControlRecord::decode(bytes_of(view.key.as_ref()), value)
+        ControlRecord::decode(view.key.as_deref().unwrap_or_default(), value)
             .map(|decoded| control_record(&decoded))
     } else {
         Schemas::Declared
@@ -41,8 +40,4 @@ fn describe(batch: &Batch, view: &RecordView) -> String {
             .map(|decoded| record(&decoded))
     };
     decoded.unwrap_or_else(|error| visible(&format!("unreadable: {error}")).into_owned())
-}
-
-fn bytes_of(field: Option<&Bytes>) -> &[u8] {
-    field.map_or(&[], |bytes| bytes.as_ref())
 }

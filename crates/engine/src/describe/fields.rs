@@ -1,4 +1,4 @@
-//! The bytes of a batch, field by field.
+//! Maps the bytes of a record batch to named fields, for annotated hex dumps.
 
 use std::cell::RefCell;
 use std::cmp::Reverse;
@@ -47,11 +47,11 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
         start: view.value_position,
         ..Trace::default()
     };
-    let mut redacts = true;
+    let mut should_redact = true;
     if batch.is_control() {
         let key = view.key.as_deref().unwrap_or_default();
-        let read = ControlRecord::decode_traced(key, value, &trace);
-        let name = read.map_or("unknown", |record| record.type_name());
+        let decoded = ControlRecord::decode_traced(key, value, &trace);
+        let name = decoded.map_or("unknown", |record| record.type_name());
         // The key ends where the sixth frame field, the value length, begins.
         let end = fields[5].bytes.start;
         fields.push(RecordField {
@@ -60,12 +60,12 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
             value: name.to_owned(),
             secrecy: Secrecy::Public,
         });
-    } else if let Ok(read) = VersionedRecord::decode_traced(value, &trace) {
-        redacts = !matches!(&read.record, MetadataRecord::Config(config)
+    } else if let Ok(decoded) = VersionedRecord::decode_traced(value, &trace) {
+        should_redact = !matches!(&decoded.record, MetadataRecord::Config(config)
             if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
     }
     for mut field in trace.fields.into_inner() {
-        if redacts && field.is_hidden() {
+        if should_redact && field.is_hidden() {
             "(redacted)".clone_into(&mut field.value);
         } else {
             field.secrecy = Secrecy::Public;
@@ -97,14 +97,14 @@ struct Trace {
 impl FieldTrace for Trace {
     fn field(
         &self,
-        at: &Path<'_>,
+        path: &Path<'_>,
         bytes: Range<usize>,
         secrecy: Secrecy,
-        show: &dyn Fn(&mut dyn Visitor),
+        visit_value: &dyn Fn(&mut dyn Visitor),
     ) {
         let mut value = OneLine::default();
-        show(&mut value);
-        let name = match at {
+        visit_value(&mut value);
+        let name = match path {
             Path::Root(name) => (*name).to_owned(),
             inner => inner.within(),
         };
@@ -128,8 +128,8 @@ mod tests {
 
     fn encoded_fields(record: impl Into<MetadataRecord>) -> Vec<RecordField> {
         let mut value = Vec::new();
-        let written = VersionedRecord::new(0, record).encode(&mut value);
-        written.expect("the record can be written");
+        let result = VersionedRecord::new(0, record).encode(&mut value);
+        result.expect("the record can be written");
         let mut builder = BatchBuilder::data(0, 1, 0);
         builder.append_value(&value);
         record_fields(&builder.finish()).remove(0)
@@ -175,8 +175,8 @@ mod tests {
     fn a_control_record_has_its_type_as_key() {
         let mut builder = BatchBuilder::control(0, 1, 0);
         let record = ControlRecord::KRaftVoters(VotersRecord::default());
-        let written = builder.append_control(&record);
-        written.expect("the record can be written");
+        let result = builder.append_control(&record);
+        result.expect("the record can be written");
         let fields = record_fields(&builder.finish()).remove(0);
         assert_eq!(value_of(&fields, "key"), "KRaftVoters");
         assert_eq!(value_of(&fields, "version"), "0");

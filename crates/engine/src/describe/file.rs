@@ -1,7 +1,8 @@
 use bytes::Bytes;
 use determinism::visible;
-use raft_log::batch::{Batch, read_batches};
+use raft_log::batch::{Batch, RecordView, read_batches};
 use raft_log::log::{check_offsets, offset_in_name};
+use records::control::ControlRecord;
 
 use super::batch::batch_lines;
 
@@ -31,32 +32,20 @@ fn describe(name: &str, content: &Bytes) -> String {
     }
 }
 
-/// The readable batches, and the error that ended the reading.
-fn batches(name: &str, content: &Bytes) -> (Vec<Batch>, Option<String>) {
-    let mut good = Vec::new();
-    for found in read_batches(name, content, 0) {
-        match found {
-            Ok(batch) => good.push(batch),
-            Err(error) => return (good, Some(error.to_string())),
-        }
-    }
-    (good, None)
-}
-
 /// Describes the control records other than the header and footer, and then the metadata records.
 fn snapshot(name: &str, content: &Bytes) -> String {
-    let (batches, damage) = batches(name, content);
-    let lines = |control: bool| {
-        batches
-            .iter()
-            .filter(move |batch| batch.is_control() == control)
-            .flat_map(batch_lines)
-            .map(|line| line.text)
-    };
-    let mut parts: Vec<String> = lines(true)
-        .filter(|text| !text.starts_with("snapshot "))
-        .collect();
-    parts.extend(lines(false).take(MAX_LISTED_RECORDS));
+    let mut batches = Vec::new();
+    let result =
+        read_batches(name, content, 0).try_for_each(|batch| batch.map(|batch| batches.push(batch)));
+    let (control, data): (Vec<_>, Vec<_>) = batches.into_iter().partition(Batch::is_control);
+    let mut parts = Vec::new();
+    for batch in &control {
+        let records = batch.records().zip(batch_lines(batch));
+        let listed = records.filter(|(view, _)| !view.as_ref().is_ok_and(is_header_or_footer));
+        parts.extend(listed.map(|(_, line)| line.text));
+    }
+    let lines = data.iter().flat_map(batch_lines).map(|line| line.text);
+    parts.extend(lines.take(MAX_LISTED_RECORDS));
     let count_lines = |batch: &Batch| {
         if batch.is_valid_data() {
             batch.count() as usize
@@ -64,11 +53,7 @@ fn snapshot(name: &str, content: &Bytes) -> String {
             batch_lines(batch).len()
         }
     };
-    let count: usize = batches
-        .iter()
-        .filter(|batch| !batch.is_control())
-        .map(count_lines)
-        .sum();
+    let count: usize = data.iter().map(count_lines).sum();
     if count > MAX_LISTED_RECORDS {
         parts.push(format!(
             "and {} more metadata records",
@@ -78,13 +63,21 @@ fn snapshot(name: &str, content: &Bytes) -> String {
     if count == 0 {
         parts.push("no metadata records".to_owned());
     }
-    with_damage(&parts.join(", "), damage)
+    with_damage(&parts.join(", "), result.err())
+}
+
+fn is_header_or_footer(view: &RecordView) -> bool {
+    let [key, value] = [&view.key, &view.value].map(|bytes| bytes.as_deref().unwrap_or_default());
+    matches!(
+        ControlRecord::decode(key, value),
+        Ok(ControlRecord::SnapshotHeader(_) | ControlRecord::SnapshotFooter(_))
+    )
 }
 
 fn segment(name: &str, content: &Bytes) -> String {
     let (mut first, mut last, mut count, mut position) = (None, None, 0_usize, 0);
     let base = offset_in_name(name);
-    let read = read_batches(name, content, 0).try_for_each(|batch| {
+    let result = read_batches(name, content, 0).try_for_each(|batch| {
         let batch = batch?;
         let next = last.as_ref().map_or(base.unwrap_or(0), Batch::next_offset);
         check_offsets(
@@ -99,7 +92,6 @@ fn segment(name: &str, content: &Bytes) -> String {
         last = Some(batch);
         Ok::<(), raft_log::Corrupt>(())
     });
-    let damage = read.err().map(|error| error.to_string());
     let summary = match (first, last) {
         (Some(first), Some(last)) => format!(
             "{}, offsets {} to {}, last epoch {}",
@@ -113,17 +105,17 @@ fn segment(name: &str, content: &Bytes) -> String {
         ),
         _ => "no batch".to_owned(),
     };
-    with_damage(&summary, damage)
+    with_damage(&summary, result.err())
 }
 
-fn with_damage(summary: &str, damage: Option<String>) -> String {
+fn with_damage(summary: &str, damage: Option<raft_log::Corrupt>) -> String {
     match damage {
         Some(damage) => format!("{summary}; damaged: {damage}"),
         None => summary.to_owned(),
     }
 }
 
-/// The file contains a version, a count, and then one line for each epoch with its first offset.
+/// Describes `leader-epoch-checkpoint`, which has a version, a count, and one line per epoch with its start offset.
 fn epochs(content: &Bytes) -> String {
     let decoded = std::str::from_utf8(content).unwrap_or_default();
     let pairs = decoded.lines().skip(2).map(|line| line.split_once(' '));
@@ -159,7 +151,7 @@ mod tests {
 
     use super::*;
 
-    fn level(feature_level: i16) -> Vec<u8> {
+    fn encoded_level(feature_level: i16) -> Vec<u8> {
         let name = "metadata.version".to_owned();
         let record = FeatureLevelRecord {
             name,
@@ -174,14 +166,14 @@ mod tests {
     #[test]
     fn snapshots_show_records_and_damage() {
         let mut builder = BatchBuilder::data(0, 0, 0);
-        builder.append_value(&level(21));
+        builder.append_value(&encoded_level(21));
         let whole = builder.finish().bytes().clone();
         assert_eq!(
             file("a/bootstrap.checkpoint", &whole),
             "metadata.version 21 (3.9-IV0)"
         );
-        let cut = whole.slice(..whole.len() - 1);
-        let description = file("a/bootstrap.checkpoint", &cut);
+        let truncated = whole.slice(..whole.len() - 1);
+        let description = file("a/bootstrap.checkpoint", &truncated);
         assert!(
             description.starts_with("no metadata records; damaged: "),
             "{description}"
@@ -191,8 +183,8 @@ mod tests {
     #[test]
     fn segments_show_their_offset_range() {
         let mut builder = BatchBuilder::data(3, 2, 0);
-        builder.append_value(&level(21));
-        builder.append_value(&level(25));
+        builder.append_value(&encoded_level(21));
+        builder.append_value(&encoded_level(25));
         let bytes = builder.finish().bytes().clone();
         assert_eq!(
             file("0.log", &bytes),

@@ -1,6 +1,6 @@
 use records::NodeId;
 
-/// `node 1`, `nodes 1 and 2`, or `nodes 1, 2 and 3`; empty if there are no nodes.
+/// Formats ids as `node 1`, `nodes 1 and 2`, or `nodes 1, 2 and 3`. The result is empty if there are no ids.
 pub fn nodes(ids: &[NodeId]) -> String {
     let names: Vec<String> = ids.iter().map(ToString::to_string).collect();
     match names.split_last() {

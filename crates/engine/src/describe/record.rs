@@ -1,5 +1,5 @@
 use determinism::visible;
-use invariants::one_line::OneLine;
+use invariants::one_line::{OneLine, joined};
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -7,10 +7,10 @@ use scenario::is_secret;
 
 /// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.
 pub fn feature_level(name: &str, level: i16) -> String {
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
+    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
     // Use the newest release line that knows the level, because older lines may have an outdated name for an unstable
     // level.
-    match Line::ALL.iter().rev().find_map(known) {
+    match Line::ALL.iter().rev().find_map(lookup) {
         Some(info) if name == "metadata.version" => format!("{name} {level} ({})", info.name),
         _ => format!("{name} {level}"),
     }
@@ -23,12 +23,8 @@ pub fn record(record: &VersionedRecord) -> String {
 
 fn describe(record: &VersionedRecord) -> String {
     // The content is left out, because any part of it can be a secret.
-    if let Some(carried) = record.carried() {
-        return format!(
-            "{} ({} bytes, not decoded)",
-            carried.type_name,
-            carried.bytes.len()
-        );
+    if let Some(raw) = record.carried() {
+        return format!("{} ({} bytes, not decoded)", raw.type_name, raw.bytes.len());
     }
     match &record.record {
         MetadataRecord::FeatureLevel(feature) => {
@@ -113,11 +109,9 @@ pub fn control_record(record: &ControlRecord) -> String {
         ControlRecord::KRaftVersion(version) => {
             feature_level("kraft.version", version.kraft_version)
         }
-        ControlRecord::KRaftVoters(voters) => {
-            format!(
-                "voters {}",
-                ids(voters.voters.iter().map(|voter| voter.voter_id))
-            )
+        ControlRecord::KRaftVoters(record) => {
+            let voters = ids(record.voters.iter().map(|voter| voter.voter_id));
+            format!("voters {voters}")
         }
         ControlRecord::Unknown { type_id, value, .. } => {
             format!(
@@ -128,12 +122,11 @@ pub fn control_record(record: &ControlRecord) -> String {
     }
 }
 
-/// `{1, 2, 3}`, sorted.
+/// Formats ids as a sorted set, such as `{1, 2, 3}`.
 fn ids(ids: impl Iterator<Item = i32>) -> String {
     let mut ids: Vec<i32> = ids.collect();
     ids.sort_unstable();
-    let ids: Vec<String> = ids.iter().map(i32::to_string).collect();
-    format!("{{{}}}", ids.join(", "))
+    format!("{{{}}}", joined(ids))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! [`Checks`]: the result of each invariant.
+//! Tracks whether each invariant passed, was violated, or was not checked.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,7 +24,7 @@ pub struct Checks {
 pub enum CheckResult {
     /// The invariant was evaluated, and held.
     Passed {
-        /// Why it did not apply to a part of the run; empty if it applied to all.
+        /// Why the invariant was skipped for parts of the run; empty if it was never skipped.
         skipped: Vec<Skip>,
     },
     /// The invariant was violated. That fails the run only if `status` is [`Status::Failed`].
@@ -41,9 +41,9 @@ pub enum CheckResult {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotChecked {
-    /// It is a strict property, and the run is not strict.
+    /// The invariant is only checked in strict mode, which was off.
     NotStrict,
-    /// It does not apply to this run.
+    /// The invariant does not apply to this run.
     Skipped(Skip),
     /// The run lacked the input that the invariant needs. The text names that input.
     NoInput(&'static str),

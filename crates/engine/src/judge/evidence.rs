@@ -11,9 +11,9 @@ use scenario::Problem;
 /// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// An invariant has reported it, and the run's hash covers it.
+    /// An invariant reported the violation, and the run's hash covers it.
     Invariant,
-    /// EXIT-1 reported it outside the run's hash, because version 1 scenarios do not report such exits.
+    /// EXIT-1 (no process exits) reported a documented exit. The run's hash omits these, as version 1 scenarios do.
     DocumentedExit,
     /// EXIT-1 permits this exit, has reported a similar one, or is not checked.
     OtherExit,
@@ -45,13 +45,13 @@ pub(super) fn exit_of(violation: &Violation) -> Option<(NodeId, ExitReason)> {
 
 /// The violations and exits that the lines of a scenario expect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Expected {
+pub(crate) struct ExpectedFailures {
     pub(crate) invariants: Vec<String>,
     exits: BTreeSet<(Time, (NodeId, ExitReason))>,
 }
 
-impl Expected {
-    /// Expects this exit, and no later one of its node.
+impl ExpectedFailures {
+    /// Marks one exit as expected. Later exits of the same node are not covered.
     pub(crate) fn add_exit(&mut self, violation: &Violation) {
         self.exits
             .extend(exit_of(violation).map(|exit| (violation.at, exit)));
@@ -66,7 +66,7 @@ impl Expected {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FailedLine {
     pub(crate) problem: Problem,
-    /// `None` for an assertion or a wait.
+    /// The requirement that a command missed; `None` if the line is an assertion or a wait.
     pub(crate) demand: Option<UnmetDemand>,
 }
 

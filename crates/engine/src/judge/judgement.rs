@@ -7,7 +7,7 @@ use invariants::{ProcessExit, Remarks, Violation};
 use scenario::Problem;
 
 use super::checks::Checks;
-use super::evidence::{Expected, FailedLine, Origin, candidates, exit_of};
+use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
 use super::policy::{AddedFaults, Policy, Status, Transcript};
 
 /// The rule for an exit that EXIT-1 does not report.
@@ -18,13 +18,13 @@ const UNEXPECTED_EXIT: &str = "A process exits only if a line injects that, or e
 #[non_exhaustive]
 pub struct JudgedViolation {
     pub violation: Violation,
-    /// The known bugs or the finding that cause it. It is empty for a new failure, and `None` if they were not searched for.
+    /// The ids of the known bugs or documented findings behind the violation. Empty for a new failure; `None` before attribution.
     pub causes: Option<Vec<&'static str>>,
     origin: Origin,
 }
 
 impl JudgedViolation {
-    /// Whether the run's hash covers it, so that a scenario of any version reports it.
+    /// Whether the run's hash covers the violation, in which case every scenario version reports it.
     pub fn is_hashed(&self) -> bool {
         self.origin == Origin::Invariant
     }
@@ -39,7 +39,7 @@ pub struct Judgement {
     pub policy: Policy,
     violations: Vec<JudgedViolation>,
     remarks: Remarks,
-    expected: Expected,
+    expected: ExpectedFailures,
     /// The bugs that were added to the run.
     injected: Vec<String>,
     pub(crate) lines: Vec<FailedLine>,
@@ -51,7 +51,7 @@ pub struct Judgement {
 impl Judgement {
     /// Judges a run that has no scenario, from what its invariants have reported.
     pub fn of(violations: &[Violation], remarks: Remarks, policy: Policy) -> Self {
-        Self::expecting(violations, remarks, policy, Expected::default())
+        Self::expecting(violations, remarks, policy, ExpectedFailures::default())
     }
 
     /// The known bugs and findings that a violation resembles on these releases. With real nodes, no rerun can confirm them.
@@ -67,7 +67,7 @@ impl Judgement {
         violations: &[Violation],
         remarks: Remarks,
         policy: Policy,
-        expected: Expected,
+        expected: ExpectedFailures,
     ) -> Self {
         // A process that a supervisor restarts can exit many times for the same reason.
         let mut listed = BTreeSet::new();
@@ -109,7 +109,7 @@ impl Judgement {
             && self.failed_lines().next().is_none()
     }
 
-    /// Why the jars of a real node could not be driven. The run has not passed then, and its violations say nothing about Kafka.
+    /// The error that prevented running Kafka's jars, if any. Such a run does not pass, and its violations are meaningless.
     pub fn driver_failure(&self) -> Option<&str> {
         self.remarks.driver_failure.as_deref()
     }
@@ -120,17 +120,17 @@ impl Judgement {
             && (!self.warnings.is_empty() || self.with_status(Status::Warning).next().is_some())
     }
 
-    /// What one of its violations means for the verdict.
-    pub fn status(&self, judged: &JudgedViolation) -> Status {
-        let causes = judged.causes.as_deref().unwrap_or_default();
+    /// The status of a violation under the current policy.
+    pub fn status(&self, entry: &JudgedViolation) -> Status {
+        let causes = entry.causes.as_deref().unwrap_or_default();
         match self
             .policy
-            .status(&judged.violation, judged.origin, &self.expected)
+            .status(&entry.violation, entry.origin, &self.expected)
         {
             Status::Failed
                 if self
                     .policy
-                    .accepts(causes, &self.injected, !judged.is_hashed()) =>
+                    .accepts(causes, &self.injected, !entry.is_hashed()) =>
             {
                 Status::Accepted
             }
@@ -142,7 +142,7 @@ impl Judgement {
     pub fn with_status(&self, status: Status) -> impl Iterator<Item = &JudgedViolation> {
         self.violations
             .iter()
-            .filter(move |judged| self.status(judged) == status)
+            .filter(move |entry| self.status(entry) == status)
     }
 
     /// The violations that fail the run.
@@ -152,14 +152,14 @@ impl Judgement {
 
     /// The earliest of [`Self::failures`], which is the likely reason for the others.
     pub fn first_failure(&self) -> Option<&JudgedViolation> {
-        self.failures().min_by_key(|judged| judged.violation.at)
+        self.failures().min_by_key(|entry| entry.violation.at)
     }
 
     /// The violations that fail the run, or would if they were not expected or accepted.
     pub fn violations(&self) -> impl Iterator<Item = &JudgedViolation> {
         self.violations
             .iter()
-            .filter(|judged| self.policy.reports(judged.origin))
+            .filter(|entry| self.policy.reports(entry.origin))
     }
 
     /// The assertions, waits and commands that fail the run.
@@ -168,7 +168,7 @@ impl Judgement {
         failed.map(|line| &line.problem)
     }
 
-    /// Those of [`Self::failed_lines`] that are neither assertions nor waits.
+    /// The [`Self::failed_lines`] that are neither assertions nor waits.
     pub fn failed_commands(&self) -> impl Iterator<Item = &Problem> {
         let failed = self
             .lines
@@ -178,6 +178,7 @@ impl Judgement {
     }
 
     /// The commands that fail the run because their output differs from the transcript.
+    #[deprecated = "RENAME output_mismatches"]
     pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
         let failed =
             self.output
@@ -204,27 +205,27 @@ impl Judgement {
     pub fn causes(&self) -> BTreeSet<&'static str> {
         if self
             .failures()
-            .any(|judged| judged.causes.as_ref().is_none_or(Vec::is_empty))
+            .any(|entry| entry.causes.as_ref().is_none_or(Vec::is_empty))
         {
             return BTreeSet::new();
         }
         let selected = self.failures().chain(self.with_status(Status::Warning));
         selected
-            .flat_map(|judged| judged.causes.iter().flatten().copied())
+            .flat_map(|entry| entry.causes.iter().flatten().copied())
             .collect()
     }
 
     /// The result of each invariant.
     pub fn checks(&self) -> Checks {
         let mut checks = Checks::of(&self.remarks);
-        for judged in &self.violations {
+        for entry in &self.violations {
             // An exit that EXIT-1 has not reported says nothing about that invariant, unless it fails the run.
-            let status = self.status(judged);
-            if judged.origin != Origin::OtherExit || status >= Status::Accepted {
+            let status = self.status(entry);
+            if entry.origin != Origin::OtherExit || status >= Status::Accepted {
                 checks.add_violated(
-                    judged.violation.id,
+                    entry.violation.id,
                     status,
-                    judged.causes.iter().cloned().collect(),
+                    entry.causes.iter().cloned().collect(),
                 );
             }
         }
@@ -237,7 +238,7 @@ impl Judgement {
         let expected = self.with_status(Status::Expected);
         Policy {
             permitted_exits: expected
-                .filter_map(|judged| exit_of(&judged.violation))
+                .filter_map(|entry| exit_of(&entry.violation))
                 .collect(),
             added_faults,
             transcript: Transcript::Ignored,
@@ -256,8 +257,8 @@ impl Judgement {
         injected.clone_into(&mut self.injected);
         let (indexes, selected): (Vec<usize>, Vec<Violation>) = (0..)
             .zip(&self.violations)
-            .filter(|(_, judged)| judged.causes.is_none() && self.status(judged) == status)
-            .map(|(index, judged)| (index, judged.violation.clone()))
+            .filter(|(_, entry)| entry.causes.is_none() && self.status(entry) == status)
+            .map(|(index, entry)| (index, entry.violation.clone()))
             .unzip();
         if !selected.is_empty() {
             for (index, causes) in indexes.into_iter().zip(find(&selected)) {
@@ -284,10 +285,10 @@ impl fmt::Display for Judgement {
             return write!(f, "no verdict, because the jars cannot be driven: {why}");
         }
         f.write_str(if self.passed() { "passed" } else { "failed" })?;
-        for judged in &self.violations {
-            let (status, violation) = (self.status(judged).name(), &judged.violation);
+        for entry in &self.violations {
+            let (status, violation) = (self.status(entry).name(), &entry.violation);
             write!(f, "\n{status}: {violation} (after {})", violation.at)?;
-            if let Some(causes) = &judged.causes {
+            if let Some(causes) = &entry.causes {
                 write!(f, "; {}", describe_causes(causes))?;
             }
         }

@@ -1,4 +1,4 @@
-//! The one place that decides whether a finished run has passed.
+//! Decides whether a finished run has passed.
 //!
 //! Every command and the library turn a run into a [`Judgement`]. They differ only in its [`Policy`]. [`Checks`] has the result of
 //! each invariant, for one run or for many.
@@ -9,6 +9,6 @@ mod judgement;
 mod policy;
 
 pub use checks::{CheckResult, Checks, NotChecked};
-pub(crate) use evidence::{Expected, FailedLine, UnmetDemand};
+pub(crate) use evidence::{ExpectedFailures, FailedLine, UnmetDemand};
 pub use judgement::{JudgedViolation, Judgement, describe_causes};
 pub use policy::{Accepted, AddedFaults, Exits, Policy, Status, Transcript};

@@ -8,9 +8,9 @@ use records::NodeId;
 use releases::Rules;
 use scenario::{Scenario, VersionDefault};
 
-use super::evidence::{Expected, FailedLine, Origin, candidates, exit_of};
+use super::evidence::{ExpectedFailures, FailedLine, Origin, candidates, exit_of};
 
-/// What fails a run. The default is the policy of `kraftsim run` for a scenario of version 3.
+/// Decides which results fail a run. The default is the policy of `kraftsim run` for a version 3 scenario.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Policy {
@@ -38,7 +38,7 @@ pub enum Exits {
     Unexpected,
 }
 
-/// The known causes that do not fail a run. A new failure always does, and so does one that an injected bug causes.
+/// The known bugs that are tolerated. New failures, and failures from injected bugs, always fail the run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Accepted {
@@ -62,7 +62,7 @@ pub enum AddedFaults {
     MayLoseRequests,
 }
 
-/// The commands whose output must equal their `|` lines.
+/// Selects the commands whose output must equal the expected output (the `|` lines of the scenario).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Transcript {
@@ -79,9 +79,9 @@ pub enum Transcript {
 pub enum Status {
     /// An exit that fails only under a stricter value of [`Exits`].
     Warning,
-    /// A line of the scenario expects it.
+    /// The scenario expects the violation.
     Expected,
-    /// The policy accepts all its known causes.
+    /// The policy tolerates all known causes of the violation.
     Accepted,
     Failed,
 }
@@ -169,7 +169,7 @@ impl Policy {
         &self,
         violation: &Violation,
         origin: Origin,
-        expected: &Expected,
+        expected: &ExpectedFailures,
     ) -> Status {
         let is_reported = self.reports(origin);
         let is_expected = match exit_of(violation) {
@@ -189,7 +189,7 @@ impl Policy {
     pub(crate) fn violations<'a>(
         &'a self,
         invariants: &'a Invariants,
-        expected: &'a Expected,
+        expected: &'a ExpectedFailures,
     ) -> impl Iterator<Item = (&'a Violation, bool)> {
         let hashed = invariants.violations();
         let documented = invariants.all_violations().skip(hashed.len());

@@ -1,4 +1,4 @@
-//! Describes an activation for the journal, for tables and for the invariants.
+//! Describes controller activations, and reads bootstrap records and snapshots from a machine's disk.
 
 use bytes::Bytes;
 use disk::{Disk, path};
@@ -58,12 +58,12 @@ pub(super) fn decision(activation: &Activation) -> ActivationDecision {
     }
 }
 
-/// The records of the legacy file; none if it does not exist or cannot be read.
+/// The records of `bootstrap.checkpoint`; empty if the file is missing or unreadable.
 pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
     let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let file = machine.disk().look(&path);
-    let read = file.and_then(|file| LegacyFile::parse(legacy::FILE_NAME, &file).ok());
-    read.map_or_else(Vec::new, |read| read.records().cloned().collect())
+    let parsed = file.and_then(|file| LegacyFile::parse(legacy::FILE_NAME, &file).ok());
+    parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
 
 /// The voters and the metadata records of a snapshot on disk.
@@ -77,12 +77,12 @@ pub fn checkpoint_content(
 
 pub(super) fn snapshot_voters(machine: &Machine, id: OffsetAndEpoch) -> Option<VotersRecord> {
     let file = snapshot_file(machine, id);
-    let read = || {
+    let parse = || {
         Checkpoint::new("", id, file.clone())
             .control_records()
             .unwrap_or_default()
     };
-    let control = machine.disk().shared_files().cached(&file, (), read);
+    let control = machine.disk().shared_files().cached(&file, (), parse);
     control.iter().find_map(|record| match record {
         ControlRecord::KRaftVoters(voters) => Some(voters.clone()),
         _ => None,
@@ -114,7 +114,7 @@ pub(crate) fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord
     data_values(file).filter_map(|value| Schemas::Declared.decode(&value).ok())
 }
 
-/// The same records, encoded.
+/// Like [`data_records`], but without decoding the records.
 pub(super) fn data_values(file: &Bytes) -> impl Iterator<Item = Bytes> + use<> {
     let batches = read_batches("", file, 0).map_while(Result::ok);
     let data = batches.filter(|batch| !batch.is_control());

@@ -1,4 +1,4 @@
-//! Compares the committed bootstrap records with the ones that the user formatted, regardless of what the rules intend.
+//! Compares the committed bootstrap records with the records that `kafka-storage format` wrote.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -97,8 +97,8 @@ fn replaced_credentials(
         .filter(|record| !formatted.contains(record))
         .cloned()
         .collect();
-    let both = &items(&other) & &items(formatted);
-    let users = both
+    let common_items = &items(&other) & &items(formatted);
+    let users = common_items
         .into_iter()
         .filter(|item| matches!(item, BootstrapItem::ScramUser(_)));
     users
@@ -108,7 +108,7 @@ fn replaced_credentials(
 
 /// Bootstrap records that an activation has written.
 #[derive(Clone, Debug)]
-struct Written {
+struct WrittenBootstrap {
     epoch: i32,
     last_offset: i64,
     source: SourceKind,
@@ -118,13 +118,13 @@ struct Written {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bootstraps {
-    /// What each controller was last formatted with.
+    /// The bootstrap records of each controller's latest format.
     formatted: BTreeMap<NodeId, Arc<[VersionedRecord]>>,
     /// The controllers that were formatted after the last commit of bootstrap records.
     formatted_since: BTreeSet<NodeId>,
-    uncommitted: Vec<Written>,
+    uncommitted: Vec<WrittenBootstrap>,
     /// The last bootstrap records that were committed.
-    committed: Option<Written>,
+    committed: Option<WrittenBootstrap>,
     outcome: BootstrapOutcome,
 }
 
@@ -133,7 +133,7 @@ impl Bootstraps {
         self.formatted.insert(node, records.into());
         self.formatted_since.insert(node);
         if self.formatted_since.len() == self.formatted.len() {
-            // This is a new cluster.
+            // Every controller has been reformatted, so a new cluster begins.
             (self.outcome.source, self.outcome.differences) = (None, Vec::new());
         }
     }
@@ -179,13 +179,9 @@ impl Bootstraps {
     }
 
     /// Whether all controllers were formatted with the same levels and users, in which case none may be lost.
-    pub(super) fn are_alike(&self) -> bool {
-        self.formatted
-            .values()
-            .map(|records| items(records))
-            .collect::<BTreeSet<_>>()
-            .len()
-            == 1
+    pub(super) fn is_uniform(&self) -> bool {
+        let formats = self.formatted.values().map(|records| items(records));
+        formats.collect::<BTreeSet<_>>().len() == 1
     }
 
     pub(super) fn on_exit(&mut self, node: NodeId) {
@@ -207,14 +203,14 @@ impl Bootstraps {
             .flat_map(|records| items(records))
             .collect();
         let mut differences = differences(&formatted, &items(records));
-        if let Some(own) = self.formatted.get(&node) {
-            differences.extend(replaced_credentials(own, records));
+        if let Some(node_records) = self.formatted.get(&node) {
+            differences.extend(replaced_credentials(node_records, records));
         }
         if source == SourceKind::None {
             // The controller assumes that the records are committed, so no log will ever contain them.
             (self.outcome.source, self.outcome.differences) = (None, differences);
         } else {
-            self.uncommitted.push(Written {
+            self.uncommitted.push(WrittenBootstrap {
                 epoch,
                 last_offset: end_offset - 1,
                 source,
@@ -230,7 +226,7 @@ impl Bootstraps {
         high_watermark: i64,
         epoch_at: impl Fn(i64) -> Option<i32>,
     ) {
-        let is_committed = |written: &Written| {
+        let is_committed = |written: &WrittenBootstrap| {
             written.last_offset < high_watermark
                 && epoch_at(written.last_offset) == Some(written.epoch)
         };
@@ -268,6 +264,7 @@ impl fmt::Display for BootstrapItem {
 impl BootstrapOutcome {
     /// Describes the differences, with one entry each for the lost, the replaced and the added records, if there are
     /// any.
+    #[deprecated = "RENAME describe_differences"]
     pub fn compared(&self) -> Vec<String> {
         let mut parts = [
             ("lost", Vec::new()),
@@ -286,7 +283,7 @@ impl BootstrapOutcome {
         }
         let parts = parts.into_iter().filter(|(_, items)| !items.is_empty());
         parts
-            .map(|(word, items)| format!("{word}: {}", items.join(", ")))
+            .map(|(label, items)| format!("{label}: {}", items.join(", ")))
             .collect()
     }
 }

@@ -28,7 +28,7 @@ impl Default for LastCallbacks {
 pub(super) struct CallbackOrders([u64; 3]);
 
 impl CallbackOrders {
-    pub(super) fn note(
+    pub(super) fn record(
         &mut self,
         last: &mut LastCallbacks,
         listener: Listener,

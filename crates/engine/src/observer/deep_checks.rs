@@ -1,5 +1,4 @@
-//! The detailed observations: durability, snapshots, which logs contain a leader's committed records, and each node's
-//! metadata.
+//! Reports a node's durability, snapshots, leadership, commits and metadata images to the invariants.
 
 use determinism::Time;
 use image::MetadataImage;
@@ -17,19 +16,21 @@ use releases::raft::{CommitEpoch, VoteMemory};
 use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
-use super::seen::{Leading, Seen};
+use super::machine_state::{LeaderState, MachineState};
 
 impl MachineObserver<'_> {
     /// Compares the in-memory state of a running process with its files, if either changed.
     pub(super) fn check_election_state(
         &mut self,
-        seen: &mut Seen,
+        state: &mut MachineState,
         node: NodeView<'_>,
         disk_changed: bool,
     ) {
-        let Some(stored) = &seen.stored else { return };
+        let Some(stored) = &state.quorum_state else {
+            return;
+        };
         // A process with a fatal fault may have stopped in the middle of a change.
-        if self.machine.process().is_none() || self.machine.is_halting() {
+        if !self.is_healthy() {
             return;
         }
         let remembers_vote = match self.machine.started_rules().raft.vote_memory {
@@ -42,59 +43,53 @@ impl MachineObserver<'_> {
             voted: node.voted_key().filter(|_| remembers_vote),
             log_end: node.log_end_offset(),
         };
-        let before = seen.deep.election_states.as_ref();
-        if !disk_changed && before.is_some_and(|(known, _)| *known == memory) {
+        let before = state.deep.election_states.as_ref();
+        if !disk_changed && before.is_some_and(|(previous, _)| *previous == memory) {
             return;
         }
         let files = ElectionState {
             epoch: stored.leader_epoch,
             leader: stored.leader_id,
             voted: stored.voted_key(),
-            log_end: seen.log.end_offset(),
+            log_end: state.log.end_offset(),
         };
-        if seen.deep.election_states.replace((memory, files)) != Some((memory, files)) {
+        if state.deep.election_states.replace((memory, files)) != Some((memory, files)) {
             self.check(Observed::Beliefs { memory, files });
         }
     }
 
     /// Periodically reports how long a leader has gone without fetches from a majority.
-    pub(super) fn check_leadership(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_leadership(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let machine = self.machine;
         let is_responsive =
             !machine.is_paused() && !machine.is_halting() && !machine.is_busy(self.now);
         if node.role() != raft::Role::Leader || !is_responsive || self.machine.process().is_none() {
             return;
         }
-        let (now, epoch, voters) = (self.now, node.epoch(), seen.voters.offset());
-        let before = seen.deep.leading;
+        let (now, epoch, voters) = (self.now, node.epoch(), state.voters.offset());
+        let before = state.deep.leading;
         let unchanged = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
         if unchanged.is_some_and(|leading| now < leading.next_check) {
             return;
         }
         // Kafka's leader counts fetches from before and after a pause together, so measure from the resume.
         let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
-        seen.deep.leading = Some(Leading {
+        state.deep.leading = Some(LeaderState {
             epoch,
             voters,
             since,
             next_check: now + Time::from_millis(CHECK_INTERVAL_MS),
         });
-        let ids: Vec<NodeId> = seen
-            .voters
-            .current(machine)
-            .iter()
-            .map(|key| key.id)
-            .collect();
-        let is_voter = ids.contains(&node.id());
-        let own_vote = usize::from(is_voter);
-        let others = ids.iter().filter(|id| **id != node.id());
+        let keys = state.voters.current(machine);
+        let is_voter = keys.iter().any(|key| key.id == node.id());
+        let others = keys.iter().filter(|key| key.id != node.id());
         let mut fetch_times: Vec<Time> = others
-            .map(|id| self.machine.last_fetch_of(*id).unwrap_or(Time::ZERO))
+            .map(|key| machine.last_fetch_of(key.id).unwrap_or(Time::ZERO))
             .collect();
         fetch_times.sort_unstable_by(|a, b| b.cmp(a));
         // With a single voter, Kafka's leader never resigns for this reason, even if that voter is another node.
-        let others_needed = if ids.len() > 1 {
-            ids.len() / 2 + 1 - own_vote
+        let others_needed = if keys.len() > 1 {
+            keys.len() / 2 + 1 - usize::from(is_voter)
         } else {
             0
         };
@@ -102,58 +97,51 @@ impl MachineObserver<'_> {
             Some(at) => fetch_times.get(at).copied().unwrap_or(since),
             None => now,
         };
-        let fetch_timeout_ms = machine
-            .started_config()
-            .server()
-            .quorum
-            .fetch_timeout_ms
-            .unsigned_abs();
+        let fetch_timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
         self.check(Observed::Leading(Leadership {
             epoch,
             unheard_for: now.since(last.max(since).max(self.machine.clock_behind_until())),
-            limit: Time::from_millis(3 * u64::from(fetch_timeout_ms)),
+            limit: Time::from_millis(3 * u64::from(fetch_timeout_ms.unsigned_abs())),
             is_voter,
         }));
     }
 
     /// Checks after a disk change whether the written data is durable, and detects new snapshots.
-    pub(super) fn check_files(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_files(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         // A process that halts after a disk error acknowledges nothing any more.
-        let alive = self.machine.process().is_some() && !self.machine.is_halting();
-        let (log_is_durable, election_is_durable) = (
-            seen.listing.is_log_durable(),
-            seen.listing.is_election_durable(),
-        );
-        let found_end = *seen.deep.found_end.get_or_insert(seen.log.end_offset());
+        let alive = self.is_healthy();
+        let log_is_durable = state.listing.is_log_durable();
+        let election_is_durable = state.listing.is_election_durable();
+        let initial_end = *state.deep.initial_end.get_or_insert(state.log.end_offset());
         if alive {
-            self.notes.invariants.compared(Comparison::Durability);
+            self.results.invariants.compared(Comparison::Durability);
         }
         if alive && !election_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
         }
-        if alive && !log_is_durable && seen.log.end_offset() > found_end {
+        if alive && !log_is_durable && state.log.end_offset() > initial_end {
             self.check(Observed::NotDurable("a batch"));
         }
-        seen.deep.is_durable = log_is_durable && election_is_durable;
-        seen.deep.durable_snapshot = seen.listing.latest_durable_snapshot();
-        seen.deep.first_segment = seen.listing.first_segment();
+        state.deep.is_durable = log_is_durable && election_is_durable;
+        state.deep.durable_snapshot = state.listing.latest_durable_snapshot();
+        state.deep.first_segment = state.listing.first_segment();
         let alignment = self.machine.started_rules().raft.snapshot_alignment;
-        for id in seen.listing.take_new_snapshots() {
+        for id in state.listing.take_new_snapshots() {
             self.check(Observed::Checkpoint { id, alignment });
             self.check_snapshot(id);
         }
-        self.check_log_start(seen, node);
+        self.check_log_start(state, node);
     }
 
     /// Reports the log start offset and the latest durable snapshot, if either changed.
-    pub(super) fn check_log_start(&mut self, seen: &mut Seen, node: NodeView<'_>) {
-        let begins = LogBegin {
-            start: node.log_start_offset().max(seen.deep.first_segment),
-            latest: seen.deep.durable_snapshot,
+    pub(super) fn check_log_start(&mut self, state: &mut MachineState, node: NodeView<'_>) {
+        let log_start = LogBegin {
+            start: node.log_start_offset().max(state.deep.first_segment),
+            latest: state.deep.durable_snapshot,
         };
-        if self.machine.process().is_some() && seen.deep.begins != Some(begins) {
-            self.check(Observed::LogBegins(begins));
-            seen.deep.begins = Some(begins);
+        if self.machine.process().is_some() && state.deep.log_start != Some(log_start) {
+            self.check(Observed::LogBegins(log_start));
+            state.deep.log_start = Some(log_start);
         }
     }
 
@@ -161,23 +149,25 @@ impl MachineObserver<'_> {
     /// the epoch.
     pub(super) fn check_listener(
         &mut self,
-        seen: &mut Seen,
+        state: &mut MachineState,
         listener: Listener,
         callback: Callback,
     ) -> Option<ContractViolation> {
-        // Without this guarantee, only the listener's own contract check can tell whether the replica had resigned.
+        // Under `UnlessResigned`, a resigned leader may notify a listener early. Only the listener's contract check can detect that case.
         let promise = self.machine.started_rules().listener.leader_promise;
-        let (position, snapshot_epoch) = &mut seen.deep.listeners[listener as usize];
+        let (position, snapshot_epoch) = &mut state.deep.listeners[listener as usize];
         match callback {
             Callback::Commit(_, last) => *position = last.saturating_add(1),
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
             Callback::LeaderChange(_) if promise == LeaderPromise::UnlessResigned => {}
             Callback::LeaderChange(change) if change.is_leader(self.machine.id()) => {
-                let log = self.notes.invariants.logs().of(self.machine.id())?;
+                let log = self.results.invariants.logs().of(self.machine.id())?;
                 let reached_epoch = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
-                self.notes.invariants.compared(Comparison::ListenerPosition);
+                self.results
+                    .invariants
+                    .compared(Comparison::ListenerPosition);
                 return (reached_epoch < change.epoch).then_some(
                     ContractViolation::LedBeforeCaughtUp {
                         epoch: change.epoch,
@@ -192,9 +182,9 @@ impl MachineObserver<'_> {
     }
 
     /// Reports each request version the first time that it is received.
-    pub(super) fn check_request_versions(&mut self, seen: &mut Seen, node: NodeView<'_>) {
-        while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
-            seen.deep.request_versions += 1;
+    pub(super) fn check_request_versions(&mut self, state: &mut MachineState, node: NodeView<'_>) {
+        while let Some(&(api, version)) = node.request_versions().get(state.deep.request_versions) {
+            state.deep.request_versions += 1;
             let receiver = self.machine.started_rules();
             self.check(Observed::Request {
                 api,
@@ -207,7 +197,7 @@ impl MachineObserver<'_> {
     fn check_snapshot(&mut self, id: OffsetAndEpoch) {
         let values = activation::data_values(&activation::snapshot_file(self.machine, id));
         let (voters, records) = if self
-            .notes
+            .results
             .invariants
             .needs_records_of_checkpoint(id.offset, values)
         {
@@ -223,7 +213,7 @@ impl MachineObserver<'_> {
     }
 
     /// Checks whether the high watermark of a leader moved, and which nodes have the committed records.
-    pub(super) fn check_commit(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_commit(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let Some(offset) = node
             .high_watermark()
             .filter(|_| node.role() == raft::Role::Leader)
@@ -233,17 +223,17 @@ impl MachineObserver<'_> {
         // A leader uses a new voter set before it is synced, so a power loss at that moment can remove the set that
         // formed the majority.
         let has_lost_tail =
-            self.machine.process().is_none() && seen.log.end_offset() < node.log_end_offset();
-        if seen.deep.committed == Some(offset) || has_lost_tail {
+            self.machine.process().is_none() && state.log.end_offset() < node.log_end_offset();
+        if state.deep.committed_offset == Some(offset) || has_lost_tail {
             return;
         }
-        seen.deep.committed = Some(offset);
-        let voters = seen.voters.current(self.machine);
+        state.deep.committed_offset = Some(offset);
+        let voters = state.voters.current(self.machine);
         // The voters whose disks still have the directory id that the voter set records.
-        let at_home: Vec<NodeId> = voters
+        let intact_voters: Vec<NodeId> = voters
             .iter()
             .filter(|key| {
-                let on_disk = self.notes.directories.get(&key.id).copied();
+                let on_disk = self.results.directories.get(&key.id).copied();
                 key.directory_id.is_none() || on_disk.is_none() || key.directory_id == on_disk
             })
             .map(|key| key.id)
@@ -252,30 +242,30 @@ impl MachineObserver<'_> {
             offset,
             voters: Voters {
                 count: voters.len(),
-                at_home: &at_home,
+                at_home: &intact_voters,
             },
         });
-        if self.notes.is_strict
+        if self.results.is_strict
             && self.machine.rules().raft.commit_epoch == CommitEpoch::OwnEpochFirst
         {
             let epoch = node.epoch();
-            self.notes
+            self.results
                 .inspect(self.now, self.id, &Inspection::Committed { offset, epoch });
         }
     }
 
     /// Reports changes to the metadata of the loader and of the controller.
-    pub(super) fn check_metadata(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_metadata(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         // A broker's loader skips a record that its release cannot apply, and the broker logs a warning.
         if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
-            let image = loader.offset;
-            if image != seen.deep.image {
-                seen.deep.image = image;
-                self.report_image(Observed::Image, image, loader.image, node);
+            let offset = loader.offset;
+            if offset != state.deep.image_offset {
+                state.deep.image_offset = offset;
+                self.report_image(Observed::Image, offset, loader.image, node);
             }
         }
         if let Some((stable, image)) = node.reported_stable_state()
-            && std::mem::replace(&mut seen.deep.stable, stable) != stable
+            && std::mem::replace(&mut state.deep.stable_offset, stable) != stable
         {
             self.report_image(Observed::Stable, stable, image, node);
         }
@@ -287,35 +277,38 @@ impl MachineObserver<'_> {
         // In Kafka, the exclusive end offset of a snapshot counts as its last offset, so the known metadata ends one
         // record earlier.
         let off_by_one = node.rules().controller.checkpoint_state == CheckpointState::AtNextRecord
-            && seen.deep.loaded.is_some_and(|id| id.offset == stable);
-        if stable != seen.deep.stable && !off_by_one {
-            seen.deep.stable = stable;
-            if let Some(state) = offsets.timeline().state_at(stable) {
-                self.report_image(Observed::Stable, stable, state.image(), node);
+            && state
+                .deep
+                .loaded_snapshot
+                .is_some_and(|id| id.offset == stable);
+        if stable != state.deep.stable_offset && !off_by_one {
+            state.deep.stable_offset = stable;
+            if let Some(snapshot) = offsets.timeline().state_at(stable) {
+                self.report_image(Observed::Stable, stable, snapshot.image(), node);
             }
         }
     }
 
     /// Reports the process, the state and the metadata of a broker.
-    pub(super) fn observe_broker(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn observe_broker(&mut self, state: &mut MachineState, node: NodeView<'_>) {
         let Some(broker) = node.broker() else { return };
-        if seen.broker_state.is_none() {
+        if state.broker_state.is_none() {
             self.check(Observed::BrokerStarted {
                 incarnation: broker.incarnation(),
                 rules: node.rules(),
             });
         }
-        if seen.broker_state.replace(broker.state()) != Some(broker.state()) {
-            self.note(JournalEvent::Broker(node.id(), broker.state()));
+        if state.broker_state.replace(broker.state()) != Some(broker.state()) {
+            self.record(JournalEvent::Broker(node.id(), broker.state()));
         }
         for warning in &broker.warnings()
-            [std::mem::replace(&mut seen.broker_warnings, broker.warnings().len())..]
+            [std::mem::replace(&mut state.broker_warnings, broker.warnings().len())..]
         {
-            self.note(JournalEvent::Warned(warning.clone()));
+            self.record(JournalEvent::Warned(warning.clone()));
         }
         if let Some((image, offset)) = broker.metadata()
             && node.loader().is_some_and(|loader| loader.is_complete)
-            && seen.broker_offset.replace(offset) != Some(offset)
+            && state.broker_offset.replace(offset) != Some(offset)
         {
             self.report_image(Observed::BrokerImage, offset, image, node);
         }
@@ -323,12 +316,12 @@ impl MachineObserver<'_> {
 
     fn report_image<'b>(
         &mut self,
-        what: fn(KnownUpTo<'b>) -> Observed<'b>,
+        variant: fn(KnownUpTo<'b>) -> Observed<'b>,
         offset: i64,
         image: &'b MetadataImage,
         node: NodeView<'b>,
     ) {
-        self.check(what(KnownUpTo {
+        self.check(variant(KnownUpTo {
             offset,
             hash: image.hash(),
             image,

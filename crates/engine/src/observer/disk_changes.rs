@@ -1,4 +1,4 @@
-//! External changes to the disks. They are found by comparing bytes, so a command that changes nothing cannot excuse an exit.
+//! Tracks the changes that commands make to disks. Damage can justify a process exit, so only changed bytes count as damage.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,9 +15,9 @@ pub(crate) enum DiskChange {
     Edited,
     /// A whole directory replaced the disk's content.
     Imported,
-    /// The storage tool has formatted it.
+    /// The storage tool formatted the disk.
     Formatted,
-    /// The storage tool has refused to format it, and it has no `meta.properties`.
+    /// The storage tool refused to format the disk, which has no `meta.properties`.
     LeftUnformatted,
 }
 
@@ -27,9 +27,9 @@ pub(super) struct DiskChanges {
     /// The original content and damage of each disk that changed since its last process ran. A later command can undo the change.
     originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
     /// The stopped nodes whose disks a command has left as they were.
-    pub(super) untouched: BTreeSet<NodeId>,
+    pub(super) unchanged_nodes: BTreeSet<NodeId>,
     /// The stopped nodes whose disks have changed.
-    pub(super) touched: BTreeSet<NodeId>,
+    pub(super) changed_nodes: BTreeSet<NodeId>,
     pub(super) cluster_ids: BTreeMap<NodeId, String>,
     /// Whether single files were ever edited. A copy of a disk may then have these edits too.
     has_edits: bool,
@@ -60,7 +60,7 @@ impl DiskChanges {
     pub(super) fn record(&mut self, machine: &world::Machine, before: SimDisk, change: DiskChange) {
         let (node, disk) = (machine.id(), machine.disk());
         let damage = self.damage.entry(node).or_default();
-        let (original, earlier) = self
+        let (original, earlier_damage) = self
             .originals
             .entry(node)
             .or_insert_with(|| (before, damage.clone()));
@@ -72,7 +72,7 @@ impl DiskChanges {
                 *damage = [Damage::Imported].into();
                 damage.extend((machine.starts() > 0).then_some(Damage::Rewound));
             }
-            DiskChange::Imported | DiskChange::Edited => *damage = &*earlier | &changed,
+            DiskChange::Imported | DiskChange::Edited => *damage = &*earlier_damage | &changed,
         }
         self.has_edits |= change == DiskChange::Edited
             && !changed.is_empty()
@@ -94,10 +94,10 @@ impl DiskChanges {
     }
 
     /// Records that a process runs on the disk.
-    pub(super) fn opened(&mut self, node: NodeId) {
+    pub(super) fn on_start(&mut self, node: NodeId) {
         self.originals.remove(&node);
-        self.untouched.remove(&node);
-        self.touched.remove(&node);
+        self.unchanged_nodes.remove(&node);
+        self.changed_nodes.remove(&node);
     }
 
     /// Whether the log or a snapshot may differ from what Kafka writes.
@@ -111,8 +111,10 @@ impl DiskChanges {
     pub(super) fn is_of_other_cluster(&self, node: NodeId) -> bool {
         let ids = || self.cluster_ids.values();
         let count = |id: &String| ids().filter(|other| *other == id).count();
-        let own = self.cluster_ids.get(&node);
-        own.is_some_and(|own| ids().any(|other| other != own && count(other) >= count(own)))
+        let cluster_id = self.cluster_ids.get(&node);
+        cluster_id.is_some_and(|cluster_id| {
+            ids().any(|other| other != cluster_id && count(other) >= count(cluster_id))
+        })
     }
 
     pub(super) fn damage_of(&self, node: NodeId) -> BTreeSet<Damage> {

@@ -1,4 +1,4 @@
-//! The typed content of journal entries. Programs read this; the texts in [`JournalEvent`](super::JournalEvent) are its rendering.
+//! Structured data of journal entries, for programs. [`JournalEvent`](super::JournalEvent) has the same information as text.
 
 use std::fmt;
 
@@ -32,7 +32,7 @@ pub enum EventData {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandKind {
-    /// It cuts or restores links.
+    /// The command cuts or restores network links.
     Connectivity,
     Wipe,
     AddVoter,
@@ -50,7 +50,7 @@ pub struct ResponseCode {
 }
 
 impl ResponseCode {
-    /// The request was granted.
+    /// The request succeeded.
     pub const NONE: Self = ResponseCode {
         code: 0,
         name: "NONE",
@@ -82,18 +82,18 @@ impl From<ErrorCode> for ResponseCode {
 #[non_exhaustive]
 pub struct ActivationDecision {
     pub log_is_empty: bool,
-    /// The start offset of the transaction that it aborts.
+    /// The start offset of the open transaction that the controller aborts, if any.
     pub aborted_transaction: Option<i64>,
     pub source: SourceKind,
     pub bootstrap_records: usize,
-    /// The number of all records that it writes.
+    /// The total number of records that the activation writes.
     pub records: usize,
     pub in_transaction: bool,
     pub metadata_version: String,
 }
 
 impl ActivationDecision {
-    /// What it writes, such as `6 bootstrap records from the zero checkpoint, in a transaction, …`.
+    /// Describes the written records, such as `6 bootstrap records from the zero checkpoint, in a transaction, …`.
     pub fn writes(&self) -> String {
         let aborts = self.aborted_transaction.iter();
         let mut parts: Vec<String> = aborts

@@ -20,8 +20,8 @@ use super::activation::{data_records, snapshot_file};
 use super::expected_bootstrap::latest_snapshot;
 use super::log_reader;
 use super::machine_observer::MachineObserver;
-use super::notes::Notes;
-use super::seen::Seen;
+use super::machine_state::MachineState;
+use super::results::Results;
 use super::stored_voters::voters_in;
 
 /// How long a broker may need to register after an outage: an election, a request that times out, and a backoff.
@@ -73,7 +73,7 @@ fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
         .find_map(|batch| voters_in(batch))
 }
 
-impl Notes {
+impl Results {
     fn had_outage(&self, now: Time, broker: NodeId) -> bool {
         self.history
             .outages
@@ -81,7 +81,7 @@ impl Notes {
             .is_some_and(|until| now.since(*until) <= MAX_RECOVERY_TIME)
     }
 
-    /// The exit of a broker without a machine, whose release may be unknown.
+    /// Describes the exit of a broker that is simulated without a machine. The broker's release may be unknown.
     pub(super) fn broker_exit(
         &self,
         now: Time,
@@ -105,27 +105,27 @@ impl Notes {
 
 impl MachineObserver<'_> {
     /// Handles a process that has ended or failed to start.
-    pub(super) fn on_exit(&mut self, seen: &mut Seen) {
+    pub(super) fn on_exit(&mut self, state: &mut MachineState) {
         let (machine, rules) = (self.machine, self.machine.started_rules());
         let has_io_error = self.has_io_error();
-        let causes = self.injected_faults();
-        (causes.earlier_errors, causes.was_error_injected) = (machine.disk().errors(), false);
+        let faults = self.injected_faults();
+        (faults.earlier_errors, faults.was_error_injected) = (machine.disk().errors(), false);
         let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down()) else {
             return;
         };
-        if !self.notes.is_strict && rules.release.is_jars() && reason == ExitReason::EndlessLoop {
-            self.notes.endless.insert(self.id);
+        if !self.results.is_strict && rules.release.is_jars() && reason == ExitReason::EndlessLoop {
+            self.results.looping_nodes.insert(self.id);
         }
         let levels = match reason {
             ExitReason::LevelTooOld | ExitReason::LevelTooNew | ExitReason::BrokerRegistration => {
                 vec![
-                    committed_levels(self.notes.invariants.logs()),
+                    committed_levels(self.results.invariants.logs()),
                     self.stored_levels(),
                 ]
             }
             _ => Vec::new(),
         };
-        let mut damage = self.notes.disks.damage_of(self.id);
+        let mut damage = self.results.disks.damage_of(self.id);
         damage.extend(has_io_error.then_some(Damage::IoError));
         // These two faults report no error, and give the process wrong bytes instead.
         let has_happened = |effect: FaultEffect| {
@@ -148,10 +148,10 @@ impl MachineObserver<'_> {
             has_too_new_level: levels
                 .iter()
                 .any(|levels| has_unsupported_level(levels, rules)),
-            had_outage: self.notes.had_outage(self.now, self.id),
-            circumstances: self.circumstances(seen, &levels),
+            had_outage: self.results.had_outage(self.now, self.id),
+            circumstances: self.circumstances(state, &levels),
         };
-        self.notes.exited(self.now, self.id, &exit);
+        self.results.exited(self.now, self.id, &exit);
     }
 
     /// The feature levels at the start of the latest snapshot, followed by the feature levels in the log.
@@ -169,15 +169,15 @@ impl MachineObserver<'_> {
     }
 
     /// The preconditions of known exits that hold for this process.
-    fn circumstances(&self, seen: &mut Seen, levels: &[Levels]) -> BTreeSet<Circumstance> {
-        let (machine, history) = (self.machine, &self.notes.history);
+    fn circumstances(&self, state: &mut MachineState, levels: &[Levels]) -> BTreeSet<Circumstance> {
+        let (machine, history) = (self.machine, &self.results.history);
         let (replica, rules) = (machine.last_process(), machine.started_rules());
         let is_restart = machine.starts() > 1;
         let has_voter_set = replica.is_some_and(|node| node.log_kraft_version() > 0);
         // A replica that is behind does not know the committed voter sets yet.
         let is_dynamic = has_voter_set
             || replica.is_some_and(|node| node.voters().voter_keys().next().is_none())
-            || last_committed_voters(self.notes.invariants.logs()).is_some();
+            || last_committed_voters(self.results.invariants.logs()).is_some();
         let is_candidate_in_last_epoch = replica.is_some_and(|node| {
             let last = node
                 .model()
@@ -185,10 +185,10 @@ impl MachineObserver<'_> {
             node.role() == Role::Candidate
                 && last.is_some_and(|last| last.leader_epoch() == node.epoch())
         });
-        let voters = seen.voters.current(machine);
+        let voters = state.voters.current(machine);
         let is_voter = |id: &NodeId| voters.iter().any(|key| key.id == *id);
-        let has_leader_outside = history.led.iter().any(|(leader, (epoch, _))| {
-            *leader != self.id && Some(*epoch) >= seen.epoch && !is_voter(leader)
+        let has_leader_outside = history.last_led.iter().any(|(leader, (epoch, _))| {
+            *leader != self.id && Some(*epoch) >= state.epoch && !is_voter(leader)
         });
         // A leader uses a new voter set before it is in its files.
         let is_removed = |id: &NodeId| {
@@ -197,7 +197,7 @@ impl MachineObserver<'_> {
         };
         let has_removed_responder = machine.epoch_responses().iter().any(|(responder, at)| {
             history
-                .led
+                .last_led
                 .get(&self.id)
                 .is_some_and(|(_, since)| at >= since)
                 && self.now.since(machine.resumed_at().max(*at)) <= MAX_EXIT_DELAY
@@ -219,7 +219,7 @@ impl MachineObserver<'_> {
             ),
             (
                 Circumstance::Reformat,
-                self.notes.reformatted.contains(&self.id),
+                self.results.reformatted.contains(&self.id),
             ),
             (Circumstance::Removal, has_removed_responder),
             (Circumstance::VoterSetInLog, has_voter_set),
@@ -245,7 +245,7 @@ impl MachineObserver<'_> {
 
     /// Records the circumstances that begin when a process starts.
     pub(super) fn track_start(&mut self) {
-        let (history, invariants) = (&mut self.notes.history, &mut self.notes.invariants);
+        let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if self.machine.has_lost_unsynced_tail() {
             invariants.circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
         }
@@ -260,12 +260,12 @@ impl MachineObserver<'_> {
         let Some(voters) = voters_in(batch) else {
             return;
         };
-        let Notes {
+        let Results {
             history,
             directories,
             invariants,
             ..
-        } = self.notes;
+        } = self.results;
         history.voters_appended(batch.base_offset(), &voters, directories);
         if !history.lost_voters.is_empty() {
             invariants.circumstance_begins(self.now, Circumstance::KRaftVersionUpgrade);
@@ -274,7 +274,7 @@ impl MachineObserver<'_> {
 
     /// Detects when the voters with lost directories have been removed.
     pub(super) fn track_lost_voters(&mut self) {
-        let (history, invariants) = (&mut self.notes.history, &mut self.notes.invariants);
+        let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if !history.lost_voters.is_empty()
             && let Some(voters) = last_committed_voters(invariants.logs())
         {

@@ -28,8 +28,8 @@ const ZK_PRE_MIGRATION: i8 = 2;
 /// The complete snapshots on disk.
 pub(super) fn snapshots(machine: &Machine) -> impl Iterator<Item = OffsetAndEpoch> {
     let names = machine.disk().files_in(machine.partition_dir());
-    let found = names.filter_map(|file| parse_name(file.name).ok().flatten());
-    found
+    let snapshots = names.filter_map(|file| parse_name(file.name).ok().flatten());
+    snapshots
         .filter(|snapshot| snapshot.state == SnapshotState::Frozen)
         .map(|snapshot| snapshot.id)
 }
@@ -39,7 +39,7 @@ pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
 }
 
 /// The records of the zero checkpoint, or else of `bootstrap.checkpoint`. `None` if the node has run before.
-pub(super) fn formatted(machine: &Machine) -> Option<Vec<VersionedRecord>> {
+pub(super) fn formatted_records(machine: &Machine) -> Option<Vec<VersionedRecord>> {
     let mut files = machine.disk().files_in(machine.partition_dir());
     let has_log = files.any(|file| {
         file.size() > 0 && raft_log::FileKind::of_name(file.name) == raft_log::FileKind::Segment
@@ -56,7 +56,7 @@ pub(super) fn formatted(machine: &Machine) -> Option<Vec<VersionedRecord>> {
 }
 
 /// Converts an activation to the form that the invariants check.
-pub(super) fn observed(
+pub(super) fn observed_activation(
     activation: &Activation,
     machine: &Machine,
     end_offset: i64,
@@ -73,7 +73,7 @@ pub(super) fn observed(
         expected: if source == SourceKind::None {
             Vec::new()
         } else {
-            expected(machine)
+            allowed_bootstraps(machine)
         },
         formatted,
         written: activation.records.clone(),
@@ -82,7 +82,7 @@ pub(super) fn observed(
 }
 
 /// The allowed sources with their records, the usual one first.
-fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
+fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let rules = machine.started_rules();
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);

@@ -15,7 +15,7 @@ pub struct JournalEntry {
     /// The node; `None` for an event of the whole cluster.
     pub node: Option<NodeId>,
     pub what: JournalEvent,
-    /// The typed form of the texts in `what`.
+    /// The event's details as structured data.
     pub data: EventData,
     /// For an exit: the class of the exception that Kafka would log.
     pub exception: Option<&'static str>,

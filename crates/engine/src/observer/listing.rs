@@ -1,5 +1,4 @@
-//! [`Listing`]: the files of a metadata partition. It follows the changes that the disk reports, so its work does not grow with the
-//! number of snapshots.
+//! Lists the files of a metadata partition. Updates are incremental, so their cost does not grow with the number of snapshots.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +16,7 @@ pub(super) struct Listing {
     snapshots: BTreeMap<(OffsetAndEpoch, String), bool>,
     has_unsynced_election: bool,
     /// The snapshots that have appeared since [`Self::take_new_snapshots`].
-    new: Vec<OffsetAndEpoch>,
+    new_snapshots: Vec<OffsetAndEpoch>,
 }
 
 impl Listing {
@@ -26,11 +25,11 @@ impl Listing {
         for file in machine.disk().files_in(machine.partition_dir()) {
             listing.set(file.name, Some(file));
         }
-        listing.new.clear();
+        listing.new_snapshots.clear();
         listing
     }
 
-    /// `since` is the number of disk operations at the last update; `None` before the first one.
+    /// Applies the changes on disk. `since` is the disk's operation count at the last update, or `None` for the first update.
     pub(super) fn update(&mut self, machine: &Machine, since: Option<u64>) {
         let (disk, dir) = (machine.disk(), machine.partition_dir());
         // The paths of the disk are normalized, and a configured one may not be.
@@ -44,11 +43,8 @@ impl Listing {
                 .snapshots
                 .keys()
                 .filter(|key| since.is_some() && !before.snapshots.contains_key(key));
-            self.new = before
-                .new
-                .into_iter()
-                .chain(new.map(|(id, _)| *id))
-                .collect();
+            self.new_snapshots = before.new_snapshots;
+            self.new_snapshots.extend(new.map(|(id, _)| *id));
             return;
         };
         for path in paths {
@@ -72,14 +68,14 @@ impl Listing {
             };
         } else if name == quorum_state::FILE_NAME {
             self.has_unsynced_election = file.is_some_and(|file| !file.is_kept());
-        } else if let Ok(Some(found)) = parse_name(name)
-            && found.state == SnapshotState::Frozen
+        } else if let Ok(Some(snapshot)) = parse_name(name)
+            && snapshot.state == SnapshotState::Frozen
         {
-            let key = (found.id, name.to_owned());
+            let key = (snapshot.id, name.to_owned());
             match file {
                 Some(file) => {
                     if self.snapshots.insert(key, file.is_kept()).is_none() {
-                        self.new.push(found.id);
+                        self.new_snapshots.push(snapshot.id);
                     }
                 }
                 None => drop(self.snapshots.remove(&key)),
@@ -87,15 +83,15 @@ impl Listing {
         }
     }
 
-    /// The base offsets and the sizes, in order.
+    /// The base offset and the size of each segment, in offset order.
     pub(super) fn segments(&self) -> Vec<(i64, u64)> {
-        let mut all: Vec<_> = self
+        let mut segments: Vec<_> = self
             .segments
             .values()
             .filter_map(|(base, size, _)| Some(((*base)?, *size)))
             .collect();
-        all.sort_unstable();
-        all
+        segments.sort_unstable();
+        segments
     }
 
     pub(super) fn files(&self) -> LogFiles {
@@ -131,8 +127,8 @@ impl Listing {
     }
 
     pub(super) fn take_new_snapshots(&mut self) -> Vec<OffsetAndEpoch> {
-        self.new.sort_unstable();
-        std::mem::take(&mut self.new)
+        self.new_snapshots.sort_unstable();
+        std::mem::take(&mut self.new_snapshots)
     }
 }
 

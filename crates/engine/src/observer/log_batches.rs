@@ -1,4 +1,4 @@
-//! [`LogBatches`]: the batches of a log at one moment.
+//! A point-in-time view of a log. Batches from input files are shared between nodes, and are handled as whole ranges.
 
 use std::ops::Range;
 
@@ -10,7 +10,7 @@ use raft_log::batch::{Batch, BatchRange, read_segment};
 use raft_log::log::{accept_offsets, offset_in_name, segment_file_name};
 use world::{FileView, SimDisk};
 
-/// Fewer shared bytes than this are handled batch by batch, so that the journal of a short log is complete.
+/// Shared ranges below this size are split into single batches, so that the journal of a short log is complete.
 const MIN_SHARED_BYTES: u64 = 64 * 1024;
 
 /// Consecutive batches of a log.
@@ -107,7 +107,7 @@ impl LogBatches {
         self.parts.push((self.len(), part));
     }
 
-    /// Adds the batches that follow these.
+    /// Appends the batches of `later`.
     pub fn append(&mut self, later: LogBatches) {
         for (_, part) in later.parts {
             self.push(part);
@@ -214,8 +214,10 @@ impl LogBatches {
         {
             let offset = batch.base_offset();
             let shared = part.shared().zip(other_part.shared());
-            let shared_count = shared.and_then(|(own, other)| {
-                Some(own.index_at(own.common_end(other, offset)?) - own.index_at(offset))
+            let shared_count = shared.and_then(|(batches, other)| {
+                Some(
+                    batches.index_at(batches.common_end(other, offset)?) - batches.index_at(offset),
+                )
             });
             count += shared_count.unwrap_or(1);
         }

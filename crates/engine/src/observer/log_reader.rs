@@ -12,22 +12,22 @@ use super::log_batches::{LogBatches, LogPart, read_parts};
 /// The state of reading a log.
 #[derive(Clone, Debug, Default)]
 pub struct LogReader {
-    /// The known batches: the offset after each of them, and its end position in the segment.
-    known: Vec<KnownUpTo>,
+    /// An index of the batches read so far, with their end offsets and their end positions in the segments.
+    entries: Vec<IndexEntry>,
     start: i64,
     /// The base offset of the last segment, which may be empty.
     last_segment: i64,
     last_path: String,
-    /// The number of the known batches.
+    /// The number of indexed batches.
     batches: usize,
-    /// The offset before which the entries of `known` are merged, one per segment.
-    joined_before: i64,
+    /// The offset before which the entries are merged, one per segment.
+    merged_before: i64,
     /// The sum of the hashes of the known batches.
     sum: u64,
 }
 
 #[derive(Clone, Debug)]
-struct KnownUpTo {
+struct IndexEntry {
     segment: i64,
     position: u64,
     next_offset: i64,
@@ -68,9 +68,9 @@ impl LogReader {
 
     /// The offset after the last known batch.
     fn end_of_batches(&self) -> i64 {
-        self.known
+        self.entries
             .last()
-            .map_or(self.start, |known| known.next_offset)
+            .map_or(self.start, |entry| entry.next_offset)
     }
 
     pub(crate) fn content(&self) -> LogContent {
@@ -90,7 +90,7 @@ impl LogReader {
         };
         (self.last_segment, self.last_path) = (*last, segment_path(dir, *last));
         let was_truncated = self.remove_missing(&segments);
-        let start_changed = self.known.is_empty() && *first != self.start;
+        let start_changed = self.entries.is_empty() && *first != self.start;
         if start_changed {
             // The log was reset to a snapshot, which covers all earlier records.
             self.start = *first;
@@ -101,8 +101,8 @@ impl LogReader {
         if start_changed {
             changes.push(LogChange::Start(*first));
         }
-        let (mut from, mut position) = match self.known.last() {
-            Some(known) => (known.segment, known.position),
+        let (mut from, mut position) = match self.entries.last() {
+            Some(entry) => (entry.segment, entry.position),
             None => (*first, 0),
         };
         for (base, size) in &segments {
@@ -125,7 +125,7 @@ impl LogReader {
     /// number `since` are durable appends to that segment.
     pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
         let last = self
-            .known
+            .entries
             .last()
             .filter(|last| last.segment == self.last_segment)?;
         let file = disk
@@ -137,34 +137,34 @@ impl LogReader {
     }
 
     /// Keeps only one entry for each segment before `offset`. If the log is truncated there, the segment is read again.
-    pub(super) fn join_before(&mut self, offset: i64) {
-        if std::mem::replace(&mut self.joined_before, offset) == offset {
+    pub(super) fn merge_before(&mut self, offset: i64) {
+        if std::mem::replace(&mut self.merged_before, offset) == offset {
             return;
         }
-        self.known.dedup_by(|later, earlier| {
-            let joins = later.next_offset <= offset && later.segment == earlier.segment;
-            if joins {
-                *earlier = KnownUpTo {
+        self.entries.dedup_by(|later, earlier| {
+            let can_merge = later.next_offset <= offset && later.segment == earlier.segment;
+            if can_merge {
+                *earlier = IndexEntry {
                     batches: earlier.batches + later.batches,
                     identity: earlier.identity.wrapping_add(later.identity),
                     shared: None,
                     ..*later
                 };
             }
-            joins
+            can_merge
         });
     }
 
     /// Removes the batches that no longer exist. Returns whether the end of the log was truncated.
     fn remove_missing(&mut self, segments: &[(i64, u64)]) -> bool {
         let mut was_truncated = false;
-        let size = |known: &KnownUpTo| {
+        let size = |entry: &IndexEntry| {
             segments
                 .iter()
-                .find(|(base, _)| *base == known.segment)
+                .find(|(base, _)| *base == entry.segment)
                 .map(|(_, size)| *size)
         };
-        while let Some(last) = self.known.pop_if(|last| size(last) < Some(last.position)) {
+        while let Some(last) = self.entries.pop_if(|last| size(last) < Some(last.position)) {
             was_truncated = true;
             self.sum = self.sum.wrapping_sub(last.identity);
             self.batches -= last.batches;
@@ -178,13 +178,13 @@ impl LogReader {
         }
         if let Some((first, _)) = segments.first() {
             let deleted = self
-                .known
+                .entries
                 .iter()
-                .take_while(|known| known.segment < *first)
+                .take_while(|entry| entry.segment < *first)
                 .count();
-            for known in self.known.drain(..deleted) {
-                self.batches -= known.batches;
-                self.sum = self.sum.wrapping_sub(known.identity);
+            for entry in self.entries.drain(..deleted) {
+                self.batches -= entry.batches;
+                self.sum = self.sum.wrapping_sub(entry.identity);
             }
             if deleted > 0 {
                 self.start = *first;
@@ -222,7 +222,7 @@ impl LogReader {
         };
         self.sum = self.sum.wrapping_add(identity);
         self.batches += part.count();
-        self.known.push(KnownUpTo {
+        self.entries.push(IndexEntry {
             segment,
             position: start + size,
             next_offset: part.last().next_offset(),
@@ -238,18 +238,20 @@ fn segment_path(dir: &str, base: i64) -> String {
     [dir, "/", &raft_log::log::segment_file_name(base)].concat()
 }
 
-/// The current content of a machine's metadata log.
-pub fn content(machine: &Machine) -> LogContent {
+fn read_all(machine: &Machine) -> LogReader {
     let mut reader = LogReader::default();
     reader.read(machine, &Listing::of(machine));
-    reader.content()
+    reader
+}
+
+/// The current content of a machine's metadata log.
+pub fn content(machine: &Machine) -> LogContent {
+    read_all(machine).content()
 }
 
 /// The end offset of the metadata log on a machine's disk.
 pub(crate) fn end_offset(machine: &Machine) -> i64 {
-    let mut reader = LogReader::default();
-    reader.read(machine, &Listing::of(machine));
-    reader.end_offset()
+    read_all(machine).end_offset()
 }
 
 /// All readable batches of the metadata log on a machine's disk.

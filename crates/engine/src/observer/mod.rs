@@ -22,14 +22,14 @@ mod listing;
 mod log_batches;
 pub mod log_reader;
 mod machine_observer;
-mod notes;
+mod machine_state;
 #[expect(
     clippy::module_inception,
     reason = "the main type's file bears its name"
 )]
 mod observer;
 mod quorum_history;
-mod seen;
+mod results;
 mod stored_voters;
 mod strict;
 mod wording;
@@ -45,4 +45,4 @@ pub use log_batches::LogBatches;
 pub use log_reader::batches;
 pub use node::Callback;
 pub use observer::Observer;
-pub(crate) use wording::Current;
+pub(crate) use wording::CurrentWording;

@@ -1,4 +1,4 @@
-//! [`Observer`]: after every event, it finds the differences on the changed machine.
+//! Detects what each event changed on a machine, records the changes in the journal, and checks the invariants.
 
 use std::collections::BTreeMap;
 
@@ -12,21 +12,20 @@ use releases::Rules;
 use world::{Machine, SimDisk};
 
 use super::activation::ActivationRow;
-use super::audit::Audit;
 use super::disk_changes::{DiskChange, differences};
 use super::event_data::{CommandKind, EventData, ResponseCode};
 use super::journal::{JournalEntry, JournalEvent};
 use super::listing::Listing;
 use super::log_reader::{self, LogContent};
 use super::machine_observer::MachineObserver;
-use super::notes::Notes;
-use super::seen::Seen;
+use super::machine_state::MachineState;
+use super::results::Results;
 
 /// The last observed state of every machine, the journal and the invariants.
 #[derive(Clone, Debug, Default)]
 pub struct Observer {
-    seen: BTreeMap<NodeId, Seen>,
-    notes: Notes,
+    machines: BTreeMap<NodeId, MachineState>,
+    results: Results,
 }
 
 impl Observer {
@@ -36,42 +35,37 @@ impl Observer {
 
     /// An observer that also checks each [`StrictProperty`](invariants::StrictProperty).
     pub(crate) fn strict(invariants: Invariants) -> Self {
-        let notes = Notes {
-            invariants,
-            is_strict: true,
-            ..Notes::default()
-        };
-        Observer {
-            notes,
-            ..Observer::default()
-        }
+        let mut observer = Observer::default();
+        observer.results.invariants = invariants;
+        observer.results.is_strict = true;
+        observer
     }
 
     /// Records that an unexpected error was injected into the process of a node.
     pub(crate) fn error_injected(&mut self, node: NodeId) {
-        let faults = self.notes.causes.entry(node).or_default();
+        let faults = self.results.faults.entry(node).or_default();
         faults.was_error_injected = true;
     }
 
-    pub(crate) fn inspect(&mut self, now: Time, node: NodeId, seen: &Inspection<'_>) {
-        self.notes.inspect(now, node, seen);
+    pub(crate) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
+        self.results.inspect(now, node, inspection);
     }
 
     /// Leaves the images before `offset` out of SNAP-3 and BOOT-2.
     #[doc(hidden)]
     pub fn check_images_from(&mut self, offset: i64) {
-        self.notes.invariants.check_images_from(offset);
+        self.results.invariants.check_images_from(offset);
     }
 
     /// Records that a check does not apply to a part of the run.
     pub fn skip(&mut self, skip: Skip) {
-        self.notes.invariants.skip(skip);
+        self.results.invariants.skip(skip);
     }
 
     /// Records that a wait or an expectation tests this liveness property.
-    pub(crate) fn awaited(&mut self, id: Option<&str>) {
+    pub(crate) fn mark_checked(&mut self, id: Option<&str>) {
         if let Some(id) = id {
-            self.notes.invariants.awaited(id);
+            self.results.invariants.awaited(id);
         }
     }
 
@@ -81,13 +75,15 @@ impl Observer {
         now: Time,
         circumstance: invariants::known_failures::Circumstance,
     ) {
-        self.notes.invariants.circumstance_begins(now, circumstance);
-        self.notes.invariants.circumstance_ends(now, circumstance);
+        self.results
+            .invariants
+            .circumstance_begins(now, circumstance);
+        self.results.invariants.circumstance_ends(now, circumstance);
     }
 
     /// Records that the quorum is unavailable to a broker.
     pub(crate) fn outage(&mut self, now: Time, broker: NodeId) {
-        self.notes.history.outages.insert(broker, now);
+        self.results.history.outages.insert(broker, now);
     }
 
     /// Records the exit of a broker without a machine.
@@ -97,23 +93,23 @@ impl Observer {
         broker: &node::Broker,
         fault: &node::BrokerFault,
     ) {
-        let exit = self.notes.broker_exit(now, broker, fault);
-        self.notes
+        let exit = self.results.broker_exit(now, broker, fault);
+        self.results
             .invariants
             .unhashed_nodes_mut()
             .insert(broker.id());
-        self.notes.exited(now, broker.id(), &exit);
+        self.results.exited(now, broker.id(), &exit);
     }
 
     /// From now on, [`Self::reported_violations`] and the journal also have the exits that scenarios of version 1 do not report.
     pub(crate) fn report_all_exits(&mut self) {
-        self.notes.reports_all_exits = true;
+        self.results.reports_all_exits = true;
     }
 
     /// The violations that decide the verdict of a scenario.
     pub fn reported_violations(&self) -> impl Iterator<Item = &Violation> {
-        let invariants = &self.notes.invariants;
-        let count = if self.notes.reports_all_exits {
+        let invariants = &self.results.invariants;
+        let count = if self.results.reports_all_exits {
             usize::MAX
         } else {
             invariants.violations().len()
@@ -123,42 +119,42 @@ impl Observer {
 
     /// Adds all state that determines future violations and the outcome. The journal is not part of that state.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
-        let Notes {
+        let Results {
             invariants,
             directories,
-            causes,
+            faults,
             bootstraps,
             reformatted: _,
-            endless: _,
+            looping_nodes: _,
             is_strict,
             // Only commands change the disks from outside, and the history only explains failures.
             disks: _,
             history: _,
             crashes_at_disk: _,
-            audited: _,
+            audited_digests: _,
             reports_all_exits: _,
             journal: _,
             keeps_progress: _,
             activations: _,
             leaders: _,
             callback_orders: _,
-        } = &self.notes;
+        } = &self.results;
         into.add(&(
             invariants,
             directories,
-            is_strict.then_some(causes),
+            is_strict.then_some(faults),
             bootstraps,
         ));
         // The state of a stopped node is discarded at its next start. The disk operation counts and the listing are
         // only caches.
-        for (id, seen) in self.seen.iter().filter(|(_, seen)| seen.up) {
+        for (id, state) in self.machines.iter().filter(|(_, state)| state.up) {
             into.add(&(
                 id,
-                Seen {
+                MachineState {
                     operations: None,
-                    listed: None,
+                    listed_at: None,
                     listing: Listing::default(),
-                    ..seen.clone()
+                    ..state.clone()
                 },
             ));
         }
@@ -166,86 +162,86 @@ impl Observer {
 
     /// All entries of the journal.
     pub fn journal(&self) -> &[JournalEntry] {
-        &self.notes.journal
+        &self.results.journal
     }
 
     /// The journal at the end of a run.
     pub fn into_journal(self) -> Vec<JournalEntry> {
-        self.notes.journal
+        self.results.journal
     }
 
     /// Sets the journal, and returns the old one.
     pub(crate) fn replace_journal(&mut self, journal: Vec<JournalEntry>) -> Vec<JournalEntry> {
-        std::mem::replace(&mut self.notes.journal, journal)
+        std::mem::replace(&mut self.results.journal, journal)
     }
 
     /// From now on the journal also has appended batches, high watermarks and callbacks.
     pub fn keep_progress(&mut self) {
-        self.notes.keeps_progress = true;
+        self.results.keeps_progress = true;
     }
 
     /// How many processes have crashed at a disk operation.
     pub fn crashes_at_disk(&self) -> u64 {
-        self.notes.crashes_at_disk
+        self.results.crashes_at_disk
     }
 
     pub fn activations(&self) -> &[ActivationRow] {
-        &self.notes.activations
+        &self.results.activations
     }
 
     /// How the committed bootstrap records compare with the formatted ones, and the nodes that have exited so far.
     pub fn bootstrap_outcome(&self) -> &super::BootstrapOutcome {
-        self.notes.bootstraps.outcome()
+        self.results.bootstraps.outcome()
     }
 
     /// The real nodes with an endless loop that no invariant has checked.
     pub(crate) fn unchecked_endless_loops(&self) -> Vec<NodeId> {
-        self.notes.endless.iter().copied().collect()
+        self.results.looping_nodes.iter().copied().collect()
     }
 
     /// Whether all controllers were formatted with the same levels and users.
     pub fn is_formatted_alike(&self) -> bool {
-        self.notes.bootstraps.are_alike()
+        self.results.bootstraps.is_uniform()
     }
 
     pub(crate) fn bootstraps_mut(&mut self) -> &mut super::bootstraps::Bootstraps {
-        &mut self.notes.bootstraps
+        &mut self.results.bootstraps
     }
 
     /// The invariants with their violations.
     pub fn invariants(&self) -> &Invariants {
-        &self.notes.invariants
+        &self.results.invariants
     }
 
     /// Adds a custom invariant, which is checked from now on.
     pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
-        self.notes.invariants.add(invariant);
+        self.results.invariants.add(invariant);
     }
 
     /// The observed pairs of consecutive callbacks: the listener, a callback, and the callback that followed it.
     pub fn callback_orders(&self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
-        self.notes.callback_orders.pairs()
+        self.results.callback_orders.pairs()
     }
 
     /// The leaders in order. A node that leads several times in a row appears once.
     pub fn leaders(&self) -> &[NodeId] {
-        &self.notes.leaders
+        &self.results.leaders
     }
 
     /// The content of a machine's metadata log. The log of a running process is tracked continuously. After an exit the
     /// log is reread, because it may have changed since.
     pub fn log_content(&self, machine: &Machine) -> LogContent {
-        let seen = self.seen.get(&machine.id());
-        match seen.filter(|seen| seen.up && machine.process().is_some()) {
-            Some(seen) => seen.log.content(),
+        let state = self.machines.get(&machine.id());
+        match state.filter(|state| state.up && machine.process().is_some()) {
+            Some(state) => state.log.content(),
             None => log_reader::content(machine),
         }
     }
 
     /// Records that the disk of a machine was modified externally.
     pub fn disk_replaced(&mut self, now: Time, node: NodeId) {
-        self.notes.disks.record_unknown(node);
-        self.note(now, node, JournalEvent::DiskChanged);
+        self.results.disks.record_unknown(node);
+        self.record(now, node, JournalEvent::DiskChanged);
         self.forget_disk(now, node);
     }
 
@@ -257,81 +253,78 @@ impl Observer {
         before: SimDisk,
         change: DiskChange,
     ) {
-        let (node, notes) = (machine.id(), &mut self.notes);
+        let (node, results) = (machine.id(), &mut self.results);
         let is_same = differences(&before, machine.disk()).is_empty();
-        notes.disks.record(machine, before, change);
-        notes.causes.entry(node).or_default().earlier_errors = machine.disk().errors();
+        results.disks.record(machine, before, change);
+        results.faults.entry(node).or_default().earlier_errors = machine.disk().errors();
         let is_formatted = change == DiskChange::Formatted;
-        notes
+        results
             .reformatted
             .extend((is_formatted && machine.starts() > 0).then_some(node));
         if is_formatted
             && machine.has_role(ProcessRole::Controller)
-            && !notes.disks.is_of_other_cluster(node)
+            && !results.disks.is_of_other_cluster(node)
         {
-            notes.invariants.unhashed_nodes_mut().remove(&node);
+            results.invariants.unhashed_nodes_mut().remove(&node);
         } else if !is_same {
-            notes.invariants.unhashed_nodes_mut().insert(node);
+            results.invariants.unhashed_nodes_mut().insert(node);
         }
         let data = match change {
             DiskChange::Formatted => EventData::Format,
             _ => EventData::None,
         };
-        notes.note_data(now, Some(node), JournalEvent::DiskChanged, data);
+        results.record_data(now, Some(node), JournalEvent::DiskChanged, data);
         // A restore of all disks begins a new history, even if it leaves some of them as they were.
-        notes.disks.untouched.insert(node);
-        notes.disks.touched.extend((!is_same).then_some(node));
-        if !notes.disks.touched.is_empty() {
-            for node in std::mem::take(&mut notes.disks.untouched) {
+        results.disks.unchanged_nodes.insert(node);
+        results
+            .disks
+            .changed_nodes
+            .extend((!is_same).then_some(node));
+        if !results.disks.changed_nodes.is_empty() {
+            for node in std::mem::take(&mut results.disks.unchanged_nodes) {
                 self.forget_disk(now, node);
             }
         }
     }
 
     pub(crate) fn cluster_id_read(&mut self, node: NodeId, id: &str) {
-        self.notes.disks.cluster_ids.insert(node, id.to_owned());
+        self.results.disks.cluster_ids.insert(node, id.to_owned());
     }
 
     fn forget_disk(&mut self, now: Time, node: NodeId) {
         // Keep the start count, or the next observation would report a new process.
-        let seen = self.seen.entry(node).or_default();
-        *seen = Seen {
-            starts: seen.starts,
-            ..Seen::default()
+        let state = self.machines.entry(node).or_default();
+        *state = MachineState {
+            starts: state.starts,
+            ..MachineState::default()
         };
-        self.notes.directories.insert(node, Uuid::ZERO);
-        self.notes.check(now, node, Observed::DiskReplaced);
+        self.results.directories.insert(node, Uuid::ZERO);
+        self.results.check(now, node, Observed::DiskReplaced);
     }
 
-    /// Compares the metadata and the snapshots of these machines with the reference model (SNAP-3).
-    pub(crate) fn audit<'a>(
-        &mut self,
-        now: Time,
-        machines: impl Iterator<Item = &'a Machine>,
-        readers: &[Rules],
-    ) {
-        let mut audit = Audit::new(&mut self.notes, now, readers);
-        machines.for_each(|machine| audit.check_machine(machine));
+    /// Compares the metadata and the snapshots of all machines with the reference model (SNAP-3).
+    pub(crate) fn audit(&mut self, world: &world::World, readers: &[Rules]) {
+        self.results.audit(world, readers);
     }
 
     /// Adds an event that the state of the machine does not show.
-    pub(crate) fn note(&mut self, at: Time, node: NodeId, what: JournalEvent) {
-        self.notes.note(at, Some(node), what);
+    pub(crate) fn record(&mut self, at: Time, node: NodeId, what: JournalEvent) {
+        self.results.record(at, Some(node), what);
     }
 
     /// Adds an event that belongs to no machine.
-    pub(crate) fn note_of_cluster(&mut self, at: Time, what: JournalEvent) {
-        self.notes.note(at, None, what);
+    pub(crate) fn record_cluster_event(&mut self, at: Time, what: JournalEvent) {
+        self.results.record(at, None, what);
     }
 
     /// Writes a command of the scenario to the journal.
-    pub(crate) fn note_action(&mut self, at: Time, command: String, kind: CommandKind) {
+    pub(crate) fn record_action(&mut self, at: Time, command: String, kind: CommandKind) {
         let (what, data) = (JournalEvent::Acted(command), EventData::Command(kind));
-        self.notes.note_data(at, None, what, data);
+        self.results.record_data(at, None, what, data);
     }
 
     /// Writes the response to a request to the journal.
-    pub(crate) fn note_response(
+    pub(crate) fn record_response(
         &mut self,
         at: Time,
         node: NodeId,
@@ -339,16 +332,17 @@ impl Observer {
         (outcome, code): (String, ResponseCode),
     ) {
         let what = JournalEvent::Answered { command, outcome };
-        self.notes
-            .note_data(at, Some(node), what, EventData::Response(kind, code));
+        self.results
+            .record_data(at, Some(node), what, EventData::Response(kind, code));
     }
 
     /// Reports an observation that the state of the machine does not show.
     pub(crate) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
-        self.notes.check(now, node, what);
+        self.results.check(now, node, what);
     }
 
     /// Examines a machine after an event.
+    #[deprecated = "RENAME observe"]
     pub fn look(&mut self, now: Time, machine: &Machine) {
         self.observe_after(now, machine, None);
     }
@@ -361,20 +355,20 @@ impl Observer {
         only_thread: Option<node::Thread>,
     ) {
         let id = machine.id();
-        let seen = self.seen.entry(id).or_default();
-        let notes = &mut self.notes;
+        let state = self.machines.entry(id).or_default();
+        let results = &mut self.results;
         let mut observer = MachineObserver {
-            notes,
+            results,
             now,
             machine,
             id,
             only_thread,
         };
-        observer.observe_process(seen);
+        observer.observe_process(state);
     }
 
     /// Records the violation of a liveness property.
     pub(crate) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
-        self.notes.report_breach(now, id, breach);
+        self.results.report_breach(now, id, breach);
     }
 }

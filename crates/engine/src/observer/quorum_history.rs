@@ -7,15 +7,15 @@ use records::{NodeId, ReplicaKey, Uuid};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct QuorumHistory {
-    /// The last epoch that each node has led, and when that began.
-    pub(super) led: BTreeMap<NodeId, (i32, Time)>,
+    /// The last epoch that each node led, and the start time of that leadership.
+    pub(super) last_led: BTreeMap<NodeId, (i32, Time)>,
     /// The release line of the first process.
     pub(super) first_line: Option<records::feature::Line>,
     /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,
     /// The voters that an upgrade of kraft.version has recorded with the id of a lost directory, until they are removed.
     pub(super) lost_voters: Vec<ReplicaKey>,
-    /// The last moment at which a command has found the quorum unavailable to each broker.
+    /// The last time at which the quorum was unavailable to each broker.
     pub(super) outages: BTreeMap<NodeId, Time>,
 }
 
@@ -32,7 +32,7 @@ impl QuorumHistory {
             let is_lost = |key: &&ReplicaKey| {
                 directories
                     .get(&key.id)
-                    .is_some_and(|own| key.directory_id != Some(*own))
+                    .is_some_and(|actual| key.directory_id != Some(*actual))
             };
             self.lost_voters = voters.iter().filter(is_lost).copied().collect();
         }

@@ -10,17 +10,17 @@ use records::feature::METADATA_VERSION;
 
 use super::listing::Listing;
 use super::machine_observer::MachineObserver;
-use super::notes::Causes;
-use super::seen::Seen;
+use super::machine_state::MachineState;
+use super::results::InjectedFaults;
 
 impl MachineObserver<'_> {
-    fn inspect(&mut self, seen: &Inspection<'_>) {
-        self.notes.inspect(self.now, self.id, seen);
+    fn inspect(&mut self, inspection: &Inspection<'_>) {
+        self.results.inspect(self.now, self.id, inspection);
     }
 
-    /// What was injected into this process.
-    pub(super) fn injected_faults(&mut self) -> &mut Causes {
-        self.notes.causes.entry(self.id).or_default()
+    /// The faults injected into the current process.
+    pub(super) fn injected_faults(&mut self) -> &mut InjectedFaults {
+        self.results.faults.entry(self.id).or_default()
     }
 
     pub(super) fn has_io_error(&mut self) -> bool {
@@ -28,27 +28,26 @@ impl MachineObserver<'_> {
     }
 
     fn has_disk_fault(&mut self) -> bool {
-        let has_fault = self.has_io_error() || self.notes.disks.has_edited_content(self.id);
+        let has_fault = self.has_io_error() || self.results.disks.has_edited_content(self.id);
         if has_fault {
-            self.notes.invariants.skip(Skip::DiskFault);
+            self.results.invariants.skip(Skip::DiskFault);
         }
         has_fault
     }
 
-    /// Inspects a handled raft request. This must run before `seen` is updated with the new epoch and role.
-    pub(super) fn check_raft_request(&mut self, seen: &Seen, node: NodeView<'_>) {
-        if let Some(epoch) = seen.epoch
+    /// Inspects a handled raft request. This must run before `state` is updated with the new epoch and role.
+    pub(super) fn check_raft_request(&mut self, state: &MachineState, node: NodeView<'_>) {
+        if let Some(epoch) = state.epoch
             && self.only_thread == Some(node::Thread::Raft)
             && node.handled_request().is_some()
-            && self.machine.process().is_some()
-            && !self.machine.is_halting()
+            && self.is_healthy()
         {
-            let was_leader = seen.role == Some(Role::Leader);
+            let was_leader = state.role == Some(Role::Leader);
             self.inspect(&Inspection::RaftRequest {
                 node,
                 epoch,
                 was_leader,
-                voted: seen
+                voted: state
                     .deep
                     .election_states
                     .and_then(|(_, files)| Some(files.voted?.id)),
@@ -56,25 +55,25 @@ impl MachineObserver<'_> {
         }
     }
 
-    pub(super) fn check_strict(&mut self, seen: &mut Seen, node: NodeView<'_>) {
-        if self.machine.process().is_none() || self.machine.is_halting() {
+    pub(super) fn check_strict(&mut self, state: &mut MachineState, node: NodeView<'_>) {
+        if !self.is_healthy() {
             return;
         }
-        let has_renounced = seen.claimed.is_some() && !node.is_active();
+        let has_renounced = state.claim_epoch.is_some() && !node.is_active();
         let has_injected_error =
             has_renounced && (self.has_disk_fault() || self.injected_faults().was_error_injected);
         self.inspect(&Inspection::Event {
             now: self.now,
             node,
-            claimed: seen.claimed.filter(|_| has_renounced),
-            snapshot: seen.deep.durable_snapshot,
+            claimed: state.claim_epoch.filter(|_| has_renounced),
+            snapshot: state.deep.durable_snapshot,
             has_injected_error,
         });
-        if self.now >= seen.next_period && !self.machine.is_paused() {
-            seen.next_period = self.now + PERIOD;
+        if self.now >= state.next_inspection && !self.machine.is_paused() {
+            state.next_inspection = self.now + PERIOD;
             if !self.has_disk_fault() {
                 self.check_advertised_features(node);
-                let voters = seen.voters.current(self.machine).iter();
+                let voters = state.voters.current(self.machine).iter();
                 let mut stored: Vec<i32> = voters.map(|key| key.id.0).collect();
                 stored.sort_unstable();
                 self.inspect(&Inspection::Periodic {
@@ -86,7 +85,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// A modelled log knows its files, which is faster than listing them.
+    /// Summarizes the log files. For a modelled node, querying the log is faster than listing the directory.
     fn log_files(&self, node: NodeView<'_>) -> LogFiles {
         let Some(log) = node.model().map(|node| node.replica().log()) else {
             return Listing::of(self.machine).files();
@@ -98,8 +97,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// A response may carry the features of any earlier offset, but the node itself must advertise those of the records
-    /// that it has loaded.
+    /// Checks that the node advertises the feature levels that its loader has loaded.
     fn check_advertised_features(&mut self, node: NodeView<'_>) {
         // For a real node, only the responses are checked.
         let Some(node) = node.model() else { return };
@@ -116,7 +114,7 @@ impl MachineObserver<'_> {
         };
         let mut expected: BTreeMap<&str, i16> = features.levels().collect();
         expected.insert(METADATA_VERSION, version.0);
-        self.notes
+        self.results
             .invariants
             .compared(Comparison::AdvertisedFeatures);
         // A wrong image is a violation of SNAP-3.

@@ -8,28 +8,29 @@ use world::TraceEvent;
 use super::{EventData, JournalEntry, JournalEvent, ResponseCode};
 
 impl JournalEntry {
-    /// Its line in a trace or in the debugger. This can be more precise than a transcript, whose lines are frozen.
+    /// The entry's line in a trace or in the debugger. It can be more precise than the transcript line, which must not change.
     pub fn description(&self) -> String {
         match (self.node, &self.data) {
             (Some(node), EventData::Format) => format!("node {node} is formatted"),
-            _ => Current(self).to_string(),
+            _ => CurrentWording(self).to_string(),
         }
     }
 
     /// The entry's transcript line in scenario version 2 and later, or in version 1 if `is_version_2` is false. `None`
     /// if that version omits the entry.
+    #[deprecated = "RENAME transcript_line"]
     pub fn worded(&self, is_version_2: bool) -> Option<String> {
         if is_version_2 {
-            return Some(Current(self).to_string());
+            return Some(CurrentWording(self).to_string());
         }
         (!matches!(self.what, JournalEvent::SnapshotLoaded(_))).then(|| self.to_string())
     }
 }
 
 /// Displays an entry in the wording of scenario version 2 and later.
-pub(crate) struct Current<'a>(pub(crate) &'a JournalEntry);
+pub(crate) struct CurrentWording<'a>(pub(crate) &'a JournalEntry);
 
-impl Current<'_> {
+impl CurrentWording<'_> {
     fn is_disconnected(&self) -> bool {
         matches!(
             self.0.data,
@@ -38,7 +39,7 @@ impl Current<'_> {
     }
 
     /// The node or broker that the entry is about. The entry of a broker without a machine has no node.
-    fn subject(&self) -> Option<NodeId> {
+    fn node_id(&self) -> Option<NodeId> {
         match self.0.what {
             JournalEvent::Broker(id, _) | JournalEvent::BrokerExited(id, _) => {
                 self.0.node.or(Some(id))
@@ -54,10 +55,10 @@ impl Current<'_> {
     }
 }
 
-impl fmt::Display for Current<'_> {
+impl fmt::Display for CurrentWording<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let entry = self.0;
-        let Some(node) = self.subject() else {
+        let Some(node) = self.node_id() else {
             return match &entry.what {
                 JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
                 JournalEvent::Acted(command) => write!(f, "command: {command}"),

@@ -2,13 +2,12 @@
 
 use scenario::condition::{Entity, Fact};
 use scenario::{Command, Problem, Scenario};
-use world::Machine;
 
 use super::pitfalls::conditions;
 use crate::run::Run;
 
 /// A warning at the first condition about partitions, if Kafka would fence a broker that this run leaves unfenced.
-pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem> {
+pub(super) fn session_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     if !run.setting().brokers.is_empty() {
         return None;
     }
@@ -16,15 +15,18 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
     let first = statements
         .iter()
         .find(|statement| is_about_partitions(&statement.command.value))?;
-    let nodes = run.world().machines().filter_map(Machine::last_process);
-    let silent = nodes
+    let nodes = run.last_processes();
+    let stale_broker = nodes
         .flat_map(|node| node.image().cluster().brokers())
-        .find(|known| {
-            !known.fenced && run.brokers().all(|broker| broker.id().0 != known.broker_id)
+        .find(|record| {
+            !record.fenced
+                && run
+                    .brokers()
+                    .all(|broker| broker.id().0 != record.broker_id)
         })?;
     let message = format!(
         "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
-        silent.broker_id
+        stale_broker.broker_id
     );
     Some(Problem::new(first.command.span.clone(), message))
 }

@@ -1,4 +1,4 @@
-//! Runs that continue after their scenario has ended, as in `sweep` and `exhaust`.
+//! Lets searches such as `sweep` and `exhaust` add their own commands to a scenario's run.
 
 use determinism::Fingerprint;
 use invariants::Violation;
@@ -6,7 +6,7 @@ use scenario::check::check;
 use scenario::verbs::judging::Judging;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
 
-use super::executor::{Executor, LoadFiles, Options, unchecked};
+use super::executor::{Executor, LoadFiles, Options, coverage_warnings};
 use super::outcome::ScenarioOutcome;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{AddedFaults, Judgement, Policy};
@@ -80,6 +80,7 @@ pub fn run_continued(
 /// The checks still pending after a scenario's last command: `never` assertions, unanswered requests and scheduled
 /// faults.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME PendingChecks"]
 pub struct OpenLines(pub(super) ScenarioAgent);
 
 impl OpenLines {
@@ -95,26 +96,22 @@ impl OpenLines {
     ) -> Result<(Run, Self, Vec<Problem>), Problem> {
         check(scenario)?;
         let mut executor = Executor::new(scenario, options, load)?;
-        let mut ends = Vec::new();
+        let mut end_times = Vec::new();
         for statement in scenario.statements() {
             executor.execute(statement)?;
             executor.agent.take_printed();
-            ends.push((executor.run.now(), statement.command.span.clone()));
+            end_times.push((executor.run.now(), statement.command.span.clone()));
         }
         let Executor { run, mut agent, .. } = executor;
-        // An invariant reports only its first violation, so even an expected one would hide all later ones. Exits hide nothing.
-        let masks_later_violations = |violation: &Violation| {
-            agent
-                .expected
-                .invariants
-                .iter()
-                .any(|id| id == violation.id)
-        };
+        // An invariant reports only its first violation, so an expected violation would mask later ones. Exits are all reported.
+        let expected = &agent.expected.invariants;
+        let masks_later_violations =
+            |violation: &Violation| expected.iter().any(|id| id == violation.id);
         let blocking = agent
             .violations(&run)
             .find(|(violation, fails)| *fails || masks_later_violations(violation));
         if let Some((violation, _)) = blocking {
-            let line = ends.into_iter().find(|(end, _)| *end >= violation.at);
+            let line = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)
                 .suggesting("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
@@ -127,7 +124,7 @@ impl OpenLines {
             return Err(problem);
         }
         let mut warnings = std::mem::take(&mut agent.warnings);
-        warnings.extend(unchecked(scenario, &run));
+        warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(agent.exit_warnings(&agent.judge(&run, &[])));
         Ok((run, OpenLines(agent), warnings))
     }
@@ -152,7 +149,7 @@ impl OpenLines {
         into.add(&run.answers());
     }
 
-    /// Checks these `expect` lines and closes all open lines, so that the caller's later actions cannot affect them.
+    /// Checks `expectations` and finishes all pending checks, so that the caller's later actions cannot affect them.
     pub fn close(&mut self, run: &mut Run, expectations: &[Spanned<Condition>]) {
         for expectation in expectations {
             let assertion = Judging::Expect(expectation.value.clone(), None);

@@ -10,15 +10,15 @@ use super::executor::{LoadFiles, Options, format_release_warning, run};
 use super::outcome::ScenarioOutcome;
 use crate::run::Setting;
 
-/// What [`converted`] writes before a command that was refused.
+/// The prefix that conversion adds to a command that was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusals {
-    /// `try`, for a run that is repeated with other options.
+    /// Adds `try`, so that the scenario can be rerun with other options.
     Allowed,
-    /// `refused`, where it is refused every time.
+    /// Adds `refused` if the command is refused every time, and `try` otherwise.
     Expected,
-    /// `try`, but nothing before a request, so that its refusal fails the scenario.
+    /// Adds `try`, except to admin requests, whose refusal then fails the scenario.
     OfRequestsFail,
 }
 
@@ -31,6 +31,7 @@ pub enum Refusals {
 /// # Errors
 ///
 /// If the scenario is invalid, or a command is impossible.
+#[deprecated = "RENAME convert_scenario"]
 pub fn converted(
     text: &str,
     options: &Options,
@@ -69,17 +70,19 @@ fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
     outcome.failures.len() - outcome.judgement.failed_commands().count()
 }
 
-/// The text in version 2 or 3, with its transcript, and with `try` or `refused` where a command needs it. Unlike [`converted`], it
-/// takes the defaults of that version, so its run can differ, and it can fail.
+/// Migrates a scenario to version 2 or 3, updates its transcript, and adds `try` or `refused` where needed. The defaults of the new
+/// version apply, so the run can differ or fail.
 ///
 /// # Errors
 ///
 /// If the scenario is invalid, or a command is impossible.
+#[deprecated = "RENAME migrate_scenario"]
 pub fn migrated(text: &str, version: u32, load: &mut LoadFiles<'_>) -> Result<String, Problem> {
     Ok(convert_to(text, version, &Options::default(), Refusals::Expected, load)?.0)
 }
 
-/// The text with a last line that expects the violation of each of these invariants.
+/// Appends an `expect violation` line for each of the invariants.
+#[deprecated = "RENAME with_expected_violations"]
 pub fn expecting(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
     for id in invariants {
@@ -107,7 +110,7 @@ fn with_rolls_until_ready(text: &str) -> Result<String, Problem> {
     Ok(text)
 }
 
-/// The text in this version, and the outcome of its run.
+/// Returns the scenario converted to `version`, and the outcome of its run.
 fn convert_to(
     text: &str,
     version: u32,
@@ -140,19 +143,15 @@ fn with_demands(
     let scenario = parse(text)?;
     let outcome = run(&scenario, options, load)?;
     let mut demands = BTreeMap::new();
-    let requests = scenario
-        .all_statements()
-        .into_iter()
-        .filter(|statement| statement.command.value.is_request());
-    let unmarked: Vec<_> = requests
-        .filter(|_| refusals == Refusals::OfRequestsFail)
-        .map(|statement| &statement.command.span)
-        .collect();
-    for unmet in outcome
-        .ineffective
-        .iter()
-        .filter(|unmet| !unmarked.contains(&&unmet.problem.span))
-    {
+    let statements = scenario.all_statements();
+    for unmet in &outcome.ineffective {
+        let mut commands = statements.iter().map(|statement| &statement.command);
+        if refusals == Refusals::OfRequestsFail
+            && commands
+                .any(|command| command.value.is_request() && command.span == unmet.problem.span)
+        {
+            continue;
+        }
         let demand = match refusals {
             Refusals::Expected if unmet.is_refusal() => Demand::Refusal,
             _ => Demand::Any,
@@ -165,7 +164,7 @@ fn with_demands(
             for (statement, old) in parse(&text)?
                 .all_statements()
                 .into_iter()
-                .zip(scenario.all_statements())
+                .zip(&statements)
                 .rev()
             {
                 if let Some(demand) = demands.get(&old.command.span.start) {
@@ -184,11 +183,7 @@ fn with_demands(
     } else {
         run(&candidate, options, load)?.failures
     };
-    for (statement, old) in candidate
-        .all_statements()
-        .into_iter()
-        .zip(scenario.all_statements())
-    {
+    for (statement, old) in candidate.all_statements().into_iter().zip(&statements) {
         // A `refused` that the author wrote keeps failing.
         if demands.get(&old.command.span.start) == Some(&Demand::Refusal)
             && failures

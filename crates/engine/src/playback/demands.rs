@@ -1,4 +1,4 @@
-//! Compares the result of each command with what its statement requires.
+//! Compares the result of each command with its demand: an effect by default, a refusal after `refused`, or anything after `try`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,7 @@ use crate::run::{Effect, Refusal, Run};
 /// A command that was refused or had no effect, although its statement does not allow that.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
+#[deprecated = "RENAME IneffectiveCommand"]
 pub struct Ineffective {
     /// The position of the command, and its result.
     pub problem: Problem,
@@ -23,26 +24,23 @@ impl Ineffective {
         matches!(self.effect, Effect::Refused(_) | Effect::Undecided(_))
     }
 
-    /// Converts it to a scenario failure.
+    /// The scenario failure for this command, with a suggested fix.
     pub(super) fn failure(&self) -> Problem {
-        let Problem { span, message, .. } = self.problem.clone();
-        match self.effect {
-            // In a strict run, `try` does not excuse the exit.
-            Effect::Refused(Refusal::Start(_)) => {
-                Problem::new(span, message).suggesting("write `refused` before it to expect this")
+        let Problem { span, message, .. } = &self.problem;
+        let prefix = match self.effect {
+            Effect::Refused(_) | Effect::Undecided(_) => "",
+            Effect::Unanswered => "this request has no response, and its change may be committed: ",
+            _ => "this command has no effect: ",
+        };
+        Problem::new(span.clone(), format!("{prefix}{message}")).suggesting(match self.effect {
+            // In a strict run, `try` does not permit the exit.
+            Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
+            Effect::Refused(_) => "write `refused` before it to expect this, or `try` to allow it",
+            Effect::Undecided(_) => {
+                "add `expect response CODE`, or write `try` before it to allow this"
             }
-            Effect::Refused(_) => Problem::new(span, message)
-                .suggesting("write `refused` before it to expect this, or `try` to allow it"),
-            Effect::Undecided(_) => Problem::new(span, message)
-                .suggesting("add `expect response CODE`, or write `try` before it to allow this"),
-            Effect::Unanswered => Problem::new(
-                span,
-                format!("this request has no response, and its change may be committed: {message}"),
-            )
-            .suggesting("write `try` before it to allow this"),
-            _ => Problem::new(span, format!("this command has no effect: {message}"))
-                .suggesting("write `try` before it to allow this"),
-        }
+            _ => "write `try` before it to allow this",
+        })
     }
 }
 
@@ -78,7 +76,7 @@ impl Demands {
         let demand = |command: &Ineffective, expects_refusal| UnmetDemand {
             expects_refusal,
             is_request: self.requests.contains(&command.problem.span.start),
-            is_decided: matches!(command.effect, Effect::Granted | Effect::Refused(_)),
+            is_decided: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
         };
         let failed = failures.iter().map(|problem| {
             let command = self
@@ -111,22 +109,16 @@ impl Demands {
     /// Returns a failure if the command had to be refused, and was not.
     pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
-            (
-                Some(Demand::Refusal),
-                Effect::Granted | Effect::None | Effect::Unanswered | Effect::Undecided(_),
-            ) => {
-                let what = format!("expected a refusal, but {}", problem.message);
-                let problem = Problem::new(problem.span, what);
+            (Some(Demand::Refusal), _) if !matches!(effect, Effect::Refused(_)) => {
+                let message = format!("expected a refusal, but {}", problem.message);
+                let problem = Problem::new(problem.span, message);
                 self.not_refused.push(Ineffective {
                     problem: problem.clone(),
                     effect,
                 });
                 return Some(problem);
             }
-            (
-                None,
-                Effect::None | Effect::Unanswered | Effect::Refused(_) | Effect::Undecided(_),
-            ) => {
+            (None, _) if effect != Effect::Succeeded => {
                 self.unmet.push(Ineffective { problem, effect });
             }
             _ => {}
@@ -134,8 +126,8 @@ impl Demands {
         None
     }
 
-    /// Excuses the refusals that a satisfied condition refers to, because the scenario expects them.
-    pub(super) fn excuse(&mut self, run: &Run, condition: &Condition) {
+    /// Accepts the refusals that a satisfied condition refers to, because the scenario expects them.
+    pub(super) fn accept_refusals(&mut self, run: &Run, condition: &Condition) {
         for clause in condition
             .clauses
             .iter()
@@ -153,7 +145,7 @@ impl Demands {
             for refusal in expected {
                 let is_current = match refusal {
                     Refusal::Start(id) => matches!(
-                        run.world().machine(id).and_then(world::Machine::down),
+                        run.machine(id).and_then(world::Machine::down),
                         Some(world::Down::Refused(_))
                     ),
                     _ => true,
@@ -175,9 +167,7 @@ impl Demands {
     pub(super) fn take_unmet(&mut self) -> Vec<Ineffective> {
         self.unmet
             .sort_by_key(|unmet| (unmet.problem.span.start, unmet.is_refusal()));
-        let mut seen = BTreeSet::new();
-        self.unmet
-            .retain(|unmet| seen.insert(unmet.problem.span.start));
+        self.unmet.dedup_by_key(|unmet| unmet.problem.span.start);
         std::mem::take(&mut self.unmet)
     }
 }

@@ -1,17 +1,16 @@
-//! Examples of version 2: commands that must have their effect, and conditions that can be unknown.
+//! Tests scenario version 2, in which commands must have an effect and conditions can be unknown.
 
 use raft_log::SourceKind;
 use releases::Release;
 use scenario::{Demand, Problem, parse};
 
-use super::tests::{nothing_to_load, outcome, with_options};
+use super::tests::{no_files, outcome, with_options};
 use super::{Options, Refusals, Verdict, converted};
 use crate::observer::JournalEvent;
 
 /// A five-line preamble that starts an idle quorum with node 1 as leader.
-const QUIET: &str =
+const PREAMBLE: &str =
     "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
-const NONE: [usize; 0] = [];
 
 fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
@@ -22,11 +21,12 @@ fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec
     lines
 }
 
-/// The failing lines of commands that follow `QUIET`, counted from 1. `;` ends a line.
-fn failing_lines(commands: &str) -> Vec<usize> {
-    let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));
+/// Runs `commands` after `PREAMBLE`, and checks which of them fail, counted from 1. `;` separates commands.
+fn assert_failures(commands: &str, expected: &[usize]) {
+    let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
     let all = lines(&text, &outcome(&text).failures);
-    all.into_iter().map(|line| line - 5).collect()
+    let actual: Vec<_> = all.into_iter().map(|line| line - 5).collect();
+    assert_eq!(actual, expected, "{commands}");
 }
 
 fn on_release(release: Release) -> Options {
@@ -38,45 +38,43 @@ fn on_release(release: Release) -> Options {
 
 #[test]
 fn never_is_checked_from_its_own_line_on() {
-    assert_eq!(failing_lines("never active; crash all; run 1s"), [1]);
-    assert_eq!(failing_lines("crash all; never active; run 1s"), NONE);
+    assert_failures("never active; crash all; run 1s", &[1]);
+    assert_failures("crash all; never active; run 1s", &[]);
 }
 
 #[test]
-fn never_sees_a_state_that_a_waiting_command_ends() {
-    assert_eq!(
-        failing_lines("crash 1; never claimed; when claimed crash leader; run 4s"),
-        [2]
+fn never_is_checked_before_deferred_commands_run() {
+    assert_failures(
+        "crash 1; never claimed; when claimed crash leader; run 4s",
+        &[2],
     );
 }
 
 #[test]
 fn an_unknown_condition_does_not_pass() {
     let offline = "partitions offline at-least 1";
-    assert_eq!(
-        failing_lines(&format!(
-            "crash all; expect no {offline}; never {offline}; run 1s"
-        )),
-        [2, 3]
+    assert_failures(
+        &format!("crash all; expect no {offline}; never {offline}; run 1s"),
+        &[2, 3],
     );
-    let text = format!("{QUIET}never {offline}\ncrash all\nrun 1s\n");
-    let partly = outcome(&text);
-    assert_eq!(partly.verdict(), Verdict::Held);
-    assert_eq!(lines(&text, &partly.warnings), [6]);
+    let text = format!("{PREAMBLE}never {offline}\ncrash all\nrun 1s\n");
+    let result = outcome(&text);
+    assert_eq!(result.verdict(), Verdict::Held);
+    assert_eq!(lines(&text, &result.warnings), [6]);
 }
 
 #[test]
 fn working_waits_for_the_activation() {
-    assert_eq!(
-        failing_lines("crash leader; run until working within 20s; expect active"),
-        NONE
+    assert_failures(
+        "crash leader; run until working within 20s; expect active",
+        &[],
     );
 }
 
 #[test]
 fn commands_without_effect_fail_and_in_version_1_warn() {
     let text = format!(
-        "{QUIET}drop fetch-snapshot-response\nflip 2 at read of *.log\nset metadata.max.idle.interval.ms 0\n\
+        "{PREAMBLE}drop fetch-snapshot-response\nflip 2 at read of *.log\nset metadata.max.idle.interval.ms 0\n\
          with KAFKA-20839\nwhen epoch at-least 7 crash leader\ncrash 2 at truncate of *.log\nrun 2s\n"
     );
     let expected = [6, 7, 8, 9, 10, 11];
@@ -90,73 +88,59 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
 #[test]
 fn a_declaration_must_be_read_before_it_is_replaced() {
     let idle = "metadata.max.idle.interval.ms";
-    assert_eq!(
-        failing_lines("with KAFKA-19192; without KAFKA-19192; restart 2"),
-        [1]
+    assert_failures("with KAFKA-19192; without KAFKA-19192; restart 2", &[1]);
+    assert_failures(
+        &format!("set {idle} 900; set 2 {idle} 400; restart 2"),
+        &[1],
     );
-    assert_eq!(
-        failing_lines(&format!("set {idle} 900; set 2 {idle} 400; restart 2")),
-        [1]
+    assert_failures(
+        &format!("set {idle} 900; set 2 {idle} 400; restart 2 3"),
+        &[],
     );
-    assert_eq!(
-        failing_lines(&format!("set {idle} 900; set 2 {idle} 400; restart 2 3")),
-        NONE
-    );
-    assert_eq!(failing_lines("release 4.3.1; restart 2"), [1]);
-    assert_eq!(
-        failing_lines("release 4.2.1; release 4.3.1; crash 2; format 2 again"),
-        [1]
+    assert_failures("release 4.3.1; restart 2", &[1]);
+    assert_failures(
+        "release 4.2.1; release 4.3.1; crash 2; format 2 again",
+        &[1],
     );
 }
 
 #[test]
-fn one_node_of_a_group_is_enough() {
-    assert_eq!(
-        failing_lines("pause 2; pause all; pause all; pause 2; run 1ms"),
-        [3, 4]
-    );
-    assert_eq!(
-        failing_lines("clock 2 gains 5ms; run 1s; clock all steady; clock all steady"),
-        [4]
+fn a_group_command_needs_an_effect_on_only_one_node() {
+    assert_failures("pause 2; pause all; pause all; pause 2; run 1ms", &[3, 4]);
+    assert_failures(
+        "clock 2 gains 5ms; run 1s; clock all steady; clock all steady",
+        &[4],
     );
 }
 
 #[test]
 fn try_allows_anything_and_refused_demands_a_refusal() {
-    assert_eq!(
-        failing_lines("start 1; try start 1; try delete-topic t; try crash 2; run 1s"),
-        [1]
+    assert_failures(
+        "start 1; try start 1; try delete-topic t; try crash 2; run 1s",
+        &[1],
     );
-    assert_eq!(
-        failing_lines("delete-topic t; refused delete-topic t; refused describe-quorum; run 1s"),
-        [1, 3]
+    assert_failures(
+        "delete-topic t; refused delete-topic t; refused describe-quorum; run 1s",
+        &[1, 3],
     );
-    assert_eq!(
-        failing_lines("refused start 1; crash 2; refused format 2; refused start 2"),
-        [1, 4]
+    assert_failures(
+        "refused start 1; crash 2; refused format 2; refused start 2",
+        &[1, 4],
     );
 }
 
 #[test]
 fn an_expectation_excuses_only_the_refusal_that_it_is_about() {
     let refused = "delete-topic a; delete-topic b; run 1s";
-    assert_eq!(
-        failing_lines(&format!("{refused}; expect answered")),
-        [1, 2]
+    assert_failures(&format!("{refused}; expect answered"), &[1, 2]);
+    assert_failures(&format!("{refused}; expect no response NONE"), &[1, 2]);
+    assert_failures(
+        &format!("{refused}; expect response UNKNOWN_TOPIC_OR_PARTITION"),
+        &[1],
     );
-    assert_eq!(
-        failing_lines(&format!("{refused}; expect no response NONE")),
-        [1, 2]
-    );
-    assert_eq!(
-        failing_lines(&format!(
-            "{refused}; expect response UNKNOWN_TOPIC_OR_PARTITION"
-        )),
-        [1]
-    );
-    assert_eq!(
-        failing_lines("crash 2 3; wipe 2 3; start 2; start 3; expect exited 3"),
-        [3]
+    assert_failures(
+        "crash 2 3; wipe 2 3; start 2; start 3; expect exited 3",
+        &[3],
     );
 }
 
@@ -171,15 +155,15 @@ fn a_request_that_another_release_refuses_fails() {
 }
 
 #[test]
-fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
+fn a_forced_release_selects_the_storage_tool_from_version_2_on() {
     let old = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
-    let seen = |text: &str| {
+    let source_and_warnings = |text: &str| {
         let result = with_options(text, &on_release(Release::V4_3_1));
         (result.activations[0].source, lines(text, &result.warnings))
     };
-    assert_eq!(seen(old), (SourceKind::Default, vec![2]));
+    assert_eq!(source_and_warnings(old), (SourceKind::Default, vec![2]));
     assert_eq!(
-        seen(&format!("version 2\n{old}")),
+        source_and_warnings(&format!("version 2\n{old}")),
         (SourceKind::LegacyFile, vec![])
     );
 }
@@ -187,21 +171,15 @@ fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
 #[test]
 fn a_timeout_is_not_a_refusal() {
     let late = "isolate 1; refused create-topic t; run until answered within 60s";
-    assert_eq!(
-        failing_lines("refused create-topic t; run until answered within 60s"),
-        NONE
-    );
+    assert_failures("refused create-topic t; run until answered within 60s", &[]);
     let late = late.replace(
         "create-topic t",
         "alter-config cluster set log.retention.ms 1",
     );
-    assert_eq!(failing_lines(&late), [2]);
+    assert_failures(&late, &[2]);
     let plain = late.replace("refused ", "");
-    assert_eq!(failing_lines(&plain), [2]);
-    assert_eq!(
-        failing_lines(&format!("{plain}; expect response NOT_CONTROLLER")),
-        NONE
-    );
+    assert_failures(&plain, &[2]);
+    assert_failures(&format!("{plain}; expect response NOT_CONTROLLER"), &[]);
 }
 
 #[test]
@@ -224,28 +202,26 @@ fn commands_that_change_nothing_fail() {
         ("disk 2 full; run 2s", &[]),
         ("crash 3; roll", &[2]),
     ] {
-        assert_eq!(failing_lines(commands), lines, "{commands}");
+        assert_failures(commands, lines);
     }
 }
 
 #[test]
 fn kraft_version_and_metadata_version_are_features() {
     let raised = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
-    assert_eq!(failing_lines(raised), [2]);
+    assert_failures(raised, &[2]);
 }
 
 #[test]
 fn the_file_condition_matches_directories() {
-    assert_eq!(
-        failing_lines(
-            "expect no file 1:__cluster_metadata-0; crash 1; wipe 1; expect no file 1:__cluster_metadata-0"
-        ),
-        [1]
+    assert_failures(
+        "expect no file 1:__cluster_metadata-0; crash 1; wipe 1; expect no file 1:__cluster_metadata-0",
+        &[1],
     );
 }
 
 #[test]
-fn lines_that_check_less_than_they_seem_to_get_a_warning() {
+fn weak_assertions_get_a_warning() {
     for (commands, expected) in [
         ("never down all; crash 2", &[6][..]),
         ("never down all; run 1s", &[]),
@@ -259,7 +235,7 @@ fn lines_that_check_less_than_they_seem_to_get_a_warning() {
         ("try at 1h expect down 1; try at 0s expect down 1", &[6, 7]),
         ("repeat 0; expect down 1; end", &[6]),
     ] {
-        let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));
+        let text = format!("{PREAMBLE}{}\n", commands.replace("; ", "\n"));
         assert_eq!(
             lines(&text, &outcome(&text).warnings),
             expected,
@@ -269,10 +245,10 @@ fn lines_that_check_less_than_they_seem_to_get_a_warning() {
 }
 
 /// The nodes that a roll starts after these commands, and the failing lines.
-fn rolled(commands: &str) -> (Vec<i32>, Vec<usize>) {
+fn roll_after(commands: &str) -> (Vec<i32>, Vec<usize>) {
     let text = format!(
         "{}{commands}\nroll\n",
-        QUIET.replace("format", "brokers 0\nformat")
+        PREAMBLE.replace("format", "brokers 0\nformat")
     );
     let result = outcome(&text);
     let entries = result.journal[*result.began.last().unwrap()..].iter();
@@ -284,25 +260,27 @@ fn rolled(commands: &str) -> (Vec<i32>, Vec<usize>) {
 }
 
 #[test]
-fn a_roll_takes_followers_then_the_leader_then_brokers() {
-    assert_eq!(rolled("expect leader 1"), (vec![2, 3, 1, 0], vec![]));
+fn a_roll_restarts_followers_then_the_leader_then_brokers() {
+    assert_eq!(roll_after("expect leader 1"), (vec![2, 3, 1, 0], vec![]));
 }
 
 #[test]
 fn a_roll_ends_at_a_node_that_does_not_come_back() {
-    assert_eq!(rolled("isolate 3"), (vec![2, 3], vec![8]));
+    assert_eq!(roll_after("isolate 3"), (vec![2, 3], vec![8]));
 }
 
 #[test]
 fn a_transcript_is_absent_or_complete() {
-    assert_eq!(outcome(QUIET).verdict(), Verdict::Held);
+    assert_eq!(outcome(PREAMBLE).verdict(), Verdict::Held);
     assert_eq!(
-        outcome(&QUIET.replace("version 2", "")).verdict(),
+        outcome(&PREAMBLE.replace("version 2", "")).verdict(),
         Verdict::Failed
     );
-    let whole = parse(QUIET).unwrap().bless(QUIET, &outcome(QUIET).printed);
-    assert_eq!(outcome(&whole).verdict(), Verdict::Held);
-    assert_eq!(outcome(&format!("{whole}crash 2\n")).mismatches.len(), 1);
+    let blessed = parse(PREAMBLE)
+        .unwrap()
+        .bless(PREAMBLE, &outcome(PREAMBLE).printed);
+    assert_eq!(outcome(&blessed).verdict(), Verdict::Held);
+    assert_eq!(outcome(&format!("{blessed}crash 2\n")).mismatches.len(), 1);
 }
 
 #[test]
@@ -312,9 +290,9 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
         (Refusals::Expected, Demand::Refusal),
         (Refusals::Allowed, Demand::Any),
     ] {
-        let new = converted(old, &Options::default(), refusals, &mut nothing_to_load).unwrap();
-        let read = parse(&new).unwrap();
-        let demands: Vec<_> = read
+        let new = converted(old, &Options::default(), refusals, &mut no_files).unwrap();
+        let scenario = parse(&new).unwrap();
+        let demands: Vec<_> = scenario
             .statements()
             .skip(2)
             .map(|statement| statement.demand.value)

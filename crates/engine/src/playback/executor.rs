@@ -14,10 +14,10 @@ use scenario::verbs::time::Timing;
 use scenario::{Problem, Span, VersionDefault};
 use world::{Detail, Wire};
 
-use super::broker_sessions::without_sessions;
+use super::broker_sessions::session_warning;
 use super::outcome::ScenarioOutcome;
 use super::recorder::Recorder;
-use super::saver::{Occasion, StateSaver};
+use super::saver::{SavePoint, StateSaver};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{BugOverrides, Echo, Files, Run, Setting};
 
@@ -167,16 +167,16 @@ impl<'l, 's> Executor<'l, 's> {
         self.agent.demands.begin(statement);
         let result = self.dispatch(&statement.command.value, span);
         self.agent.take_effects(&mut self.run);
-        let occasion = match &statement.command.value {
+        let point = match &statement.command.value {
             Command::Declaration(_)
             | Command::Timing(
                 Timing::At(..) | Timing::After(..) | Timing::When(..) | Timing::MarkLeader,
-            ) => Occasion::PartOfAction,
-            Command::Timing(_) => Occasion::Wait,
-            Command::Looking(_) | Command::Judging(_) => Occasion::Inspection,
-            Command::Action(_) => Occasion::Action,
+            ) => SavePoint::PartOfAction,
+            Command::Timing(_) => SavePoint::Wait,
+            Command::Looking(_) | Command::Judging(_) => SavePoint::Inspection,
+            Command::Action(_) => SavePoint::Action,
         };
-        self.agent.save_state(&mut self.run, occasion);
+        self.agent.save_state(&mut self.run, point);
         self.run
             .check_drivers()
             .and(result)
@@ -343,25 +343,25 @@ pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> 
         .map(|statement| &statement.command)
         .take_while(|command| !names_release(&command.value))
         .find(|command| uses_default_tool(&command.value))?;
-    let what = format!(
+    let message = format!(
         "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2 or later"
     );
-    Some(Problem::new(first.span.clone(), what))
+    Some(Problem::new(first.span.clone(), message))
 }
 
 /// Warnings about what a run has not checked.
-pub(super) fn unchecked(scenario: &Scenario, run: &Run) -> impl Iterator<Item = Problem> + use<> {
+pub(super) fn coverage_warnings(
+    scenario: &Scenario,
+    run: &Run,
+) -> impl Iterator<Item = Problem> + use<> {
     // Most scenarios with brokers have such requests, so only a file that asks for `strict` gets a warning.
     let strict = Command::Declaration(Declaration::Strict);
+    let mut statements = scenario.statements();
     run.unchecked_requests()
-        .filter(|_| {
-            scenario
-                .statements()
-                .any(|statement| statement.command.value == strict)
-        })
+        .filter(|_| statements.any(|statement| statement.command.value == strict))
         .into_iter()
-        .chain(without_sessions(scenario, run))
-        .chain(super::pitfalls::constant(scenario, run))
-        .chain(super::pitfalls::ambiguous(scenario, run))
+        .chain(session_warning(scenario, run))
+        .chain(super::pitfalls::constant_lines(scenario, run))
+        .chain(super::pitfalls::missing_quantifiers(scenario, run))
         .chain(super::pitfalls::ignored_settings(scenario, run))
 }

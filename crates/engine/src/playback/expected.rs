@@ -14,11 +14,11 @@ impl ScenarioAgent {
     /// Expects the exits that a satisfied condition refers to.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
-            if let (Sense::Holds, Fact::Exited(nodes, words)) =
+            if let (Sense::Holds, Fact::Exited(nodes, text)) =
                 (clause.sense, clause.fact.unquantified())
             {
                 for id in run.select_all(nodes) {
-                    if run.holds(&Fact::Exited(Nodes::one(id), words.clone()).into()) {
+                    if run.holds(&Fact::Exited(Nodes::one(id), text.clone()).into()) {
                         self.expect_last_exit(run, id);
                     }
                 }
@@ -54,8 +54,8 @@ impl ScenarioAgent {
             .violations(run)
             .any(|(violation, _)| ids.contains(&violation.id))
         {
-            let what = format!("expected a violation of {id}; there was none");
-            self.fail(run, span, &what);
+            let message = format!("expected a violation of {id}; there was none");
+            self.fail(run, span, &message);
         }
         for exit in run.observer().invariants().process_exits() {
             if ids.contains(&exit.violation.id) {

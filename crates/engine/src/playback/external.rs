@@ -9,11 +9,11 @@ use world::{Machine, SimDisk, TraceEvent, World};
 
 use super::outcome::{FinalNodeState, ScenarioOutcome};
 use super::recorder::Recorder;
-use super::saver::Occasion;
+use super::saver::SavePoint;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Files, Run, Setting};
 
-/// One process on a simulated disk, which the caller drives. Invariants need all nodes, so the outcome has no violations.
+/// Records one process that the caller drives on a simulated disk. The invariants need a whole cluster, so violations are discarded.
 #[derive(Debug)]
 pub struct ExternalRun {
     run: Run,
@@ -48,31 +48,29 @@ impl ExternalRun {
     pub fn with_node<T>(
         &mut self,
         now: Time,
-        act: impl FnOnce(&mut Node, &mut SimDisk) -> T,
+        f: impl FnOnce(&mut Node, &mut SimDisk) -> T,
     ) -> Option<T> {
         let world = self.run.world_mut();
         world.set_clock(now);
-        world.with_node(self.id, |node, _, disk| act(node, disk))
+        world.with_node(self.id, |node, _, disk| f(node, disk))
     }
 
     pub fn machine(&self) -> &Machine {
-        self.run
-            .world()
-            .machine(self.id)
-            .expect("the machine was added")
+        self.run.machine(self.id).expect("the machine was added")
     }
 
     /// Records what has changed. Call it after the start, and once after each event of a thread.
+    #[deprecated = "RENAME observe"]
     pub fn look(&mut self) {
         self.run.look(self.id);
-        self.recorder.observe(&self.run, Occasion::Turn);
+        self.recorder.observe(&self.run, SavePoint::Turn);
     }
 
-    /// Records a message of this kind from `peer`, or to it.
+    /// Records a message that was received from `peer`, or sent to `peer` if `is_received` is false.
     pub fn note_message(&mut self, peer: NodeId, kind: &'static str, is_received: bool) {
         let arrives = self.run.now();
         self.peers.insert(peer);
-        self.note(JournalEvent::Saw(if is_received {
+        self.record(JournalEvent::Saw(if is_received {
             TraceEvent::Arrived { from: peer, kind }
         } else {
             TraceEvent::Sent {
@@ -83,20 +81,20 @@ impl ExternalRun {
         }));
     }
 
-    fn note(&mut self, what: JournalEvent) {
+    fn record(&mut self, event: JournalEvent) {
         let now = self.run.now();
-        self.run.observer_mut().note(now, self.id, what);
+        self.run.observer_mut().record(now, self.id, event);
     }
 
     /// The outcome, in which each peer is a node without events and properties. `hash` and `events` describe the caller's steps.
     pub fn finish(mut self, ended: Option<&Ended>, hash: u64, events: u64) -> ScenarioOutcome {
         if let Some(ended) = ended {
-            self.note(JournalEvent::Ended(ended.to_string()));
+            self.record(JournalEvent::Ended(ended.to_string()));
         }
         self.peers.insert(self.id);
         self.peers.remove(&world::ADMINISTRATOR);
         let properties = self.machine().config().server().lines.clone();
-        let left = self.peers.iter().map(|node| FinalNodeState {
+        let final_states = self.peers.iter().map(|node| FinalNodeState {
             node: *node,
             properties: if *node == self.id {
                 properties.clone()
@@ -135,7 +133,7 @@ impl ExternalRun {
             bootstrap,
             events,
             simulated,
-            left: left.collect(),
+            left: final_states.collect(),
             changes,
             steps: Vec::new(),
         }

@@ -1,4 +1,4 @@
-//! The end of a scenario: its pending commands, its transcript and its outcome.
+//! Finishes a scenario: resolves pending commands, compares the output with the transcript, and builds the outcome.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use scenario::{Problem, Span};
 use world::Machine;
 
 use super::demands::Ineffective;
-use super::executor::{Executor, Options, format_release_warning, unchecked};
+use super::executor::{Executor, Options, coverage_warnings, format_release_warning};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
 use super::scenario_agent::ScenarioAgent;
@@ -24,7 +24,7 @@ impl ScenarioAgent {
             self.fail(run, &(0..0), &why);
         }
         self.finish_never(run);
-        run.settle_all();
+        run.resolve_all_effects();
         self.take_effects(run);
         for waiting in std::mem::take(&mut self.waiting) {
             self.warn_if_unevaluated(&waiting.command, &waiting.span);
@@ -66,13 +66,13 @@ impl ScenarioAgent {
 
     /// A warning for each exit that would fail the scenario in version 3.
     pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
-        let warnings = judgement.with_status(Status::Warning).filter_map(|judged| {
-            let Violation { id, node, at, .. } = &judged.violation;
+        let warnings = judgement.with_status(Status::Warning).filter_map(|entry| {
+            let Violation { id, node, at, .. } = &entry.violation;
             let mut lines = judgement.exits().iter().zip(&self.exit_lines);
             let line = lines.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
-            let (node, what) = ((*node)?, judged.violation.message());
+            let (node, message) = ((*node)?, entry.violation.message());
             let expectation = line.map_or(format!("violation {id}"), |_| format!("exited {node}"));
-            let message = format!("node {node}, after {at}: {what}; in version 3 this fails without `expect {expectation}`");
+            let message = format!("node {node}, after {at}: {message}; in version 3 this fails without `expect {expectation}`");
             Some(Problem::new(line.map_or(0..0, |(_, span)| span.clone()), message))
         });
         warnings.collect()
@@ -118,8 +118,8 @@ impl Executor<'_, '_> {
         let exits = agent.exit_warnings(&judgement);
         let mut warnings = agent.warnings;
         warnings.extend(format_release_warning(scenario, options));
-        warnings.extend(unchecked(scenario, &run));
-        warnings.extend(super::pitfalls::not_as_formatted(scenario, &run));
+        warnings.extend(coverage_warnings(scenario, &run));
+        warnings.extend(super::pitfalls::bootstrap_warning(scenario, &run));
         judgement.warnings.clone_from(&warnings);
         warnings.extend(exits);
         let recorded = agent.recorder.map(|recorder| recorder.finish());
@@ -135,7 +135,7 @@ impl Executor<'_, '_> {
             ineffective,
             violations: judgement
                 .violations()
-                .map(|judged| judged.violation.clone())
+                .map(|entry| entry.violation.clone())
                 .collect(),
             expected_violations: agent.expected.invariants,
             judgement,
@@ -166,13 +166,13 @@ fn final_states(run: &Run) -> Vec<FinalNodeState> {
             disk,
         }
     };
-    run.world().machines().map(final_state).collect()
+    run.machines().map(final_state).collect()
 }
 
 /// The failure of a command that has not printed the lines of its transcript.
 pub(super) fn output_mismatch(span: &Span, printed: &[String]) -> Problem {
-    let what = format!("the output differs; printed: {}", printed.join(" / "));
-    Problem::new(span.clone(), what)
+    let message = format!("the output differs; printed: {}", printed.join(" / "));
+    Problem::new(span.clone(), message)
 }
 
 /// The statements whose printed output differs from the expected output.

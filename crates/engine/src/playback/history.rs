@@ -89,7 +89,9 @@ impl History {
     ///
     /// If there is no such stop.
     pub fn state(&self, stop: usize) -> Run {
-        self.nearest(stop).into_run(&self.stops[stop])
+        let mut state = self.nearest(stop);
+        state.replay_to(&self.stops[stop]);
+        state.run
     }
 
     /// The run after a stop, with its journal. `callbacks` and `timeline` need it.
@@ -108,20 +110,16 @@ impl History {
     /// The index of the first stop after `after` at which the condition becomes true, if any.
     pub fn next_where(&self, condition: &Condition, after: usize) -> Option<usize> {
         let mut was_true = self.state(after).holds(condition);
-        let mut saved = self.saved.partition_point(|saved| saved.next <= after);
+        let first = self.saved.partition_point(|saved| saved.next <= after);
+        let mut later_states = self.saved[first..].iter().peekable();
         let mut replay = self.nearest(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
-            while self
-                .saved
-                .get(saved)
-                .is_some_and(|saved| saved.next <= number)
-            {
-                if !self.saved[saved].is_turn {
-                    replay = Replay::from(&self.saved[saved]);
+            while let Some(state) = later_states.next_if(|state| state.next <= number) {
+                if !state.is_turn {
+                    replay.clone_from(state);
                 }
-                saved += 1;
             }
-            replay.go_to(stop);
+            replay.replay_to(stop);
             let is_true = replay.run.holds(condition);
             if is_true && !was_true {
                 return Some(number);
@@ -132,36 +130,16 @@ impl History {
     }
 
     /// The last saved state from which the stop can be reached.
-    fn nearest(&self, stop: usize) -> Replay {
+    fn nearest(&self, stop: usize) -> SavedState<ScenarioAgent> {
         let saved = self.saved.partition_point(|saved| saved.next <= stop);
-        Replay::from(&self.saved[saved - 1])
+        self.saved[saved - 1].clone()
     }
 }
 
-/// A part of the run that is executed again.
-struct Replay {
-    run: Run,
-    agent: ScenarioAgent,
-}
-
-impl Replay {
-    fn from(saved: &SavedState<ScenarioAgent>) -> Self {
-        Replay {
-            run: saved.run.clone(),
-            agent: saved.agent.clone(),
-        }
-    }
-
-    fn go_to(&mut self, stop: &Stop) {
-        let turns = stop.turns;
-        let reached = self
-            .run
-            .advance(Time::MAX, &mut self.agent, |run| run.turns() >= turns);
-        assert!(reached.is_ok(), "the first run had no problem here");
-    }
-
-    fn into_run(mut self, stop: &Stop) -> Run {
-        self.go_to(stop);
-        self.run
+impl SavedState<ScenarioAgent> {
+    fn replay_to(&mut self, stop: &Stop) {
+        let has_arrived = |run: &Run| run.turns() >= stop.turns;
+        let result = self.run.advance(Time::MAX, &mut self.agent, has_arrived);
+        assert!(result.is_ok(), "the first run had no problem here");
     }
 }

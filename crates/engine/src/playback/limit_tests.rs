@@ -1,21 +1,12 @@
 //! If a scenario exceeds a limit, the error must name the limit and must come quickly.
 
 use scenario::limits::{MAX_COMMANDS, MAX_DEPTH, MAX_LINE_BYTES, MAX_NODES, MAX_TIME};
-use scenario::{Problem, duration, parse};
+use scenario::{duration, parse};
 
-use crate::playback::{Options, run};
-
-fn problem_of(text: &str) -> Problem {
-    let refused = parse(text).and_then(|scenario| {
-        run(&scenario, &Options::default(), &mut |_| {
-            Err("nothing is loaded".to_owned())
-        })
-    });
-    refused.map(|_| ()).expect_err("beyond a limit")
-}
+use super::tests::input_error;
 
 fn assert_reports_limit(text: &str, limit: &impl ToString) {
-    let problem = problem_of(text);
+    let problem = parse(text).err().unwrap_or_else(|| input_error(text));
     assert!(problem.message.contains(&limit.to_string()), "{problem:?}");
 }
 

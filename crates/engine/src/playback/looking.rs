@@ -1,5 +1,6 @@
 //! Performs `files`, `log`, `quorum`, `image`, `diff`, `callbacks`, `timeline` and `versions`.
 
+use invariants::one_line::joined;
 use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
@@ -13,7 +14,8 @@ use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 
-/// The output of a command, with placeholders for ids.
+/// Returns the output of an inspection command, with random ids replaced by placeholders.
+#[deprecated = "RENAME inspect"]
 pub fn look(run: &Run, looking: &Looking) -> Vec<String> {
     let lines = lines(run, looking, false).into_iter();
     lines
@@ -34,15 +36,15 @@ pub(super) fn lines(run: &Run, looking: &Looking, uses_v2_wording: bool) -> Vec<
         Looking::Registrations(nodes) => per_process(run, nodes, show::registrations),
         Looking::Diff(a, b) => {
             let first = |selector| run.select(selector).first().copied();
-            let machine = |selector| first(selector).and_then(|id| run.world().machine(id));
+            let machine = |selector| first(selector).and_then(|id| run.machine(id));
             match (machine(a.value), machine(b.value)) {
                 (Some(a), Some(b)) => show::diff(a, b),
                 _ => vec!["there are no two nodes to compare".to_owned()],
             }
         }
         Looking::Callbacks(nodes) => {
-            let nodes = run.select_all(nodes);
-            let lines = nodes.iter().flat_map(|id| callbacks(run, *id, nodes.len()));
+            let ids = run.select_all(nodes);
+            let lines = ids.iter().flat_map(|id| callbacks(run, *id, ids.len()));
             lines.collect()
         }
         Looking::Timeline => timeline(run, uses_v2_wording),
@@ -54,7 +56,7 @@ pub(super) fn lines(run: &Run, looking: &Looking, uses_v2_wording: bool) -> Vec<
 fn per_machine(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec<String> {
     let nodes = run.select_all(nodes);
     let mut lines = Vec::new();
-    for machine in nodes.iter().filter_map(|id| run.world().machine(*id)) {
+    for machine in nodes.iter().filter_map(|id| run.machine(*id)) {
         if nodes.len() > 1 {
             lines.push(format!("node {}", machine.id()));
         }
@@ -85,16 +87,12 @@ fn quorum(run: &Run) -> Vec<String> {
         "committed>",
         "controller",
     ]);
-    for machine in run.world().machines() {
+    for machine in run.machines() {
         let id = machine.id().to_string();
         let Some(node) = machine.process() else {
             let why = machine.down().map(ToString::to_string).unwrap_or_default();
-            table.row(
-                [id, machine.rules().release.to_string(), "down".to_owned()]
-                    .into_iter()
-                    .chain(["", "", "", ""].map(str::to_owned))
-                    .chain([why]),
-            );
+            let release = machine.rules().release.to_string();
+            table.row([id.as_str(), &release, "down", "", "", "", "", &why]);
             continue;
         };
         let leader = node
@@ -125,23 +123,23 @@ fn quorum(run: &Run) -> Vec<String> {
 /// The voters and observers according to the running nodes; a single line if all nodes agree.
 fn voters(run: &Run) -> Vec<String> {
     let running: Vec<NodeView<'_>> = run.processes().collect();
-    let mut known: Vec<(String, Vec<String>)> = Vec::new();
+    let mut views: Vec<(String, Vec<String>)> = Vec::new();
     for node in &running {
         let voters: Vec<NodeId> = node.voters().voter_ids().collect();
         let observers = running.iter().map(|node| node.id());
         let observers: Vec<NodeId> = observers.filter(|id| !voters.contains(id)).collect();
         let description = format!(
-            "kraft.version {}, voters {}, observers {}",
+            "kraft.version {}, voters {{{}}}, observers {{{}}}",
             node.kraft_version(),
-            ids(&voters),
-            ids(&observers)
+            joined(&voters),
+            joined(&observers)
         );
-        match known.iter_mut().find(|(other, _)| *other == description) {
+        match views.iter_mut().find(|(other, _)| *other == description) {
             Some((_, nodes)) => nodes.push(node.id().to_string()),
-            None => known.push((description, vec![node.id().to_string()])),
+            None => views.push((description, vec![node.id().to_string()])),
         }
     }
-    match known.as_slice() {
+    match views.as_slice() {
         [(description, _)] => vec![description.clone()],
         several => several
             .iter()
@@ -159,12 +157,8 @@ fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
         lines.push(format!("node {id}"));
     }
     let mut table = Table::default();
-    for entry in run
-        .observer()
-        .journal()
-        .iter()
-        .filter(|entry| entry.node == Some(id))
-    {
+    let journal = run.observer().journal();
+    for entry in journal.iter().filter(|entry| entry.node == Some(id)) {
         match &entry.what {
             JournalEvent::Callback(listener, callback) => {
                 table.row([listener.name().to_owned(), callback.to_string()]);
@@ -184,23 +178,13 @@ fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
     // A run for an HTML report has more entries, but must print the same output.
     let is_report_only =
         |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
-    for entry in run
-        .observer()
-        .journal()
-        .iter()
-        .filter(|entry| !is_report_only(entry))
-    {
+    let journal = run.observer().journal();
+    for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
         if let Some(line) = entry.worded(uses_v2_wording) {
             table.row([entry.at.to_string(), line]);
         }
     }
     table.lines()
-}
-
-/// Formats node ids as a set, such as `{1, 2}`.
-fn ids(nodes: &[NodeId]) -> String {
-    let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    format!("{{{}}}", ids.join(", "))
 }
 
 /// The supported and finalized features in the response of this node to an `ApiVersions` request.

@@ -1,4 +1,4 @@
-//! Executes a scenario with a world.
+//! Executes a scenario on a simulated cluster.
 //!
 //! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
@@ -62,4 +62,5 @@ pub use crate::compat::Left;
 pub use crate::run::Files;
 
 /// The files at each path that a scenario's `load` names.
+#[deprecated = "RENAME InputFiles"]
 pub type Given = std::collections::BTreeMap<String, Files>;

@@ -1,15 +1,15 @@
-//! [`Never`]: a condition that is watched until the end of the scenario.
+//! [`NeverAssertion`]: a condition that is watched until the end of the scenario.
 
 use determinism::Time;
 use node::BrokerState;
 use scenario::condition::{Fact, Sense};
 use scenario::{Condition, Problem, Span, duration};
 
-use super::pitfalls::misleading;
+use super::pitfalls::weak_assertion;
 use crate::run::{Run, Truth};
 
 #[derive(Clone, Debug)]
-pub(super) struct Never {
+pub(super) struct NeverAssertion {
     condition: Condition,
     /// The condition as quoted in messages; empty before the first evaluation.
     text: String,
@@ -17,15 +17,15 @@ pub(super) struct Never {
     /// The time and the result of the last evaluation.
     last: (Time, Truth),
     was_known: bool,
-    /// How long it was unknown, and the last reason.
+    /// The total time for which the condition could not be evaluated, and the latest reason.
     unknown: (Time, &'static str),
     /// A warning if the condition checks less than it appears to.
     pub(super) pitfall: Option<Problem>,
 }
 
-impl Never {
+impl NeverAssertion {
     pub(super) fn new(condition: Condition, span: Span) -> Self {
-        Never {
+        NeverAssertion {
             condition,
             text: String::new(),
             span,
@@ -40,7 +40,7 @@ impl Never {
     pub(super) fn check(&mut self, run: &Run) -> Option<String> {
         let (condition, now) = (&self.condition, run.now());
         if self.text.is_empty() {
-            self.text = run.worded(condition);
+            self.text = run.format_condition(condition);
         }
         let truth = run.evaluate(condition);
         if let (since, Truth::Unknown(why)) = std::mem::replace(&mut self.last, (now, truth))
@@ -49,7 +49,7 @@ impl Never {
             self.unknown = (self.unknown.0 + now.since(since), why);
         }
         if self.pitfall.is_none() {
-            self.pitfall = misleading(run, condition, Sense::Holds, &self.span);
+            self.pitfall = weak_assertion(run, condition, Sense::Holds, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
@@ -75,12 +75,12 @@ impl Never {
     /// The warning to report at the end of the run, if the condition was unknown for part of the time.
     pub(super) fn warning(&self) -> Option<Problem> {
         let (length, why) = self.unknown;
-        let what = format!(
+        let message = format!(
             "`{}` could not be evaluated for {}: {why}",
             self.text,
             duration::print(length)
         );
-        (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), what))
+        (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), message))
     }
 }
 

@@ -25,7 +25,7 @@ pub struct ScenarioOutcome {
     pub mismatches: Vec<Mismatch>,
     /// Expectations that did not hold.
     pub failures: Vec<Problem>,
-    /// What the run has not checked, and in version 1 the commands that had no effect.
+    /// Warnings about skipped or weak checks and, in version 1, about commands without effect.
     pub warnings: Vec<Problem>,
     /// The commands that were refused or had no effect. They are among the failures too, or in version 1 among the warnings.
     pub ineffective: Vec<super::Ineffective>,
@@ -40,7 +40,7 @@ pub struct ScenarioOutcome {
     pub activations: Vec<ActivationRow>,
     /// All events in order.
     pub journal: Vec<JournalEntry>,
-    /// The hash of the run. It covers the world and the printed output.
+    /// The hash of the run. It covers the events, the resulting states and the violations.
     pub hash: u64,
     /// A hash that also covers the names and sizes of the remaining files.
     pub hash_with_files: u64,
@@ -90,7 +90,7 @@ pub enum Verdict {
 impl ScenarioOutcome {
     /// The violations that the scenario does not expect.
     pub fn unexpected_violations(&self) -> impl Iterator<Item = &Violation> {
-        self.judgement.failures().map(|judged| &judged.violation)
+        self.judgement.failures().map(|entry| &entry.violation)
     }
 
     /// Stops comparing the output, for a run that differs from the one in the transcript.

@@ -14,11 +14,11 @@ use crate::run::Run;
 #[non_exhaustive]
 pub struct Trial {
     pub run: Run,
-    /// Commands and expectations that failed before that.
+    /// The commands and expectations that failed before the run ended.
     pub failures: Vec<Problem>,
     /// The time at which each command began.
     pub began: Vec<Time>,
-    /// The verdict on the run up to there.
+    /// The verdict on the executed part of the scenario.
     pub judgement: Judgement,
 }
 

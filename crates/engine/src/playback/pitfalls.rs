@@ -18,7 +18,7 @@ pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> 
     commands.filter_map(Command::condition)
 }
 
-/// The settings without `try` that made no difference.
+/// Warns of settings that had no effect and lack a `try` prefix.
 pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
@@ -30,7 +30,7 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
 }
 
 /// The lines that version 3 refuses, because they lack a quantifier.
-pub(super) fn ambiguous(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+pub(super) fn missing_quantifiers(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let has_group = run.setting().nodes().len() > 1;
     let statements = scenario.all_statements().into_iter().filter(|_| has_group);
     let problems = statements.filter_map(|statement| {
@@ -45,7 +45,7 @@ pub(super) fn ambiguous(scenario: &Scenario, run: &Run) -> Vec<Problem> {
 }
 
 /// The lines whose result is the same in every run.
-pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
+pub(super) fn constant_lines(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let why = |command: &Command| {
         if matches!(command, Command::Timing(Timing::Repeat(0, _))) {
             return Some("`repeat 0` runs and checks nothing".to_owned());
@@ -74,10 +74,7 @@ pub(super) fn constant_condition(command: &Command, run: &Run) -> Option<String>
 }
 
 fn is_broker(run: &Run, id: NodeId) -> bool {
-    let mut nodes = run
-        .world()
-        .machines()
-        .filter_map(world::Machine::last_process);
+    let mut nodes = run.last_processes();
     run.has_role(id, ProcessRole::Broker)
         || nodes.any(|node| node.image().cluster().broker(id).is_some())
 }
@@ -107,7 +104,7 @@ fn unknown_name(fact: &Fact, run: &Run) -> Option<String> {
                 );
             }
             let id = NodeId(resource.name.parse().ok().filter(|_| !is_topic)?);
-            (run.world().machine(id).is_none() && !is_broker(run, id)).then_some(id)?
+            (run.machine(id).is_none() && !is_broker(run, id)).then_some(id)?
         }
         _ => return None,
     };
@@ -153,30 +150,30 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
 
 /// Returns a warning if a passing condition checks less than it appears to. The assertion requires the facts in clauses
 /// with the sense `excluded` to be false, and all other facts to be true.
-pub(super) fn misleading(
+pub(super) fn weak_assertion(
     run: &Run,
     condition: &Condition,
     excluded: Sense,
     span: &Span,
 ) -> Option<Problem> {
-    let asks_for_quorum = condition
+    let checks_writable = condition
         .clauses
         .iter()
         .any(|clause| clause.fact == Fact::Writable);
-    let what = condition.clauses.iter().find_map(|clause| {
+    let message = condition.clauses.iter().find_map(|clause| {
         trimmed_log(run, &clause.fact).or_else(|| {
             if clause.sense == excluded {
-                true_for_some(run, &clause.fact)
+                partial_group_warning(run, &clause.fact)
             } else {
-                without_quorum(run, &clause.fact).filter(|_| !asks_for_quorum)
+                no_quorum_warning(run, &clause.fact).filter(|_| !checks_writable)
             }
         })
     })?;
-    Some(Problem::new(span.clone(), what))
+    Some(Problem::new(span.clone(), message))
 }
 
-/// `never exited all` reads like "no node exits", and means "not all nodes have exited". Other groups are [`ambiguous`].
-fn true_for_some(run: &Run, fact: &Fact) -> Option<String> {
+/// Warns if a fact about `all` holds for only some nodes: `never exited all` passes unless every node exits.
+fn partial_group_warning(run: &Run, fact: &Fact) -> Option<String> {
     let ids = run.select_all(&group::nodes_of(fact).filter(|nodes| *nodes == Nodes::all())?);
     let holds = |fact: Fact| run.holds(&fact.into());
     let id = ids
@@ -184,17 +181,17 @@ fn true_for_some(run: &Run, fact: &Fact) -> Option<String> {
         .find(|id| ids.len() > 1 && holds(group::about(fact, Nodes::one(**id))))?;
     (!holds(fact.clone())).then(|| format!(
         "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, write `{}`",
-        run.worded(&fact.clone().into()),
-        run.worded(&group::quantified(Quantifier::Any, fact).into())
+        run.format_condition(&fact.clone().into()),
+        run.format_condition(&group::quantified(Quantifier::Any, fact).into())
     ))
 }
 
-fn without_quorum(run: &Run, fact: &Fact) -> Option<String> {
+fn no_quorum_warning(run: &Run, fact: &Fact) -> Option<String> {
     let controller = match fact.unquantified() {
         Fact::Working | Fact::Active(None) => run.active_process()?,
         Fact::Active(Some(node)) => {
             let named = run.select(node.value).into_iter();
-            let processes = named.filter_map(|id| run.world().machine(id)?.process());
+            let processes = named.filter_map(|id| run.process(id));
             processes.max_by_key(|node| node.claim_epoch())?
         }
         _ => return None,
@@ -203,7 +200,7 @@ fn without_quorum(run: &Run, fact: &Fact) -> Option<String> {
     let condition = fact.clone().into();
     run.holds(&condition).then(|| format!(
         "`{}` is true, but node {} cannot commit a write, because {why}; ask for `writable`, or add `and no writable`",
-        run.worded(&condition),
+        run.format_condition(&condition),
         controller.id()
     ))
 }
@@ -220,32 +217,27 @@ fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
 
 /// Warns if the committed records differ from the formatted ones. A rule set can lose them by design, which violates no
 /// invariant.
-pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem> {
+pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
     let uses_rule_set = activations.any(|activation| !activation.release.changes().is_empty())
         || run
-            .world()
             .machines()
             .any(|machine| !machine.rules().release.changes().is_empty());
     let parts = run.observer().bootstrap_outcome().compared();
-    let is_format = |command: &Command| {
+    let last = scenario.all_statements().into_iter().rfind(|statement| {
         matches!(
-            command,
+            statement.command.value,
             Command::Action(Action::Disk(DiskAction::Format(_)))
         )
-    };
-    let last = scenario
-        .all_statements()
-        .into_iter()
-        .rfind(|statement| is_format(&statement.command.value));
-    let what = format!(
+    });
+    let message = format!(
         "under this rule set, the committed records are not the formatted ones; {}",
         parts.join("; ")
     );
     (uses_rule_set && !parts.is_empty()).then(|| {
         Problem::new(
             last.map_or(0..0, |statement| statement.command.span.clone()),
-            what,
+            message,
         )
     })
 }

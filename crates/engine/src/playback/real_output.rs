@@ -5,7 +5,7 @@
 use scenario::secrets::is_same_output;
 
 /// The start of the line for a fault that Kafka has logged. The model has no such line.
-const LOGGED: &str = " warns: Kafka logs ";
+const LOG_MARKER: &str = " warns: Kafka logs ";
 const EXITS: &str = " exits with ";
 const EXITS_AT_STARTUP: &str = " exits at startup";
 /// After each of these markers, the text that follows the next colon is an exception message.
@@ -19,17 +19,17 @@ const BEFORE_DESCRIPTION: [&str; 7] = [
     "without an injected cause",
 ];
 
-/// Whether the output of real nodes matches a transcript after both are normalized with [`comparable`].
+/// Whether the output of real nodes matches a transcript after both are normalized with [`normalize`].
 pub(super) fn matches_normalized(expected: &[String], printed: &[String]) -> bool {
-    matches_line_by_line(&comparable(expected), &comparable_to(expected, printed))
+    matches_line_by_line(&normalize(expected), &normalize_like(expected, printed))
 }
 
 /// The lines without descriptions of exceptions and of error codes, Kafka's log messages and the widths of columns. Neighbouring
 /// violations, and callbacks of different listeners, are sorted, because their threads race.
-pub(super) fn comparable(lines: &[String]) -> Vec<String> {
+pub(super) fn normalize(lines: &[String]) -> Vec<String> {
     let mut lines: Vec<&String> = lines
         .iter()
-        .filter(|line| !line.contains(LOGGED) && !is_producer_snapshot(line))
+        .filter(|line| !line.contains(LOG_MARKER) && !is_producer_snapshot(line))
         .collect();
     if let Some(at) = lines
         .windows(2)
@@ -45,24 +45,24 @@ pub(super) fn comparable(lines: &[String]) -> Vec<String> {
     for violations in lines.chunk_by_mut(|line, next| is_violation(line) && is_violation(next)) {
         violations.sort_by_key(|line| line.split(':').next());
     }
-    let words = |line: &&String| {
+    let normalize_line = |line: &&String| {
         without_description(line)
             .split_whitespace()
             .collect::<Vec<_>>()
             .join(" ")
     };
-    lines.iter().map(words).collect()
+    lines.iter().map(normalize_line).collect()
 }
 
-/// Like [`comparable`], but first replaces each exit line with the transcript's equivalent.
-pub(super) fn comparable_to(expected: &[String], printed: &[String]) -> Vec<String> {
+/// Like [`normalize`], but first replaces each exit line with the transcript's equivalent.
+pub(super) fn normalize_like(expected: &[String], printed: &[String]) -> Vec<String> {
     let lines = printed.iter().map(|line| {
         expected
             .iter()
             .find(|model| is_same_exit(model, line, printed))
             .unwrap_or(line)
     });
-    comparable(&lines.cloned().collect::<Vec<_>>())
+    normalize(&lines.cloned().collect::<Vec<_>>())
 }
 
 /// The row of `files` for a file that a real node does not keep on the simulated disk.
@@ -94,7 +94,7 @@ fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
         return false;
     };
     // The controller and the loader can both fail at the same record, and either can be first.
-    let logged = format!("{node}{LOGGED}");
+    let logged = format!("{node}{LOG_MARKER}");
     let faults: Vec<&str> = printed
         .iter()
         .filter_map(|line| line.strip_prefix(&logged))
@@ -125,7 +125,7 @@ fn without_description(line: &str) -> &str {
     }
     BEFORE_DESCRIPTION
         .iter()
-        .filter_map(|mark| line.find(mark))
+        .filter_map(|marker| line.find(marker))
         .min()
         .map_or(line, up_to_colon)
 }
@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn an_exit_keeps_its_exception_and_its_thread() {
+    fn exits_must_match_in_exception_and_thread() {
         let exit = |class, thread, text| {
             format!("node 1 exits with {class}: fatal fault in the {thread} thread: {text}")
         };
@@ -165,7 +165,7 @@ mod tests {
         );
         let race = |second| {
             format!(
-                "node 1{LOGGED}B in f\nnode 1{LOGGED}{second} in g\n{}",
+                "node 1{LOG_MARKER}B in f\nnode 1{LOG_MARKER}{second} in g\n{}",
                 exit("B", "loader", "one")
             )
         };
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_response_keeps_its_code_and_its_content() {
+    fn responses_must_match_in_code_and_body() {
         let agree = |model, real| {
             same(
                 &format!("node 1 responds to `x`: {model}"),

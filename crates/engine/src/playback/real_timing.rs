@@ -8,23 +8,24 @@ use scenario::{Command, Scenario, ScenarioLine};
 
 use super::executor::{LoadFiles, Options, run};
 use super::outcome::{Mismatch, ScenarioOutcome};
-use super::real_output::{comparable, comparable_to};
+use super::real_output::{normalize, normalize_like};
 
 /// The highest number of schedules that the model runs.
-const SCHEDULES: u64 = 64;
+const MAX_SCHEDULES: u64 = 64;
 
-/// The output of one command.
+/// A command whose output differs from the transcript.
 struct Difference {
     position: usize,
     expected: Vec<String>,
     printed: Vec<String>,
     /// What the model prints under other schedules.
-    others: Vec<Vec<String>>,
+    other_outputs: Vec<Vec<String>>,
 }
 
 impl ScenarioOutcome {
     /// Removes the mismatches that only depend on the schedule, and returns them. It is meant for a run of `scenario` on real nodes.
     #[doc(hidden)]
+    #[deprecated = "RENAME remove_timing_mismatches"]
     pub fn excuse_timing(
         &mut self,
         scenario: &Scenario,
@@ -32,8 +33,8 @@ impl ScenarioOutcome {
     ) -> Vec<Mismatch> {
         let mut unexplained: Vec<Difference> =
             self.mismatches.iter().map(Difference::new).collect();
-        let model = on_model(scenario);
-        for seed in 1..=SCHEDULES {
+        let model = without_jars(scenario);
+        for seed in 1..=MAX_SCHEDULES {
             if unexplained.is_empty() {
                 break;
             }
@@ -49,18 +50,14 @@ impl ScenarioOutcome {
             for (statement, printed) in other.statements().zip(&outcome.printed) {
                 if let Some(difference) = unexplained
                     .iter_mut()
-                    .find(|unexplained| unexplained.position == statement.command.span.end)
+                    .find(|diff| diff.position == statement.command.span.end)
                 {
-                    difference.others.push(comparable(printed));
+                    difference.other_outputs.push(normalize(printed));
                 }
             }
             unexplained.retain(|difference| !difference.is_timing());
         }
-        let is_unexplained = |position| {
-            unexplained
-                .iter()
-                .any(|unexplained| unexplained.position == position)
-        };
+        let is_unexplained = |position| unexplained.iter().any(|diff| diff.position == position);
         self.judgement
             .output
             .retain(|(problem, _)| is_unexplained(problem.span.end));
@@ -75,7 +72,7 @@ fn is_random_delays(line: &ScenarioLine) -> bool {
         if statement.command.value == Command::Declaration(Declaration::RandomDelays))
 }
 
-fn on_model(scenario: &Scenario) -> Scenario {
+fn without_jars(scenario: &Scenario) -> Scenario {
     let mut model = scenario.clone();
     for line in &mut model.lines {
         if let ScenarioLine::Statement(statement) = line
@@ -93,14 +90,14 @@ impl Difference {
     fn new(mismatch: &Mismatch) -> Self {
         Difference {
             position: mismatch.span.end,
-            expected: comparable(&mismatch.expected),
-            printed: comparable_to(&mismatch.expected, &mismatch.printed),
-            others: Vec::new(),
+            expected: normalize(&mismatch.expected),
+            printed: normalize_like(&mismatch.expected, &mismatch.printed),
+            other_outputs: Vec::new(),
         }
     }
 
     fn model_outputs(&self) -> impl Iterator<Item = &Vec<String>> + Clone {
-        self.others.iter().chain([&self.expected])
+        self.other_outputs.iter().chain([&self.expected])
     }
 
     /// Whether some run of the model printed the same kinds of lines, and the real nodes match every number that is constant across those
@@ -113,7 +110,9 @@ impl Difference {
                 .any(|lines| count(lines, line) <= count(&self.printed, line))
         };
         let printed = shapes(&self.printed);
-        self.others.iter().any(|lines| *lines != self.expected)
+        self.other_outputs
+            .iter()
+            .any(|lines| *lines != self.expected)
             && self.model_outputs().any(|lines| shapes(lines) == printed)
             && self.expected.iter().all(may_lack)
             && self
@@ -124,17 +123,17 @@ impl Difference {
 
     /// Whether a line has each number that is the same in all of the model's lines of its shape.
     fn has_constant_numbers(&self, line: &str) -> bool {
-        let own = shape(line);
+        let line_shape = shape(line);
         let similar: Vec<&String> = self
             .model_outputs()
             .flatten()
-            .filter(|other| shape(other) == own)
+            .filter(|other| shape(other) == line_shape)
             .collect();
         line.split(' ').enumerate().all(|(at, word)| {
-            let mut known = similar.iter().map(|other| other.split(' ').nth(at));
-            known
+            let mut model_words = similar.iter().map(|other| other.split(' ').nth(at));
+            model_words
                 .next()
-                .is_some_and(|first| first == Some(word) || known.any(|other| other != first))
+                .is_some_and(|first| first == Some(word) || model_words.any(|other| other != first))
         })
     }
 }

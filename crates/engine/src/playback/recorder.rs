@@ -10,7 +10,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use world::{Direction, LinkState, Machine};
 
-use super::saver::Occasion;
+use super::saver::SavePoint;
 use super::show::abridged_image;
 use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};
@@ -30,8 +30,9 @@ pub struct StateChange {
     pub what: Changed,
 }
 
-/// What an HTML report shows of a node besides its events.
+/// A change to the node state that an HTML report shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME StateDelta"]
 pub enum Changed {
     /// The file now consists of its first `kept` bytes and of `rest`. The path is relative to the metadata directory.
     /// `kept` includes bytes that were never recorded: see [`MAX_RECORDED_BYTES`].
@@ -55,7 +56,7 @@ pub enum Changed {
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Recorder {
-    seen: BTreeMap<NodeId, Seen>,
+    nodes: BTreeMap<NodeId, RecordedNode>,
     changes: Vec<StateChange>,
     steps: Vec<u64>,
     /// The length of the journal when the recorder last saw the run.
@@ -64,9 +65,9 @@ pub(super) struct Recorder {
 
 /// The last recorded state of a node.
 #[derive(Clone, Debug, Default)]
-struct Seen {
+struct RecordedNode {
     operations: u64,
-    files: BTreeMap<String, SeenFile>,
+    files: BTreeMap<String, RecordedFile>,
     image: Option<ImageKey>,
     unreachable: Vec<NodeId>,
     paused: bool,
@@ -74,10 +75,10 @@ struct Seen {
 }
 
 #[derive(Clone, Debug, Default)]
-struct SeenFile {
-    /// The size of the beginning that was too large to record.
+struct RecordedFile {
+    /// The length of the file prefix that was too large to record.
     skipped: u64,
-    /// The content after that, in the parts in which it was written.
+    /// The content after the skipped prefix, split as it was written.
     parts: Vec<Bytes>,
 }
 
@@ -90,16 +91,16 @@ struct ImageKey {
 }
 
 impl Recorder {
-    pub(super) fn observe(&mut self, run: &Run, occasion: Occasion) {
+    pub(super) fn observe(&mut self, run: &Run, point: SavePoint) {
         let journal = run.observer().journal();
         let new = &journal[self.journal_len.min(journal.len())..];
         // Only commands cut links.
         let has_command = new
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
-        for machine in run.world().machines() {
+        for machine in run.machines() {
             let node = machine.id();
-            let seen = self.seen.entry(node).or_default();
+            let state = self.nodes.entry(node).or_default();
             // One event of the world can have many entries. The files changed before the listeners were notified.
             let writes = |entry: &JournalEntry| {
                 let is_write = matches!(
@@ -110,14 +111,14 @@ impl Recorder {
             };
             let written = self.journal_len + new.iter().position(writes).unwrap_or(0) + 1;
             let written = written.min(journal.len());
-            let files = seen.update_files(machine, occasion).into_iter();
+            let files = state.update_files(machine, point).into_iter();
             let files = files.map(|what| (written, what));
-            let others = seen.update_image(machine, run).into_iter();
-            let others = others.chain(seen.update_paused(machine));
-            let others = others.chain(seen.update_queue(machine));
+            let others = state.update_image(machine, run).into_iter();
+            let others = others.chain(state.update_paused(machine));
+            let others = others.chain(state.update_queue(machine));
             let others = others.chain(
                 has_command
-                    .then(|| seen.update_unreachable(node, run))
+                    .then(|| state.update_unreachable(node, run))
                     .flatten(),
             );
             let others = others.map(|what| (journal.len(), what));
@@ -143,10 +144,10 @@ impl Recorder {
     }
 }
 
-impl Seen {
-    fn update_files(&mut self, machine: &Machine, occasion: Occasion) -> Vec<Changed> {
+impl RecordedNode {
+    fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<Changed> {
         let (disk, folder) = (machine.disk(), machine.metadata_dir());
-        let by_process = occasion == Occasion::Turn;
+        let by_process = point == SavePoint::Turn;
         if by_process && disk.operations() == self.operations {
             return Vec::new();
         }
@@ -162,17 +163,17 @@ impl Seen {
             if matches!(kind, FileKind::Index | FileKind::Lock) {
                 continue;
             }
-            let known = before.remove(&name);
-            let is_new = known.is_none();
-            let SeenFile {
+            let previous = before.remove(&name);
+            let is_new = previous.is_none();
+            let RecordedFile {
                 mut skipped,
                 mut parts,
-            } = known.unwrap_or_default();
-            let known_size = skipped + total_size(&parts);
+            } = previous.unwrap_or_default();
+            let old_size = skipped + total_size(&parts);
             // A process only appends to a segment, or truncates it.
-            let is_appended = by_process && kind == FileKind::Segment && size >= known_size;
+            let is_appended = by_process && kind == FileKind::Segment && size >= old_size;
             let recorded = if kind == FileKind::Segment {
-                known_size
+                old_size
             } else {
                 0
             };
@@ -184,21 +185,21 @@ impl Seen {
                 disk.look_at(&path::join(folder, &name), at)
                     .unwrap_or_default()
             };
-            let (kept, rest) = if is_appended && skipped <= known_size {
-                (known_size, read_from(known_size))
+            let (kept, rest) = if is_appended && skipped <= old_size {
+                (old_size, read_from(old_size))
             } else {
                 let content = read_from(skipped);
                 let common = keep_common(&mut parts, &content);
                 (skipped + common, content.slice(common as usize..))
             };
-            if is_new || !rest.is_empty() || size != known_size {
+            if is_new || !rest.is_empty() || size != old_size {
                 let (path, rest) = (name.clone(), rest.clone());
                 changed.push(Changed::File { path, kept, rest });
             }
             if !rest.is_empty() {
                 parts.push(rest);
             }
-            self.files.insert(name, SeenFile { skipped, parts });
+            self.files.insert(name, RecordedFile { skipped, parts });
         }
         let removed = before.into_keys().map(|path| Changed::Removed { path });
         changed.extend(removed);
@@ -208,7 +209,7 @@ impl Seen {
     fn update_unreachable(&mut self, from: NodeId, run: &Run) -> Option<Changed> {
         let network = run.world().network();
         let is_cut = |to: &NodeId| network.state(Direction { from, to: *to }) == LinkState::Cut;
-        let cut = run.world().machines().map(Machine::id).filter(is_cut);
+        let cut = run.machines().map(Machine::id).filter(is_cut);
         let cut: Vec<NodeId> = cut.collect();
         let changed = cut != self.unreachable;
         self.unreachable.clone_from(&cut);
@@ -266,9 +267,9 @@ fn keep_common(parts: &mut Vec<Bytes>, content: &Bytes) -> u64 {
     let mut kept = 0;
     let is_same = |part: &Bytes| {
         // An unchanged file usually shares its memory with the recorded part.
-        let found = content.get(kept..kept + part.len());
+        let slice = content.get(kept..kept + part.len());
         let same =
-            found.is_some_and(|found| std::ptr::eq(found, &raw const **part) || found == part);
+            slice.is_some_and(|slice| std::ptr::eq(slice, &raw const **part) || slice == part);
         kept += if same { part.len() } else { 0 };
         same
     };

@@ -1,4 +1,4 @@
-//! `roll`: what a scenario waits for in a rolling restart.
+//! Executes `roll`, a rolling restart that waits for each node to recover.
 
 use determinism::Time;
 use records::NodeId;
@@ -25,11 +25,11 @@ impl Executor<'_, '_> {
         span: &Span,
     ) -> Result<(), Problem> {
         // A skipped node would keep its release, so each node is treated as explicitly named.
-        let chosen = self.run.select_all(nodes);
-        let named = if chosen.is_empty() {
+        let selected = self.run.select_all(nodes);
+        let named = if selected.is_empty() {
             nodes.clone()
         } else {
-            Nodes::some(chosen)
+            Nodes::some(selected)
         };
         let ids = self.run.running(&named, span);
         self.agent.print_output(&mut self.run);
@@ -65,11 +65,13 @@ impl Executor<'_, '_> {
             return self.wait_in_roll(id, &in_sync, span);
         }
         if self.agent.warnings.iter().all(|known| known.span != *span) {
-            let what = format!(
+            let message = format!(
                 "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
                 self.run.found(&in_sync)
             );
-            self.agent.warnings.push(Problem::new(span.clone(), what));
+            self.agent
+                .warnings
+                .push(Problem::new(span.clone(), message));
         }
         Ok(true)
     }
@@ -94,14 +96,14 @@ impl Executor<'_, '_> {
         span: &Span,
     ) -> Result<bool, Problem> {
         self.check_time(&Timing::RunFor(ROLL_LIMIT), span)?;
-        let Err(what) = self
+        let Err(message) = self
             .run
             .wait(condition, ROLL_LIMIT, None, &mut self.agent)?
         else {
             return Ok(true);
         };
-        let what = format!("the roll stops at node {id}: {what}");
-        self.finish_wait(Err(what), condition, &None, span);
+        let message = format!("the roll stops at node {id}: {message}");
+        self.finish_wait(Err(message), condition, &None, span);
         Ok(false)
     }
 }

@@ -17,9 +17,9 @@ pub struct Stop {
     pub at: Time,
     /// The number of the command, in the order of `Scenario::statements`.
     pub statement: usize,
-    /// The entries of the journal that it added.
+    /// The journal entries that the command or event added.
     pub entries: Range<usize>,
-    /// The number of its last step, as `after step` counts.
+    /// The number of events and actions so far, as the `after step` command counts them.
     pub step: u64,
     /// Number of turns of the loop before the state after this stop.
     pub(super) turns: u64,
@@ -27,7 +27,7 @@ pub struct Stop {
 
 /// The point at which the state saver is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Occasion {
+pub(super) enum SavePoint {
     /// After an event, or after an action of the agent, while time advances.
     Turn,
     /// After a command that waited, which may have detected a violation.
@@ -36,7 +36,7 @@ pub(super) enum Occasion {
     Inspection,
     /// After a command that changed the run.
     Action,
-    /// After such a change, while a command is being executed.
+    /// After a change to the run in the middle of a command.
     PartOfAction,
 }
 
@@ -51,7 +51,7 @@ pub(super) struct SavedState<S> {
     pub(super) is_turn: bool,
 }
 
-/// `S` is the state of the agent, which is kept with that of the run.
+/// Saves periodic copies of a run for replay. `S` is the state of the agent that drives the run.
 #[derive(Clone, Debug)]
 pub(super) struct StateSaver<S> {
     pub(super) stops: Vec<Stop>,
@@ -74,11 +74,10 @@ impl<S: Clone> StateSaver<S> {
         }
     }
 
-    pub(super) fn observe(&mut self, run: &mut Run, agent: &S, step: u64, occasion: Occasion) {
+    pub(super) fn observe(&mut self, run: &mut Run, agent: &S, step: u64, point: SavePoint) {
         let journal_len = run.observer().journal().len();
         let has_new_entries = journal_len > self.journal_len;
-        let is_stop =
-            has_new_entries || matches!(occasion, Occasion::Inspection | Occasion::Action);
+        let is_stop = has_new_entries || matches!(point, SavePoint::Inspection | SavePoint::Action);
         let next = self.stops.len();
         if is_stop {
             self.stops.push(Stop {
@@ -90,13 +89,13 @@ impl<S: Clone> StateSaver<S> {
             });
             self.journal_len = journal_len;
         }
-        let is_turn = occasion == Occasion::Turn;
+        let is_turn = point == SavePoint::Turn;
         let last = self.saved.last().map_or(0, |saved| saved.run.turns());
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
-        let is_needed = match occasion {
-            Occasion::Turn => run.turns() - last >= self.save_interval,
-            Occasion::Wait | Occasion::Inspection => has_new_entries || self.saved.is_empty(),
-            Occasion::Action | Occasion::PartOfAction => true,
+        let is_needed = match point {
+            SavePoint::Turn => run.turns() - last >= self.save_interval,
+            SavePoint::Wait | SavePoint::Inspection => has_new_entries || self.saved.is_empty(),
+            SavePoint::Action | SavePoint::PartOfAction => true,
         };
         if !is_needed {
             return;

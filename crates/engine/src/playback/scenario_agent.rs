@@ -10,26 +10,26 @@ use scenario::verbs::judging::Judging;
 use scenario::{Condition, Problem, Span};
 
 use super::demands::Demands;
-use super::never::Never;
-use super::pitfalls::misleading;
+use super::never::NeverAssertion;
+use super::pitfalls::weak_assertion;
 use super::recorder::Recorder;
-use super::saver::{Occasion, StateSaver};
+use super::saver::{SavePoint, StateSaver};
 use super::trial_end::TrialEnd;
 use crate::describe::visible;
-use crate::judge::{Expected, Policy};
+use crate::judge::{ExpectedFailures, Policy};
 use crate::observer::{CommandKind, Weight};
 use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
 
 /// A command that waits for its time or its condition.
 #[derive(Clone, Debug)]
 pub(super) struct WaitingCommand {
-    moment: Moment,
+    trigger: Trigger,
     pub(super) command: Command,
     pub(super) span: Span,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Moment {
+pub(super) enum Trigger {
     At(Time),
     After(u64),
     When(Condition),
@@ -56,11 +56,11 @@ pub(super) struct ScenarioAgent {
     pub(super) failures: Vec<Problem>,
     pub(super) warnings: Vec<Problem>,
     pub(super) policy: Policy,
-    pub(super) expected: Expected,
+    pub(super) expected: ExpectedFailures,
     /// For each exit of a process, the statement during which it happened.
     pub(super) exit_lines: Vec<Span>,
-    pub(super) never: Vec<Never>,
-    out: Vec<String>,
+    pub(super) never: Vec<NeverAssertion>,
+    output: Vec<String>,
     /// Number of printed bytes, including output that was already taken.
     printed_bytes: usize,
     /// Number of journal entries that were already printed.
@@ -80,24 +80,23 @@ impl Agent for ScenarioAgent {
         let times = self
             .waiting
             .iter()
-            .filter_map(|waiting| match waiting.moment {
-                Moment::At(at) => Some(at),
-                Moment::After(_) | Moment::When(_) => None,
+            .filter_map(|waiting| match waiting.trigger {
+                Trigger::At(at) => Some(at),
+                Trigger::After(_) | Trigger::When(_) => None,
             });
         times.min()
     }
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let next = self.next_at();
-        let is_due =
-            |waiting: &WaitingCommand| matches!(waiting.moment, Moment::At(at) if Some(at) == next);
+        let is_due = |waiting: &WaitingCommand| matches!(waiting.trigger, Trigger::At(at) if Some(at) == next);
         if let Some(at) = self.waiting.iter().position(is_due) {
             let WaitingCommand { command, span, .. } = self.waiting.remove(at);
             self.print_journal(run);
             self.command(run, &command, &span)?;
             self.end_step(run)?;
         }
-        self.save_state(run, Occasion::Turn);
+        self.save_state(run, SavePoint::Turn);
         Ok(())
     }
 
@@ -124,7 +123,7 @@ impl Agent for ScenarioAgent {
         }
         self.end_step(run)?;
         self.fire_triggers(run)?;
-        self.save_state(run, Occasion::Turn);
+        self.save_state(run, SavePoint::Turn);
         Ok(())
     }
 }
@@ -141,8 +140,8 @@ fn kind_of(action: &Action) -> CommandKind {
 }
 
 /// The error for an exceeded limit. The executor adds the position of the current command.
-fn limit_error(what: String) -> Problem {
-    Problem::new(0..0, what).suggesting("docs/limits.md lists the limits")
+fn limit_error(message: String) -> Problem {
+    Problem::new(0..0, message).suggesting("docs/limits.md lists the limits")
 }
 
 impl ScenarioAgent {
@@ -162,13 +161,13 @@ impl ScenarioAgent {
     }
 
     /// Gives the state of the run to the recorder and to the state saver, if there are any.
-    pub(super) fn save_state(&mut self, run: &mut Run, occasion: Occasion) {
+    pub(super) fn save_state(&mut self, run: &mut Run, point: SavePoint) {
         if let Some(recorder) = &mut self.recorder {
-            recorder.observe(run, occasion);
+            recorder.observe(run, point);
         }
         if let Some(mut saver) = self.saver.take() {
             let step = self.steps(run);
-            saver.observe(run, self, step, occasion);
+            saver.observe(run, self, step, point);
             self.saver = Some(saver);
         }
     }
@@ -183,9 +182,9 @@ impl ScenarioAgent {
         }
     }
 
-    pub(super) fn defer(&mut self, moment: Moment, command: &Command, span: &Span) {
+    pub(super) fn defer(&mut self, trigger: Trigger, command: &Command, span: &Span) {
         self.waiting.push(WaitingCommand {
-            moment,
+            trigger,
             command: command.clone(),
             span: span.clone(),
         });
@@ -204,8 +203,9 @@ impl ScenarioAgent {
                 self.print_output(run);
             }
             Command::Looking(looking) => {
-                let lines = super::looking::lines(run, looking, self.is_version_2_or_later);
-                self.print_all(run, lines);
+                for line in super::looking::lines(run, looking, self.is_version_2_or_later) {
+                    self.print(run, &line);
+                }
             }
             Command::Judging(assertion) => self.check_assertion(run, assertion, span),
             Command::Declaration(_) | Command::Timing(_) => {
@@ -227,12 +227,15 @@ impl ScenarioAgent {
             let now = run.now();
             let command = run.setting().echo(action);
             run.observer_mut()
-                .note_action(now, command, kind_of(action));
+                .record_action(now, command, kind_of(action));
         }
         if let Action::Client(ClientAction::UpdateFeature { feature, .. }) = action
             && feature.value != RELEASE_VERSION
             && let Err(unknown) = scenario::known_feature(&feature.value, &feature.span)
-            && self.warnings.iter().all(|known| known.span != unknown.span)
+            && self
+                .warnings
+                .iter()
+                .all(|warning| warning.span != unknown.span)
         {
             // Warnings are printed without their suggestion.
             let hint = unknown
@@ -260,7 +263,7 @@ impl ScenarioAgent {
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }
-            let is_due = |waiting: &WaitingCommand| matches!(waiting.moment, Moment::After(step) if step <= steps);
+            let is_due = |waiting: &WaitingCommand| matches!(waiting.trigger, Trigger::After(step) if step <= steps);
             let Some(at) = self.waiting.iter().position(is_due) else {
                 return Ok(());
             };
@@ -271,29 +274,21 @@ impl ScenarioAgent {
     }
 
     pub(super) fn fire_triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
-        let mut at = 0;
-        while at < self.waiting.len() {
-            let is_due = match &self.waiting[at].moment {
-                Moment::When(condition) => run.holds(condition),
-                Moment::At(_) | Moment::After(_) => false,
-            };
-            if !is_due {
-                at += 1;
-                continue;
-            }
+        while let Some(at) = self.waiting.iter().position(
+            |waiting| matches!(&waiting.trigger, Trigger::When(condition) if run.holds(condition)),
+        ) {
             let WaitingCommand {
                 command,
                 span,
-                moment,
+                trigger,
             } = self.waiting.remove(at);
-            if let Moment::When(condition) = &moment {
+            if let Trigger::When(condition) = &trigger {
                 self.expect_exits(run, condition);
             }
             self.print_journal(run);
             self.print(run, &format!("when: {}", run.setting().echo(&command)));
             self.command(run, &command, &span)?;
             self.end_step(run)?;
-            at = 0;
         }
         self.check_never(run);
         Ok(())
@@ -304,7 +299,7 @@ impl ScenarioAgent {
         watched.retain_mut(|never| {
             let failure = never.check(run);
             failure
-                .inspect(|what| self.fail(run, &never.span, what))
+                .inspect(|message| self.fail(run, &never.span, message))
                 .is_none()
         });
         self.never = watched;
@@ -317,13 +312,13 @@ impl ScenarioAgent {
     /// Stops checking the selected `never` assertions, and reports any that could not be evaluated.
     pub(super) fn finish_never_where(&mut self, run: &Run, is_selected: impl Fn(&Span) -> bool) {
         self.check_never(run);
-        let ended: Vec<Never> = self
+        let ended: Vec<NeverAssertion> = self
             .never
             .extract_if(.., |never| is_selected(&never.span))
             .collect();
         for never in ended {
-            if let Some(what) = never.failure() {
-                self.fail(run, &never.span, &what);
+            if let Some(message) = never.failure() {
+                self.fail(run, &never.span, &message);
             }
             self.warnings.extend(never.warning());
             self.warnings.extend(never.pitfall);
@@ -331,11 +326,11 @@ impl ScenarioAgent {
     }
 
     pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let pitfall = misleading(run, condition, Sense::HoldsNot, span);
+        let pitfall = weak_assertion(run, condition, Sense::HoldsNot, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.take_effects(run);
-        self.demands.excuse(run, condition);
+        self.demands.accept_refusals(run, condition);
         self.expect_exits(run, condition);
     }
 
@@ -360,29 +355,31 @@ impl ScenarioAgent {
         run: &Run,
         condition: &Condition,
         span: &Span,
-        what: &str,
+        message: &str,
     ) {
-        let what = match run.evaluate(condition) {
-            Truth::Unknown(why) => format!("{what}; it cannot be evaluated, because {why}"),
-            _ => what.to_owned(),
+        let message = match run.evaluate(condition) {
+            Truth::Unknown(why) => format!("{message}; it cannot be evaluated, because {why}"),
+            _ => message.to_owned(),
         };
-        self.fail(run, span, &run.roles().replace(&what));
+        self.fail(run, span, &run.roles().replace(&message));
     }
 
     pub(super) fn check_assertion(&mut self, run: &mut Run, assertion: &Judging, span: &Span) {
         match assertion {
-            Judging::Expect(condition, broken) => {
-                let id = broken.as_ref().map(|id| id.value.as_str());
+            Judging::Expect(condition, invariant) => {
+                let id = invariant.as_ref().map(|id| id.value.as_str());
                 match run.expect(condition, id) {
                     Ok(()) => self.on_condition_met(run, condition, span),
-                    Err(what) if id.is_none() => self.fail_condition(run, condition, span, &what),
+                    Err(message) if id.is_none() => {
+                        self.fail_condition(run, condition, span, &message);
+                    }
                     Err(_) => {}
                 }
             }
             Judging::Never(condition) => {
-                let mut never = Never::new(condition.clone(), span.clone());
+                let mut never = NeverAssertion::new(condition.clone(), span.clone());
                 match never.check(run) {
-                    Some(what) => self.fail(run, span, &what),
+                    Some(message) => self.fail(run, span, &message),
                     None => self.never.push(never),
                 }
             }
@@ -396,13 +393,7 @@ impl ScenarioAgent {
     pub(super) fn print(&mut self, run: &Run, line: &str) {
         let line = run.roles().replace(&visible(line));
         self.printed_bytes += line.len() + 1;
-        self.out.push(line);
-    }
-
-    fn print_all(&mut self, run: &Run, lines: Vec<String>) {
-        for line in lines {
-            self.print(run, &line);
-        }
+        self.output.push(line);
     }
 
     /// Reports that a command has no effect.
@@ -412,8 +403,8 @@ impl ScenarioAgent {
     }
 
     pub(super) fn fail(&mut self, run: &Run, span: &Span, why: &str) {
-        let what = format!("{why} (after {})", run.now());
-        self.failures.push(Problem::new(span.clone(), what));
+        let message = format!("{why} (after {})", run.now());
+        self.failures.push(Problem::new(span.clone(), message));
     }
 
     /// Prints the output of the last action.
@@ -436,19 +427,17 @@ impl ScenarioAgent {
     /// Prints the new entries of the journal.
     pub(super) fn print_journal(&mut self, run: &Run) {
         let journal = run.observer().journal();
-        let new = journal
-            .get(self.printed_entries..)
-            .unwrap_or_default()
-            .iter();
-        let headlines = new.filter(|entry| entry.what.weight() == Weight::Headline);
-        let lines = headlines
-            .filter_map(|entry| entry.worded(self.is_version_2_or_later))
-            .collect();
+        for entry in journal.iter().skip(self.printed_entries) {
+            if entry.what.weight() == Weight::Headline
+                && let Some(line) = entry.worded(self.is_version_2_or_later)
+            {
+                self.print(run, &line);
+            }
+        }
         self.printed_entries = journal.len();
-        self.print_all(run, lines);
     }
 
     pub(super) fn take_printed(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.out)
+        std::mem::take(&mut self.output)
     }
 }

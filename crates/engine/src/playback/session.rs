@@ -29,7 +29,7 @@ pub struct Session<'l, 's> {
 }
 
 impl<'l, 's> Session<'l, 's> {
-    /// Begins with the commands that describe the world, and the comments above them.
+    /// Starts a session. `header` is scenario text that declares the cluster.
     pub fn begin(header: &str, load: &'l mut LoadFiles<'s>) -> Result<Self, Problem> {
         let scenario = parse(header)?;
         let mut checker = Checker::default();
@@ -60,7 +60,7 @@ impl<'l, 's> Session<'l, 's> {
         let scenario = parse(&format!("{commands}\n"))?;
         let mut checker = self.checker.clone();
         checker.part(&scenario)?;
-        let mut all = Vec::new();
+        let mut output = Vec::new();
         for statement in scenario.statements() {
             self.execute_statement(statement)?;
             let printed = self.executor.agent.take_printed();
@@ -71,10 +71,10 @@ impl<'l, 's> Session<'l, 's> {
                 self.executor.agent.failures.push(failure);
             }
             self.append_to_text(statement.clone(), &printed);
-            all.extend(printed);
+            output.extend(printed);
         }
         self.checker = checker;
-        Ok(all)
+        Ok(output)
     }
 
     fn execute_statement(&mut self, statement: &Statement) -> Result<(), Problem> {
@@ -122,12 +122,12 @@ impl<'l, 's> Session<'l, 's> {
         let is_met = self.executor.advance(within, Some(condition))?;
         self.executor.agent.print_journal(&self.executor.run);
         let printed = self.executor.agent.take_printed();
-        let kept = if is_met {
+        let statement = if is_met {
             wait
         } else {
             Statement::made(Timing::RunFor(within).into())
         };
-        self.append_to_text(kept, &printed);
+        self.append_to_text(statement, &printed);
         Ok(is_met)
     }
 
@@ -168,6 +168,7 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     /// Adds a comment to the text, after a blank line.
+    #[deprecated = "RENAME add_comment"]
     pub fn remark(&mut self, text: &str) {
         self.text.push('\n');
         for line in text.lines() {
@@ -215,6 +216,7 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     /// The responses with their commands, in the order of arrival.
+    #[deprecated = "RENAME responses"]
     pub fn answers(&self) -> &[(String, AdminResponse)] {
         self.executor.run.answers()
     }

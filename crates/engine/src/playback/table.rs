@@ -8,11 +8,9 @@ pub(super) struct Table {
 impl Table {
     /// A table with these headings. If a heading ends in `>`, its column is aligned to the right.
     pub(super) fn new(headings: &[&str]) -> Self {
-        let right_aligned = headings
-            .iter()
-            .enumerate()
-            .filter(|(_, heading)| heading.ends_with('>'));
-        let right_aligned = right_aligned.map(|(column, _)| column).collect();
+        let right_aligned = (0..headings.len())
+            .filter(|column| headings[*column].ends_with('>'))
+            .collect();
         let names = headings
             .iter()
             .map(|heading| heading.trim_end_matches('>').to_owned());

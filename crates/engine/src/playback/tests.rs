@@ -7,7 +7,7 @@ use scenario::{Problem, parse};
 use super::{Options, ScenarioOutcome, Verdict, run};
 use crate::run::BugOverrides;
 
-pub(super) fn nothing_to_load(_: &str) -> Result<crate::run::Files, String> {
+pub(super) fn no_files(_: &str) -> Result<crate::run::Files, String> {
     Err("there is nothing".to_owned())
 }
 
@@ -16,18 +16,14 @@ pub(super) fn outcome(text: &str) -> ScenarioOutcome {
 }
 
 pub(super) fn with_options(text: &str, options: &Options) -> ScenarioOutcome {
-    let scenario = parse(text)
-        .map_err(|problem| problem.render("s", text))
-        .unwrap();
-    let outcome = run(&scenario, options, &mut nothing_to_load);
-    outcome
-        .map_err(|problem| problem.render("s", text))
-        .unwrap()
+    parse(text)
+        .and_then(|scenario| run(&scenario, options, &mut no_files))
+        .unwrap_or_else(|problem| panic!("{}", problem.render("s", text)))
 }
 
-fn input_error(text: &str) -> Problem {
+pub(super) fn input_error(text: &str) -> Problem {
     let scenario = parse(text).unwrap();
-    run(&scenario, &Options::default(), &mut nothing_to_load).unwrap_err()
+    run(&scenario, &Options::default(), &mut no_files).unwrap_err()
 }
 
 fn messages(problems: &[Problem]) -> Vec<&str> {
@@ -41,12 +37,8 @@ fn messages(problems: &[Problem]) -> Vec<&str> {
 fn an_invalid_property_is_reported_where_it_was_set() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms \
                 1500\nset 1 metadata.max.idle.interval.ms 0\nstart 1\n";
-    assert_eq!(
-        input_error(text).place(text).line,
-        2,
-        "{:?}",
-        input_error(text)
-    );
+    let problem = input_error(text);
+    assert_eq!(problem.place(text).line, 2, "{problem:?}");
 }
 
 const SINGLE_NODE: &str = "controllers 1\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
@@ -162,16 +154,10 @@ fn a_release_or_a_known_bug_can_be_forced() {
         },
         ..Options::default()
     };
-    assert!(
-        outcome(&format!("{stale}expect exited 1 \"level 4\"\n"))
-            .failures
-            .is_empty()
-    );
-    assert!(
-        with_options(&format!("{stale}expect running 1\n"), &fixed)
-            .failures
-            .is_empty()
-    );
+    let result = outcome(&format!("{stale}expect exited 1 \"level 4\"\n"));
+    assert_eq!(result.failures, []);
+    let result = with_options(&format!("{stale}expect running 1\n"), &fixed);
+    assert_eq!(result.failures, []);
 }
 
 #[test]
@@ -188,11 +174,7 @@ fn a_loaded_directory_is_found_wherever_its_files_are() {
         ];
         let scenario = parse(text).unwrap();
         let result = run(&scenario, &Options::default(), &mut |_| Ok(files.clone())).unwrap();
-        assert!(
-            result.failures.is_empty(),
-            "{prefix}: {:?}",
-            result.failures
-        );
+        assert_eq!(result.failures, [], "{prefix}");
     }
 }
 

@@ -11,8 +11,8 @@ use scenario::{Condition, Problem, Span, duration};
 use world::STOP_LIMIT;
 
 use super::executor::Executor;
-use super::saver::Occasion;
-use super::scenario_agent::Moment;
+use super::saver::SavePoint;
+use super::scenario_agent::Trigger;
 
 impl Executor<'_, '_> {
     pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {
@@ -21,14 +21,14 @@ impl Executor<'_, '_> {
             Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
             Timing::RunUntil(condition, within, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
-                let waited = self.run.wait(condition, *within, id, &mut self.agent)?;
-                self.finish_wait(waited, condition, invariant, span);
+                let result = self.run.wait(condition, *within, id, &mut self.agent)?;
+                self.finish_wait(result, condition, invariant, span);
                 Ok(())
             }
             Timing::RunWhile(condition, length, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
-                let stayed = self.run.stay(condition, *length, id, &mut self.agent)?;
-                self.finish_wait(stayed, condition, invariant, span);
+                let result = self.run.stay(condition, *length, id, &mut self.agent)?;
+                self.finish_wait(result, condition, invariant, span);
                 Ok(())
             }
             Timing::At(at, command) => {
@@ -39,41 +39,42 @@ impl Executor<'_, '_> {
                     self.agent.warn(&mut self.run, span, why);
                     self.agent.warn_if_unevaluated(command, span);
                 } else {
-                    self.agent.defer(Moment::At(*at), command, span);
+                    self.agent.defer(Trigger::At(*at), command, span);
                 }
                 Ok(())
             }
             Timing::After(step, command) => {
                 self.load_named_files(command)?;
                 self.agent
-                    .defer(Moment::After((*step).into()), command, span);
+                    .defer(Trigger::After((*step).into()), command, span);
                 self.agent.end_step(&mut self.run)
             }
             Timing::When(condition, command) => {
                 self.load_named_files(command)?;
-                let moment = Moment::When(condition.clone());
-                self.agent.defer(moment, command, span);
+                let trigger = Trigger::When(condition.clone());
+                self.agent.defer(trigger, command, span);
                 self.agent.fire_triggers(&mut self.run)
             }
             Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.body(body)),
             Timing::Restart(nodes, release) => {
                 for id in self.stop(nodes, None, span)? {
-                    let machine = self.run.world().machine(id);
+                    let machine = self.run.machine(id);
                     let last = machine.map(|machine| machine.rules().release);
                     self.start(&Nodes::one(id), release.or(last), span)?;
                 }
                 Ok(())
             }
             Timing::Upgrade(nodes, release) => {
-                let chosen = self.run.select_all(nodes);
+                let selected = self.run.select_all(nodes);
                 let before = self.agent.demands.unmet.len();
                 self.stop(nodes, None, span)?;
                 // A node that is down is upgraded by its start alone.
                 let unmet = &mut self.agent.demands.unmet;
                 let added = unmet.split_off(before).into_iter();
-                unmet
-                    .extend(added.filter(|unmet| unmet.problem.span != *span || chosen.is_empty()));
-                self.start(&Nodes::some(chosen), Some(*release), span)
+                unmet.extend(
+                    added.filter(|unmet| unmet.problem.span != *span || selected.is_empty()),
+                );
+                self.start(&Nodes::some(selected), Some(*release), span)
             }
             Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),
             Timing::RollUntil(nodes, release, until) => {
@@ -103,8 +104,8 @@ impl Executor<'_, '_> {
             return Ok(());
         }
         let max = duration::print(MAX_TIME);
-        let what = format!("a scenario has at most {max} of simulated time");
-        Err(Problem::new(span.clone(), what).suggesting("docs/limits.md lists the limits"))
+        let message = format!("a scenario has at most {max} of simulated time");
+        Err(Problem::new(span.clone(), message).suggesting("docs/limits.md lists the limits"))
     }
 
     /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
@@ -115,14 +116,15 @@ impl Executor<'_, '_> {
         invariant: &Else,
         span: &Span,
     ) {
-        let Err(what) = result else {
+        let Err(message) = result else {
             return self.agent.on_condition_met(&mut self.run, condition, span);
         };
         self.agent.print_journal(&self.run);
         if invariant.is_none() {
-            self.agent.print(&self.run, &what);
-            let what = what + self.run.hint(condition);
-            self.agent.fail_condition(&self.run, condition, span, &what);
+            self.agent.print(&self.run, &message);
+            let message = message + self.run.hint(condition);
+            self.agent
+                .fail_condition(&self.run, condition, span, &message);
         }
     }
 
@@ -169,7 +171,8 @@ impl Executor<'_, '_> {
             .perform(&mut self.run, &Action::Process(action), span)?;
         self.agent.print_output(&mut self.run);
         self.agent.end_step(&mut self.run)?;
-        self.agent.save_state(&mut self.run, Occasion::PartOfAction);
+        self.agent
+            .save_state(&mut self.run, SavePoint::PartOfAction);
         Ok(())
     }
 }

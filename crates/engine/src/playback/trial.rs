@@ -35,17 +35,16 @@ pub fn attempt(
 ) -> Option<(Run, bool)> {
     check(scenario).ok()?;
     let mut executor = Executor::new(scenario, options, load).ok()?;
-    let is_complete = scenario
-        .statements()
-        .all(|statement| executor.execute(statement).is_ok());
+    let is_complete = executor.body(&scenario.lines).is_ok();
     Some((executor.run, is_complete))
 }
 
-/// The run at the end of a scenario, for a caller that continues it.
+/// Runs a scenario to its end, and returns the run so that the caller can continue it.
 ///
 /// # Errors
 ///
 /// Fails if the scenario does not pass, or if a deferred command or a `never` is still pending.
+#[deprecated = "RENAME run_to_end"]
 pub fn finished(
     scenario: &Scenario,
     options: &Options,
@@ -55,19 +54,20 @@ pub fn finished(
 }
 
 /// Like [`finished`], with the warnings of a whole run.
+#[deprecated = "RENAME run_to_end_with_warnings"]
 pub fn finished_with_warnings(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Run, Vec<Problem>), Problem> {
-    let (mut run, mut open, warnings) = OpenLines::after(scenario, options, load)?;
-    if let Some(never) = open.0.never.first() {
-        let what = "`never` is not checked beyond the end of the scenario";
-        return Err(Problem::new(never.span.clone(), what).suggesting("remove this line"));
+    let (mut run, mut checks, warnings) = OpenLines::after(scenario, options, load)?;
+    if let Some(never) = checks.0.never.first() {
+        let message = "`never` is not checked beyond the end of the scenario";
+        return Err(Problem::new(never.span.clone(), message).suggesting("remove this line"));
     }
     if scenario.demands_effects() {
-        open.close(&mut run, &[]);
-        if let Some(failure) = open.judge(&run, AddedFaults::None).failed_lines().next() {
+        checks.close(&mut run, &[]);
+        if let Some(failure) = checks.judge(&run, AddedFaults::None).failed_lines().next() {
             return Err(failure.clone());
         }
     }

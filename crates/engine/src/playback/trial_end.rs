@@ -1,4 +1,4 @@
-//! [`TrialEnd`]: the violation at which a run stops early.
+//! The stop condition of a trial, which is a run that ends at its first matching violation.
 
 use determinism::Digest;
 use invariants::{Violation, signature};
@@ -11,19 +11,20 @@ pub enum TrialEnd {
     AnyViolation,
     /// A violation of this invariant. If a reason is given, the violation must be an exit for that reason.
     Violation(&'static str, Option<ExitReason>),
-    /// No violation ends it.
+    /// The trial runs to the end of the scenario.
     EndOfScenario,
     /// A violation of this invariant whose signature has this digest.
     Signature(&'static str, u64),
 }
 
 impl TrialEnd {
-    /// Ends at a violation like this one.
+    /// Stops at a violation with the same invariant and exit reason as `violation`.
     pub fn at(violation: &Violation) -> Self {
         TrialEnd::Violation(violation.id, violation.breach.exit_reason())
     }
 
     /// Like [`Self::at`], but the violation must also have the same [`signature`].
+    #[deprecated = "RENAME at_signature"]
     pub fn like(violation: &Violation) -> Self {
         let mut digest = Digest::new();
         digest.write_bytes(signature(violation).as_bytes());

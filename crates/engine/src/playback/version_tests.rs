@@ -2,18 +2,18 @@
 
 use scenario::Problem;
 
-use super::tests::{nothing_to_load, outcome};
+use super::tests::{no_files, outcome};
 use super::{Options, Refusals, converted};
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
-const NOTHING: [[&str; 0]; 2] = [[], []];
+const NONE: [[&str; 0]; 2] = [[], []];
 
 fn text(version: u32, commands: &str) -> String {
     format!("version {version};{commands};").replace(';', "\n")
 }
 
 /// The commands that fail, and those that get a warning. `;` ends a line.
-fn reported(version: u32, commands: &str) -> [Vec<String>; 2] {
+fn problems(version: u32, commands: &str) -> [Vec<String>; 2] {
     let text = text(version, commands);
     let outcome = outcome(&text);
     assert_eq!(outcome.unexpected_violations().count(), 0, "{text}");
@@ -37,8 +37,8 @@ fn with_topic(nodes: &str, replicas: u32) -> String {
 }
 
 #[test]
-fn a_setting_must_make_a_difference() {
-    let with = |line: &str| {
+fn a_setting_without_effect_is_reported() {
+    let script = |line: &str| {
         format!(
             "controllers 1;brokers 2;{line};format all metadata-version 4.0-IV3;start all on 4.0.2"
         )
@@ -55,13 +55,13 @@ fn a_setting_must_make_a_difference() {
         "with KAFKA-20839",
         "without KAFKA-15489",
     ] {
-        assert_eq!(reported(3, &with(ignored)), failure(ignored));
-        assert_eq!(reported(2, &with(ignored)), warning(ignored));
+        assert_eq!(problems(3, &script(ignored)), failure(ignored));
+        assert_eq!(problems(2, &script(ignored)), warning(ignored));
         for version in [2, 3] {
-            assert_eq!(reported(version, &with(&format!("try {ignored}"))), NOTHING);
+            assert_eq!(problems(version, &script(&format!("try {ignored}"))), NONE);
         }
     }
-    for read in [
+    for setting in [
         "set controller.quorum.fetch.timeout.ms 2000",
         "set auto.leader.rebalance.enable true",
         "set metadata.log.dir /data",
@@ -72,26 +72,26 @@ fn a_setting_must_make_a_difference() {
         "without KAFKA-20839",
         "with KAFKA-15489",
     ] {
-        assert_eq!(reported(3, &with(read)), NOTHING);
+        assert_eq!(problems(3, &script(setting)), NONE);
     }
     assert_eq!(
-        reported(
+        problems(
             3,
-            &(with("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")
+            &(script("with KAFKA-20839") + ";run 5s;upgrade 1 to 4.4.0")
         ),
-        NOTHING
+        NONE
     );
 }
 
 #[test]
 fn any_of_matches_a_single_node() {
-    let crash = |version, line| reported(version, &format!("{VOTERS};{line};crash 2"));
+    let crash = |version, line| problems(version, &format!("{VOTERS};{line};crash 2"));
     let (any, bare) = ("never down any of controllers", "never down controllers");
     assert_eq!(crash(2, any), failure(any));
     assert_eq!(crash(2, bare), warning(bare));
     assert_eq!(crash(2, "never down 1 3"), warning("never down 1 3"));
     assert_eq!(crash(3, "never down all"), warning("never down all"));
-    assert_eq!(crash(3, "never down all of controllers"), NOTHING);
+    assert_eq!(crash(3, "never down all of controllers"), NONE);
 }
 
 #[test]
@@ -102,14 +102,14 @@ fn a_roll_waits_for_the_isrs() {
     let just_restarted = format!("{separate};restart 13");
     for start in [&separate, &combined, &just_restarted] {
         let commands = format!("{start};{never};roll brokers;expect partitions under-replicated 0");
-        assert_eq!(reported(3, &commands)[0], NOTHING[0]);
+        assert_eq!(problems(3, &commands)[0], NONE[0]);
     }
     let roll = format!("{separate};{never};roll brokers");
-    assert_eq!(reported(2, &roll), [[never], ["roll brokers"]]);
-    assert_eq!(reported(3, &format!("{roll} until ready")), failure(never));
+    assert_eq!(problems(2, &roll), [[never], ["roll brokers"]]);
+    assert_eq!(problems(3, &format!("{roll} until ready")), failure(never));
     assert_eq!(
-        reported(2, &format!("{roll} until partitions under-replicated 0")),
-        NOTHING
+        problems(2, &format!("{roll} until partitions under-replicated 0")),
+        NONE
     );
 }
 
@@ -117,11 +117,11 @@ fn a_roll_waits_for_the_isrs() {
 fn a_broker_that_stays_down_does_not_block_a_roll() {
     let start = with_topic("controllers 1;brokers 11 12 13", 3);
     assert_eq!(
-        reported(
+        problems(
             3,
             &format!("{start};stop 13;never partitions offline at-least 1;roll 11 12")
         ),
-        NOTHING
+        NONE
     );
 }
 
@@ -131,7 +131,7 @@ fn a_leader_that_cannot_commit_gives_a_warning() {
         "pause leader;kill followers;run 60s",
         "kill follower;isolate leader;run 1s",
     ] {
-        let after = |line| reported(2, &format!("{VOTERS};{fault};{line}"));
+        let after = |line| problems(2, &format!("{VOTERS};{fault};{line}"));
         for line in [
             "expect working",
             "expect active leader",
@@ -141,7 +141,7 @@ fn a_leader_that_cannot_commit_gives_a_warning() {
             assert_eq!(after(line), warning(line));
         }
         assert_eq!(after("expect writable"), failure("expect writable"));
-        assert_eq!(after("expect active and no writable"), NOTHING);
+        assert_eq!(after("expect active and no writable"), NONE);
     }
 }
 
@@ -155,7 +155,7 @@ fn a_healthy_cluster_is_writable_after_every_event() {
         let commands = format!(
             "random delays;{VOTERS};never no writable;{fault};set-credential a SCRAM-SHA-256;run 10s"
         );
-        assert_eq!(reported(3, &commands), NOTHING, "{fault}");
+        assert_eq!(problems(3, &commands), NONE, "{fault}");
     }
 }
 
@@ -165,7 +165,7 @@ fn the_leader_is_compared_with_the_marked_one() {
         "{VOTERS};restart follower;expect leader-unchanged;restart leader;run until writable within 20s;\
          expect no leader-unchanged;mark-leader;run while leader-unchanged for 5s;kill all;mark-leader"
     );
-    assert_eq!(reported(3, &commands), failure("mark-leader"));
+    assert_eq!(problems(3, &commands), failure("mark-leader"));
 }
 
 #[test]
@@ -176,14 +176,14 @@ fn records_warns_if_retention_can_have_changed_its_value() {
          set metadata.max.retention.ms 20000;format all scram alice;start all;run 3min;{line};\
          expect scram-user alice and records NoOpRecord at-least 1"
     );
-    assert_eq!(reported(2, &commands), warning(line));
+    assert_eq!(problems(2, &commands), warning(line));
 }
 
 #[test]
 fn the_disk_of_a_dead_node_bounds_its_committed_records() {
     let undecidable = "expect records FeatureLevelRecord at-least 1 on 3";
     assert_eq!(
-        reported(
+        problems(
             2,
             &format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}")
         ),
@@ -198,7 +198,7 @@ fn exited_suggests_down_after_an_injected_crash() {
 }
 
 #[test]
-fn neither_a_name_nor_the_version_changes_the_hash_of_a_violation() {
+fn violation_hashes_ignore_keyword_aliases_and_versions() {
     let [old, new] = [(2, "working"), (3, "ready")].map(|(version, name)| {
         outcome(&text(
             version,
@@ -218,13 +218,7 @@ fn a_converted_file_keeps_its_run_and_its_verdict() {
         format!("{VOTERS};refused describe-quorum;run 1s"),
     ] {
         let old = text(2, &commands);
-        let new = converted(
-            &old,
-            &Options::default(),
-            Refusals::Allowed,
-            &mut nothing_to_load,
-        )
-        .unwrap();
+        let new = converted(&old, &Options::default(), Refusals::Allowed, &mut no_files).unwrap();
         assert!(new.starts_with("version 3"), "{new}");
         let [old, new] = [old, new].map(|text| outcome(&text));
         assert_eq!((old.hash, old.verdict()), (new.hash, new.verdict()));
@@ -234,7 +228,7 @@ fn a_converted_file_keeps_its_run_and_its_verdict() {
 #[test]
 fn a_line_that_cannot_fail_is_reported() {
     let start = with_topic("controllers 1 2;brokers 11 12", 2);
-    let after = |version, line| reported(version, &format!("{start};{line}"));
+    let after = |version, line| problems(version, &format!("{start};{line}"));
     for constant in ["never down any of followers", "never in-isr 1"] {
         assert_eq!(after(2, constant), warning(constant));
         assert_eq!(after(3, constant), failure(constant));
@@ -251,7 +245,7 @@ fn a_line_that_cannot_fail_is_reported() {
             3,
             "never config topic t retention.ms;crash brokers;expect no in-isr any of brokers"
         ),
-        NOTHING
+        NONE
     );
 }
 

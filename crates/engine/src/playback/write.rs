@@ -1,4 +1,4 @@
-//! `write`: gives recorded records to the active controller.
+//! Executes `write`, which submits metadata records from files to the active controller.
 
 use std::collections::BTreeMap;
 
@@ -11,10 +11,10 @@ use scenario::action::NodeSelector;
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::WriteUntil;
 use scenario::{Condition, Problem, Span, Spanned};
-use world::{AdminRequest, AdminResponse, Machine};
+use world::{AdminRequest, AdminResponse};
 
 use super::executor::Executor;
-use super::saver::Occasion;
+use super::saver::SavePoint;
 
 /// Maximum time for one batch.
 const BATCH_TIMEOUT: Time = Time::from_secs(30);
@@ -48,16 +48,17 @@ impl Executor<'_, '_> {
             }
             if !self.write_batch(active, records, until)? {
                 self.agent.print_journal(&self.run);
-                let what = format!("node {active} did not write all of it");
-                self.agent.fail(&self.run, span, &what);
+                let message = format!("node {active} did not write all of it");
+                self.agent.fail(&self.run, span, &message);
                 break;
             }
         }
         self.agent.print_journal(&self.run);
         let last = self.log_end(active) - 1;
-        let what = counts.iter().map(|(name, count)| format!("{count} {name}"));
-        let what = what.collect::<Vec<_>>().join(", ");
-        let line = format!("node {active} writes what is given, offsets {first} to {last}: {what}");
+        let message = counts.iter().map(|(name, count)| format!("{count} {name}"));
+        let message = message.collect::<Vec<_>>().join(", ");
+        let line =
+            format!("node {active} writes what is given, offsets {first} to {last}: {message}");
         self.agent.print(&self.run, &line);
         Ok(())
     }
@@ -73,12 +74,13 @@ impl Executor<'_, '_> {
             .process(active)
             .is_some_and(|node| node.model().is_none())
         {
-            return Err(crate::run::only_modelled("`write`", &(0..0)));
+            return Err(crate::run::needs_model_error("`write`", &(0..0)));
         }
         let end = self.log_end(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
         self.run.ask_quietly(active, admin_request);
-        self.agent.save_state(&mut self.run, Occasion::PartOfAction);
+        self.agent
+            .save_state(&mut self.run, SavePoint::PartOfAction);
         let condition: Condition = match until {
             WriteUntil::Committed => Fact::Answered.into(),
             WriteUntil::Logged => {
@@ -98,7 +100,7 @@ impl Executor<'_, '_> {
     }
 
     fn log_end(&self, id: NodeId) -> i64 {
-        let node = self.run.world().machine(id).and_then(Machine::process);
+        let node = self.run.process(id);
         node.map_or(0, node::NodeView::log_end_offset)
     }
 }

@@ -1,4 +1,4 @@
-//! The changes that a normalized request asks for, and what its response implies about them (LIN-1).
+//! Extracts the changes from admin requests and classifies the responses, for the linearizability check LIN-1.
 
 use invariants::observation::{AdminChange, Answer};
 use quorum_controller::request::{
@@ -10,30 +10,16 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
 use world::{AdminRequest, AdminResponse};
 
-/// Whether a request is carried out, or only checked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
-    Change,
-    ValidateOnly,
-}
-
-fn purpose(execution: Execution) -> Purpose {
-    match execution {
-        Execution::Apply => Purpose::Change,
-        Execution::ValidateOnly => Purpose::ValidateOnly,
-    }
-}
-
 /// The single change for which a request asks; `None` if there are several, or if no invariant knows such a change.
-pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange, Purpose)> {
+pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange, Execution)> {
     match admin_request {
         AdminRequest::Raft(Request::AddRaftVoter(add)) if add.ack_when_committed => {
             let key = ReplicaKey::new(NodeId(add.voter_id), add.voter_directory_id);
-            Some((AdminChange::AddVoter(key), Purpose::Change))
+            Some((AdminChange::AddVoter(key), Execution::Apply))
         }
         AdminRequest::Raft(Request::RemoveRaftVoter(remove)) => {
             let key = ReplicaKey::new(NodeId(remove.voter_id), remove.voter_directory_id);
-            Some((AdminChange::RemoveVoter(key), Purpose::Change))
+            Some((AdminChange::RemoveVoter(key), Execution::Apply))
         }
         AdminRequest::UpdateFeatures(UpdateFeatures { updates, execution }) => {
             let [update] = updates.as_slice() else {
@@ -41,17 +27,14 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
             };
             let name = update.feature.clone();
             let is_known = ![KRAFT_VERSION, METADATA_VERSION].contains(&&*name);
-            is_known.then_some((
-                AdminChange::SetFeature(name, update.level),
-                purpose(*execution),
-            ))
+            is_known.then_some((AdminChange::SetFeature(name, update.level), *execution))
         }
         AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request)) => {
             let [new] = request.topics.as_slice() else {
                 return None;
             };
             let change = AdminChange::CreateTopic(new.topic.name.clone());
-            Some((change, purpose(request.execution)))
+            Some((change, request.execution))
         }
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request)) => {
             let [(topic, changes)] = request.resources.as_slice() else {
@@ -62,10 +45,10 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
             };
             config_change(topic, change)
                 .filter(|change| matches!(change, AdminChange::SetTopicConfig(..)))
-                .map(|change| (change, purpose(request.execution)))
+                .map(|change| (change, request.execution))
         }
         AdminRequest::Controller(ControllerRequest::DeleteTopics(names)) => match &names[..] {
-            [name] => Some((AdminChange::DeleteTopic(name.clone()), Purpose::Change)),
+            [name] => Some((AdminChange::DeleteTopic(name.clone()), Execution::Apply)),
             _ => None,
         },
         _ => None,
@@ -119,8 +102,12 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
         AdminRequest::Controller(ControllerRequest::AlterConfigs(request))
             if request.execution == Execution::Apply =>
         {
-            for (topic, all) in &request.resources {
-                changes.extend(all.iter().filter_map(|change| config_change(topic, change)));
+            for (topic, edits) in &request.resources {
+                changes.extend(
+                    edits
+                        .iter()
+                        .filter_map(|change| config_change(topic, change)),
+                );
             }
         }
         _ => {}
@@ -163,7 +150,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_edit_of_a_list_excuses_any_value() {
+    fn config_operations_map_to_admin_changes() {
         let request = |operation, execution| {
             let topic = ConfigResource {
                 kind: ResourceKind::Topic,
@@ -186,7 +173,7 @@ mod tests {
             single_change(&request(ConfigOperation::Set, Execution::ValidateOnly)),
             Some((
                 AdminChange::SetTopicConfig(topic, key, value),
-                Purpose::ValidateOnly
+                Execution::ValidateOnly
             ))
         );
     }

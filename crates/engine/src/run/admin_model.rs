@@ -1,4 +1,4 @@
-//! Requests and responses in the terms of the reference model.
+//! Converts admin requests and responses to the types of the reference model that the invariants use.
 
 use invariants::admin_model::{self as model, Server};
 use quorum_controller::ControllerRequest;
@@ -13,49 +13,40 @@ use super::Run;
 impl Run {
     /// Converts a request and its receiver for the reference model. `None` if the run is not strict or the request is
     /// not modelled.
-    pub(super) fn modelled(
+    pub(super) fn model_request(
         &mut self,
         node: NodeId,
         admin_request: &AdminRequest,
     ) -> Option<(model::Request, Server)> {
-        if !self.setting().is_strict {
+        if !self.setting.is_strict {
             return None;
         }
         if *admin_request == AdminRequest::Controller(ControllerRequest::MeetBug) {
             self.observer.error_injected(node);
         }
-        let process = self.world().machine(node)?.process()?;
+        let process = self.process(node)?;
         let config = process.config().server();
         let mut server = Server::new(node, process.rules().release);
         server.static_voters = config.quorum_voters.iter().map(|(id, _)| *id).collect();
         server.static_voters.sort_unstable();
-        let line = |key| {
-            config
-                .lines
-                .get(key)
-                .map_or("", |value: &String| value.trim())
-        };
-        server.replication_factor = line("default.replication.factor").parse().unwrap_or(1);
-        server.min_insync_replicas = line("min.insync.replicas").parse().unwrap_or(1);
+        let property = |key: &str| config.lines.get(key).map_or("", |value| value.trim());
+        server.replication_factor = property("default.replication.factor").parse().unwrap_or(1);
+        server.min_insync_replicas = property("min.insync.replicas").parse().unwrap_or(1);
         server.unstable_feature_versions = config.unstable_feature_versions;
         if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
-            let (listener, added) = (
-                process.config().controller_listener(),
-                self.world().machine(NodeId(add.voter_id)),
-            );
+            let listener = process.config().controller_listener();
+            let new_voter = self.machine(NodeId(add.voter_id));
             server.new_voter_lacks_endpoint = add.listeners.address(&listener).is_none();
-            server.new_voter_is_too_old = added
+            server.new_voter_is_too_old = new_voter
                 .is_some_and(|machine| machine.rules().features.feature(KRAFT_VERSION).is_none());
         }
         // A real controller always lets the sessions of brokers expire.
         server.has_live_brokers = self.has_real_node()
-            || !self.setting().brokers.is_empty()
+            || !self.setting.brokers.is_empty()
             || !self.registered.all.is_empty();
         // A deposed leader describes the quorum as it last knew it.
         let is_stale = self
-            .world()
-            .machines()
-            .filter_map(world::Machine::last_process)
+            .last_processes()
             .any(|other| other.epoch() > process.epoch());
         let request = request(admin_request)
             .filter(|request| !(is_stale && *request == model::Request::DescribeQuorum))?;

@@ -11,7 +11,7 @@ use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
 /// An agent changes the world only with [`Run::perform`]. Each time it is woken, it performs one action. All effects
 /// of this action at the same moment happen before the next action.
 pub trait Agent {
-    /// The time of its next action; `None` if it waits for an event.
+    /// The time of the agent's next action; `None` if the agent waits for an event.
     fn next_at(&self) -> Option<Time>;
 
     /// Called at the time that [`Self::next_at`] returned, after all events up to that time.
@@ -80,9 +80,9 @@ impl Run {
             } else if event <= action && event <= deadline {
                 self.turns += 1;
                 self.world.step();
-                self.note_trace();
+                self.flush_trace();
                 let touched = self.observe_touched();
-                self.watch_pace(touched);
+                self.detect_busy_loop(touched);
                 agent.touched(self, touched)?;
             } else if action <= deadline {
                 self.turns += 1;
@@ -104,7 +104,7 @@ impl Run {
         result.inspect_err(|_| self.skipped_to = Some(deadline.max(self.now())))
     }
 
-    /// Interrupts the run soon after this time, like [`until_stopped`](super::until_stopped). Only earlier violations mean anything.
+    /// Interrupts the run soon after `horizon`, like [`until_stopped`](super::until_stopped). Later violations must be ignored.
     #[doc(hidden)]
     pub fn stop_at(&mut self, horizon: Time) {
         self.horizon = horizon;

@@ -1,4 +1,4 @@
-//! Inspects the world to determine whether an awaited effect has occurred.
+//! Determines whether the delayed effect of a command, such as an armed disk fault, has occurred.
 
 use records::NodeId;
 use scenario::action::{Declaration, NodeSelector, Nodes};
@@ -6,7 +6,7 @@ use scenario::{Problem, Span, VersionDefault};
 use world::{DiskFault, DiskState, Machine, SimDisk};
 
 use super::Run;
-use super::effects::{Awaited, Effect, is_flip};
+use super::effects::{Effect, Expectation, is_flip};
 use crate::observer::ResponseCode;
 
 impl Run {
@@ -21,17 +21,16 @@ impl Run {
     }
 
     /// Waits for an effect on one of the nodes of a command.
-    pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, awaited: Awaited) {
+    pub(super) fn expect_on(&mut self, nodes: &Nodes, id: NodeId, expected: Expectation) {
         if self.is_named(nodes, id) {
             self.effects.group += 1;
         }
-        self.effects.expect(awaited);
+        self.effects.expect(expected);
     }
 
     /// For each pending disk fault of a node, in order: whether it is still armed. A disk keeps the order of its faults.
     fn still_armed(&self, id: NodeId) -> Vec<bool> {
         let mut armed = self
-            .world()
             .machine(id)
             .map_or(&[][..], |machine| machine.disk().armed());
         let faults =
@@ -39,15 +38,15 @@ impl Run {
                 .pending
                 .iter()
                 .rev()
-                .filter_map(|pending| match &pending.awaited {
-                    Awaited::Fault(node, fault) if *node == id => Some(fault),
+                .filter_map(|pending| match &pending.expected {
+                    Expectation::Fault(node, fault) if *node == id => Some(fault),
                     _ => None,
                 });
         let is_armed = |fault: &DiskFault| {
-            let is_same_fault = |left: &DiskFault| {
-                (left.operation, &left.name, &left.effect)
+            let is_same_fault = |other: &DiskFault| {
+                (other.operation, &other.name, &other.effect)
                     == (fault.operation, &fault.name, &fault.effect)
-                    && left.after <= fault.after
+                    && other.after <= fault.after
             };
             armed
                 .iter()
@@ -61,31 +60,31 @@ impl Run {
     }
 
     /// Resolves the pending disk faults of a node. Call it before they are removed from the disk.
-    pub(super) fn settle_faults(&mut self, id: NodeId) {
+    pub(super) fn resolve_faults(&mut self, id: NodeId) {
         let mut armed = self.still_armed(id).into_iter();
         if armed.len() == 0 {
             return;
         }
-        let mut wasted = self
+        let mut unused_flips = self
             .world
             .disk_mut(id)
             .map_or(0, SimDisk::take_wasted_flips);
-        self.effects.settle(|awaited| match awaited {
-            Awaited::Fault(node, fault) if *node == id => {
+        self.effects.resolve(|expected| match expected {
+            Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
-                let is_wasted = has_fired && is_flip(fault) && wasted > 0;
-                wasted -= u64::from(is_wasted);
-                Some(has_fired && !is_wasted)
+                let is_unused = has_fired && is_flip(fault) && unused_flips > 0;
+                unused_flips -= u64::from(is_unused);
+                Some(has_fired && !is_unused)
             }
             _ => None,
         });
     }
 
     /// Resolves the pending effect of a disk state. Call it before the state changes.
-    pub(super) fn settle_disk_state(&mut self, id: NodeId) {
+    pub(super) fn resolve_disk_state(&mut self, id: NodeId) {
         let hindered = self.hindered_operations(id);
-        self.effects.settle(|awaited| match awaited {
-            Awaited::DiskState(node, before) if *node == id => Some(hindered > *before),
+        self.effects.resolve(|expected| match expected {
+            Expectation::DiskState(node, before) if *node == id => Some(hindered > *before),
             _ => None,
         });
     }
@@ -98,21 +97,21 @@ impl Run {
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
         let before = self.hindered_operations(id);
         if state != DiskState::Works {
-            self.expect_on(nodes, id, Awaited::DiskState(id, before));
+            self.expect_on(nodes, id, Expectation::DiskState(id, before));
         }
     }
 
     /// Resolves the pending network effects after a network command. `is_over` means that no fault is in force any
     /// more.
-    pub(super) fn settle_network(&mut self, is_over: bool) {
+    pub(super) fn resolve_network(&mut self, is_over: bool) {
         let network = self.world.network();
-        self.effects.settle(|awaited| {
-            let (has_happened, is_in_force) = match awaited {
-                Awaited::Link(direction, impairment, before, _) => (
+        self.effects.resolve(|expected| {
+            let (has_happened, is_in_force) = match expected {
+                Expectation::Link(direction, impairment, before, _) => (
                     impairment.messages(network, *direction) > *before,
                     impairment.is_in_force(network, *direction),
                 ),
-                Awaited::Rule(index) => (network.rules_used()[*index], true),
+                Expectation::Rule(index) => (network.rules_used()[*index], true),
                 _ => return None,
             };
             (has_happened || is_over || !is_in_force).then_some(has_happened)
@@ -131,16 +130,16 @@ impl Run {
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 for id in node
                     .as_ref()
-                    .map_or_else(|| self.setting().nodes(), |node| vec![node.value])
+                    .map_or_else(|| self.setting.nodes(), |node| vec![node.value])
                 {
                     self.effects
-                        .replace(Awaited::Property(id, key.value.clone()));
+                        .replace(Expectation::Property(id, key.value.clone()));
                 }
             }
             Declaration::With(bug) | Declaration::Without(bug) => {
-                self.effects.replace(Awaited::Bug(bug.value.clone()));
+                self.effects.replace(Expectation::Bug(bug.value.clone()));
             }
-            Declaration::Release(_) => self.effects.replace(Awaited::DefaultRelease),
+            Declaration::Release(_) => self.effects.replace(Expectation::DefaultRelease),
             _ => {}
         }
     }
@@ -149,39 +148,41 @@ impl Run {
     /// called before and after each action.
     pub(super) fn resolve_pending_effects(&mut self) {
         let mut settings = std::mem::take(&mut self.effects.settings);
-        settings.settle(self.setting(), &self.world);
+        settings.resolve(self.setting(), &self.world);
         self.effects.settings = settings;
         let (world, now) = (&self.world, self.world.now());
-        self.effects.settle(|awaited| match *awaited {
-            Awaited::Pause(_, since) | Awaited::Drift(_, since) if now > since => Some(true),
-            Awaited::Pause(id, _) => (!world.machine(id)?.is_paused()).then_some(false),
+        self.effects.resolve(|expected| match *expected {
+            Expectation::Pause(_, since) | Expectation::Drift(_, since) if now > since => {
+                Some(true)
+            }
+            Expectation::Pause(id, _) => (!world.machine(id)?.is_paused()).then_some(false),
             _ => None,
         });
     }
 
     /// Resolves all pending effects at the end of a run.
-    pub(crate) fn settle_all(&mut self) {
-        for id in self.world().machines().map(Machine::id).collect::<Vec<_>>() {
-            self.settle_faults(id);
-            self.settle_disk_state(id);
+    pub(crate) fn resolve_all_effects(&mut self) {
+        for id in self.machines().map(Machine::id).collect::<Vec<_>>() {
+            self.resolve_faults(id);
+            self.resolve_disk_state(id);
         }
-        self.settle_network(true);
+        self.resolve_network(true);
         self.resolve_pending_effects();
-        self.effects.settle(|_| Some(false));
+        self.effects.resolve(|_| Some(false));
         let ignored = self.effects.settings.ignored();
         let failing = ignored.filter(|(declaration, _)| self.must_have_effect(declaration));
         for problem in failing.map(|(_, problem)| problem).collect::<Vec<_>>() {
             self.effects.begin(&problem.span);
-            self.effects.note(Effect::None, || problem.message);
+            self.effects.record(Effect::None, || problem.message);
         }
     }
 
-    /// `with` and `without` are written for the file's own releases, so they may become redundant under `--kafka`.
+    /// Whether an ignored declaration fails the scenario. `with` and `without` are exempt if `--kafka` overrides the release.
     fn must_have_effect(&self, declaration: &Declaration) -> bool {
         let is_about_bug = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
-        self.setting()
+        self.setting
             .has_default(VersionDefault::IgnoredSettingsFail)
-            && !(is_about_bug && self.setting().forced.is_some())
+            && !(is_about_bug && self.setting.forced.is_some())
     }
 
     /// The settings that made no difference, and that do not fail the scenario.
@@ -194,19 +195,18 @@ impl Run {
 
     /// The planned disk faults that have not fired yet, with their positions.
     pub fn unfired_faults(&self) -> Vec<Problem> {
-        let of_node = |id| {
+        let unfired_on = |id| {
             let faults = self.effects.pending.iter().filter(
-                move |pending| matches!(pending.awaited, Awaited::Fault(node, _) if node == id),
+                move |pending| matches!(pending.expected, Expectation::Fault(node, _) if node == id),
             );
             faults
                 .zip(self.still_armed(id))
                 .filter(|(_, is_armed)| *is_armed)
                 .map(|(pending, _)| pending.without_effect())
         };
-        self.world()
-            .machines()
+        self.machines()
             .map(Machine::id)
-            .flat_map(of_node)
+            .flat_map(unfired_on)
             .collect()
     }
 

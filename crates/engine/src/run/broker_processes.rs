@@ -35,9 +35,9 @@ impl Run {
         if self.brokers().any(|broker| broker.id() == id) {
             return self.warn(span, format!("broker {id} runs already"));
         }
-        let host = self.active_process();
-        let Some((host, known)) =
-            host.and_then(|host| Some((host, host.image().cluster().broker(id)?)))
+        let active = self.active_process();
+        let Some((active, record)) =
+            active.and_then(|active| Some((active, active.image().cluster().broker(id)?)))
         else {
             return self.warn(
                 span,
@@ -47,14 +47,14 @@ impl Run {
         let now = self.now();
         let mut ids = self.world.stream(&format!("broker {id} at {now}"));
         let ids = [(); 2].map(|()| Uuid::from_bytes(ids.bytes16()));
-        let rules = release.map(|release| Arc::new(self.setting().rules(release)));
-        let settings = (Arc::new(host.config().clone()), host.rules().features);
-        let mut broker = Broker::of_registration(known, rules.clone(), settings, ids, now);
-        let offset = host.loader().map_or(-1, |loader| loader.offset);
-        broker.image_published(now, host.image(), offset);
+        let rules = release.map(|release| Arc::new(self.setting.rules(release)));
+        let settings = (Arc::new(active.config().clone()), active.rules().features);
+        let mut broker = Broker::of_registration(record, rules.clone(), settings, ids, now);
+        let offset = active.loader().map_or(-1, |loader| loader.offset);
+        broker.image_published(now, active.image(), offset);
         if let Some(rules) = &rules {
             let incarnation = broker.incarnation();
-            self.observer_mut()
+            self.observer
                 .check(now, id, Observed::BrokerStarted { incarnation, rules });
         }
         self.registered.offset = self.registered.offset.min(offset);
@@ -63,10 +63,10 @@ impl Run {
             RegisteredBroker {
                 broker,
                 fault: None,
-                journaled: None,
+                logged_state: None,
             },
         );
-        self.registered.find_next();
+        self.registered.reschedule();
     }
 
     pub(super) fn stop_registered_broker(&mut self, id: NodeId, span: &Span) {
@@ -78,7 +78,7 @@ impl Run {
                 format!("`start-broker` has not started broker {id}, or it is down"),
             ),
         }
-        self.registered.find_next();
+        self.registered.reschedule();
     }
 
     /// Runs the broker that is due first.
@@ -105,7 +105,7 @@ impl Run {
                     );
                 }
                 let state = entry.broker.state();
-                if entry.journaled.replace(state) != Some(state) {
+                if entry.logged_state.replace(state) != Some(state) {
                     event = Some(JournalEvent::Broker(id, state));
                 }
             }
@@ -115,14 +115,14 @@ impl Run {
             }
         }
         if let Some(event) = event {
-            self.observer_mut().note_of_cluster(now, event);
+            self.observer.record_cluster_event(now, event);
         }
         if let Some(fault) = self.registered.all[&id].fault.clone() {
-            self.note_outages();
+            self.record_outages();
             self.observer
                 .broker_exited(now, &self.registered.all[&id].broker, &fault);
         }
-        self.registered.find_next();
-        self.note_trace();
+        self.registered.reschedule();
+        self.flush_trace();
     }
 }

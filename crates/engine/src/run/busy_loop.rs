@@ -1,4 +1,4 @@
-//! Detects a thread that never waits (LIVE-5). Its run would otherwise take hours, and end without a verdict.
+//! Detects and pauses a process in a busy loop (invariant LIVE-5), which could otherwise take hours to simulate.
 
 use invariants::inspection::{self, Inspection};
 use records::NodeId;
@@ -11,19 +11,19 @@ const EVENTS_PER_CHECK: u64 = 16_384;
 impl Run {
     /// Counts an event on this node, and periodically checks for a busy loop.
     #[inline]
-    pub(super) fn watch_pace(&mut self, node: Option<NodeId>) {
-        if !self.setting().is_strict {
+    pub(super) fn detect_busy_loop(&mut self, node: Option<NodeId>) {
+        if !self.setting.is_strict {
             return;
         }
         if let Some(node) = node {
             self.pace.count(node);
         }
         if self.world.events().is_multiple_of(EVENTS_PER_CHECK) {
-            self.check_pace();
+            self.check_event_rate();
         }
     }
 
-    fn check_pace(&mut self) {
+    fn check_event_rate(&mut self) {
         let (now, messages) = (self.now(), self.world.messages_sent());
         let next = Pace {
             since: now,
@@ -43,7 +43,7 @@ impl Run {
             waits,
         };
         if let Some(node) = pace.busiest.0.filter(|_| measured.is_busy_loop()) {
-            self.observer_mut()
+            self.observer
                 .inspect(now, node, &Inspection::Pace(measured));
             self.world.pause(node);
         }

@@ -6,14 +6,14 @@ use determinism::Time;
 use records::NodeId;
 use world::{Down, Machine};
 
-/// Lets a search keep its added crash and restart from interfering with the scenario's own commands.
+/// Records when injected crashes overlap a scenario's commands, so that a crash search can avoid interfering with them.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
-    /// The processes that were told to shut down, each as its node and the number of its start.
+    /// The processes that are shutting down, as node id and start count.
     stopping: BTreeSet<(NodeId, u32)>,
     /// The crashes during a shutdown.
     pub in_shutdown: BTreeSet<(NodeId, Time)>,
-    /// The moments at which a command for running processes found a node crashed.
+    /// Each node and time at which a command needed a running process, but the process had crashed.
     pub missed: BTreeSet<(NodeId, Time)>,
 }
 
@@ -22,17 +22,17 @@ fn has_crashed(machine: &Machine) -> bool {
 }
 
 impl CrashOverlaps {
-    pub(super) fn note_command(&mut self, machine: &Machine, now: Time) {
+    pub(super) fn on_command(&mut self, machine: &Machine, now: Time) {
         if has_crashed(machine) {
             self.missed.insert((machine.id(), now));
         }
     }
 
-    pub(super) fn note_stop(&mut self, machine: &Machine) {
+    pub(super) fn on_stop(&mut self, machine: &Machine) {
         self.stopping.insert((machine.id(), machine.starts()));
     }
 
-    pub(super) fn note_event(&mut self, machine: &Machine, now: Time) {
+    pub(super) fn on_event(&mut self, machine: &Machine, now: Time) {
         if has_crashed(machine) && self.stopping.remove(&(machine.id(), machine.starts())) {
             self.in_shutdown.insert((machine.id(), now));
         }

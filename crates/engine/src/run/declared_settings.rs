@@ -21,9 +21,9 @@ pub(super) struct DeclaredSettings {
 struct Line {
     declaration: Declaration,
     span: Span,
-    /// The last release that read it; `None` until one does.
+    /// The last release that read the setting; `None` if none has.
     reader: Option<Release>,
-    has_mattered: bool,
+    had_effect: bool,
 }
 
 impl Line {
@@ -64,19 +64,19 @@ impl DeclaredSettings {
                 declaration: declaration.clone(),
                 span: span.clone(),
                 reader: None,
-                has_mattered: false,
+                had_effect: false,
             }));
         }
     }
 
-    pub(super) fn note_reader(&mut self, id: NodeId, release: Release) {
-        if self.lines.iter().any(|line| !line.has_mattered) {
+    pub(super) fn add_reader(&mut self, id: NodeId, release: Release) {
+        if self.lines.iter().any(|line| !line.had_effect) {
             self.readers.push((id, release));
         }
     }
 
-    /// Examines what the last action has read.
-    pub(super) fn settle(&mut self, setting: &Setting, world: &World) {
+    /// Marks the settings that affect the nodes that the last action started or formatted.
+    pub(super) fn resolve(&mut self, setting: &Setting, world: &World) {
         for (id, release) in std::mem::take(&mut self.readers) {
             self.read_properties(setting, id, release);
             let down = world.machine(id).and_then(world::Machine::down);
@@ -97,8 +97,8 @@ impl DeclaredSettings {
                 Some(value) => values.insert(key.to_owned(), value.to_owned()),
                 None => values.remove(key),
             };
-            line.has_mattered =
-                line.has_mattered || is_modelled(setting, (id, release), key, earlier.as_deref());
+            line.had_effect =
+                line.had_effect || is_modelled(setting, (id, release), key, earlier.as_deref());
             line.reader = Some(release);
         }
     }
@@ -115,7 +115,7 @@ impl DeclaredSettings {
                 _ => None,
             };
             if let Some(after) = changed {
-                line.has_mattered = line.has_mattered || differs(before, &after);
+                line.had_effect = line.had_effect || differs(before, &after);
                 line.reader = Some(release);
                 *before = after;
             }
@@ -124,7 +124,7 @@ impl DeclaredSettings {
 
     /// The lines that were read and made no difference, each with its reason.
     pub(super) fn ignored(&self) -> impl Iterator<Item = (&Declaration, Problem)> {
-        let ignored = self.lines.iter().filter(|line| !line.has_mattered);
+        let ignored = self.lines.iter().filter(|line| !line.had_effect);
         ignored.filter_map(|line| {
             let release = line.reader?;
             let why = match &line.declaration {

@@ -13,7 +13,7 @@ use super::declared_settings::DeclaredSettings;
 use crate::observer::ResponseCode;
 
 /// Kafka also returns these codes after it has appended the records of a request.
-const UNDECIDED: [&str; 4] = [
+const AMBIGUOUS_ERRORS: [&str; 4] = [
     "REQUEST_TIMED_OUT",
     "NOT_CONTROLLER",
     "NOT_LEADER_OR_FOLLOWER",
@@ -24,7 +24,7 @@ const UNDECIDED: [&str; 4] = [
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Effect {
     /// A format, a start or a request has succeeded.
-    Granted,
+    Succeeded,
     Refused(Refusal),
     /// The error code of a request leaves open whether its change is made.
     Undecided(Refusal),
@@ -43,7 +43,7 @@ pub(crate) enum Refusal {
 
 /// An effect that can only be observed later.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Awaited {
+pub(super) enum Expectation {
     Fault(NodeId, DiskFault),
     /// A disk state, with the number of operations that had been affected before it was set.
     DiskState(NodeId, u64),
@@ -95,11 +95,11 @@ impl Impairment {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Pending {
+pub(super) struct PendingEffect {
     /// Effects with the same number form a group, such as the links of `isolate`. One of them is enough.
     pub(super) group: u32,
     pub(super) span: Span,
-    pub(super) awaited: Awaited,
+    pub(super) expected: Expectation,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -109,10 +109,10 @@ pub(crate) struct Effects {
     /// The position of the command that is being performed.
     pub(super) span: Span,
     pub(super) group: u32,
-    pub(super) pending: Vec<Pending>,
+    pub(super) pending: Vec<PendingEffect>,
     /// The groups with pending members that have had an effect.
     effective: BTreeSet<u32>,
-    known: Vec<(Effect, Problem)>,
+    results: Vec<(Effect, Problem)>,
     pub(crate) overlaps: super::crash_overlaps::CrashOverlaps,
     pub(super) settings: DeclaredSettings,
     /// The leader and the epoch of the last `mark-leader`.
@@ -125,39 +125,39 @@ impl Effects {
         (self.span, self.group) = (span.clone(), self.group + 1);
     }
 
-    pub(super) fn note(&mut self, effect: Effect, why: impl FnOnce() -> String) {
+    pub(super) fn record(&mut self, effect: Effect, why: impl FnOnce() -> String) {
         if self.is_tracked {
-            self.known
+            self.results
                 .push((effect, Problem::new(self.span.clone(), why())));
         }
     }
 
     /// Records that the current command has no effect.
     pub(super) fn no_effect(&mut self, why: &str) {
-        self.note(Effect::None, || String::from(why));
+        self.record(Effect::None, || String::from(why));
     }
 
-    pub(super) fn expect(&mut self, awaited: Awaited) {
-        if self.is_tracked || matches!(awaited, Awaited::Fault(..)) {
+    pub(super) fn expect(&mut self, expected: Expectation) {
+        if self.is_tracked || matches!(expected, Expectation::Fault(..)) {
             let (group, span) = (self.group, self.span.clone());
-            self.pending.push(Pending {
+            self.pending.push(PendingEffect {
                 group,
                 span,
-                awaited,
+                expected,
             });
         }
     }
 
     /// Takes the results that have been determined since the last call.
     pub(crate) fn take(&mut self) -> Vec<(Effect, Problem)> {
-        std::mem::take(&mut self.known)
+        std::mem::take(&mut self.results)
     }
 
     /// Resolves the pending effects for which `has_happened` returns a value.
-    pub(super) fn settle(&mut self, mut has_happened: impl FnMut(&Awaited) -> Option<bool>) {
+    pub(super) fn resolve(&mut self, mut has_happened: impl FnMut(&Expectation) -> Option<bool>) {
         let mut failed = Vec::new();
         self.pending.retain(|pending| {
-            let result = has_happened(&pending.awaited);
+            let result = has_happened(&pending.expected);
             self.effective
                 .extend((result == Some(true)).then_some(pending.group));
             failed.extend((result == Some(false)).then(|| pending.clone()));
@@ -169,9 +169,9 @@ impl Effects {
                 && !open.contains(&pending.group)
                 && !self.effective.contains(&pending.group)
         });
-        self.known
-            .extend(failed.iter().map(|pending| match pending.awaited {
-                Awaited::Response(_) => (Effect::Unanswered, pending.without_effect()),
+        self.results
+            .extend(failed.iter().map(|pending| match pending.expected {
+                Expectation::Response(_) => (Effect::Unanswered, pending.without_effect()),
                 _ => (Effect::None, pending.without_effect()),
             }));
         self.effective.retain(|group| open.contains(group));
@@ -179,14 +179,16 @@ impl Effects {
 
     /// Records that a process or the storage tool of this release has read the configuration of a node.
     pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
-        self.settings.note_reader(id, release);
-        let has = |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
+        self.settings.add_reader(id, release);
+        let defines =
+            |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
         // The keys of plug-ins have no definition in any release.
-        let is_read =
-            |key: &str| has(release, key) || !Release::ALL.iter().any(|other| has(*other, key));
-        self.settle(|awaited| match awaited {
-            Awaited::Property(node, key) => (*node == id && is_read(key)).then_some(true),
-            Awaited::Bug(_) => Some(true),
+        let is_read = |key: &str| {
+            defines(release, key) || !Release::ALL.iter().any(|other| defines(*other, key))
+        };
+        self.resolve(|expected| match expected {
+            Expectation::Property(node, key) => (*node == id && is_read(key)).then_some(true),
+            Expectation::Bug(_) => Some(true),
             _ => None,
         });
     }
@@ -194,39 +196,39 @@ impl Effects {
     /// Records that a start or a format uses the default release, unless `other` overrides it.
     pub(super) fn choose_release(&mut self, other: Option<Release>) {
         if other.is_none() {
-            self.settle(|awaited| (*awaited == Awaited::DefaultRelease).then_some(true));
+            self.resolve(|expected| (*expected == Expectation::DefaultRelease).then_some(true));
         }
     }
 
     /// Awaits a new declaration. An earlier one for the same setting can no longer take effect.
-    pub(super) fn replace(&mut self, new: Awaited) {
-        self.settle(|awaited| (*awaited == new).then_some(false));
+    pub(super) fn replace(&mut self, new: Expectation) {
+        self.resolve(|expected| (*expected == new).then_some(false));
         self.expect(new);
     }
 
     pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
-        let is_request = |pending: &Pending| {
-            matches!(pending.awaited, Awaited::Response(own) | Awaited::Error(own)
-            if own == number)
+        let is_request = |pending: &PendingEffect| {
+            matches!(pending.expected, Expectation::Response(request) | Expectation::Error(request)
+            if request == number)
         };
         let Some(at) = self.pending.iter().position(is_request) else {
             return;
         };
-        let is_injected = matches!(self.pending[at].awaited, Awaited::Error(_));
+        let is_injected = matches!(self.pending[at].expected, Expectation::Error(_));
         let (effect, why) = match code {
             _ if is_injected && code.name == "UNKNOWN_SERVER_ERROR" => {
-                (Effect::Granted, "the error was raised".to_owned())
+                (Effect::Succeeded, "the error was raised".to_owned())
             }
             _ if is_injected => (
                 Effect::None,
                 format!("the controller did not raise the error: {}", code.name),
             ),
-            ResponseCode::NONE => (Effect::Granted, "the request was granted".to_owned()),
+            ResponseCode::NONE => (Effect::Succeeded, "the request was granted".to_owned()),
             ResponseCode::DISCONNECTED => (
                 Effect::Unanswered,
                 "the connection was closed before a response".to_owned(),
             ),
-            _ if UNDECIDED.contains(&code.name) => (
+            _ if AMBIGUOUS_ERRORS.contains(&code.name) => (
                 Effect::Undecided(Refusal::Request(Some(number))),
                 format!(
                     "the response is {}, after which a change can still be committed",
@@ -238,7 +240,7 @@ impl Effects {
                 format!("the request was refused with {}", code.name),
             ),
         };
-        self.known
+        self.results
             .push((effect, Problem::new(self.pending.remove(at).span, why)));
     }
 }
@@ -247,33 +249,33 @@ pub(super) fn is_flip(fault: &DiskFault) -> bool {
     matches!(fault.effect, FaultEffect::FlipBit(_))
 }
 
-impl Pending {
+impl PendingEffect {
     pub(super) fn without_effect(&self) -> Problem {
-        let why = match &self.awaited {
-            Awaited::Fault(id, fault) if is_flip(fault) => format!(
+        let why = match &self.expected {
+            Expectation::Fault(id, fault) if is_flip(fault) => format!(
                 "node {id} never read the content of such a file; it reads its log at a start"
             ),
-            Awaited::Fault(id, _) => format!("node {id} never did this operation"),
-            Awaited::DiskState(id, _) => {
+            Expectation::Fault(id, _) => format!("node {id} never did this operation"),
+            Expectation::DiskState(id, _) => {
                 format!("node {id} did no disk operation that this state changes")
             }
-            Awaited::Link(.., true) => {
+            Expectation::Link(.., true) => {
                 "replication between brokers is not simulated, so these links are unused".to_owned()
             }
-            Awaited::Link(..) => "no message used these links during the fault".to_owned(),
-            Awaited::Rule(_) => "no message matched".to_owned(),
-            Awaited::DefaultRelease => {
+            Expectation::Link(..) => "no message used these links during the fault".to_owned(),
+            Expectation::Rule(_) => "no message matched".to_owned(),
+            Expectation::DefaultRelease => {
                 "no format or first start has taken this release; a node keeps its last one"
                     .to_owned()
             }
-            Awaited::Bug(_) => "no process has started since".to_owned(),
-            Awaited::Property(_, key) => {
+            Expectation::Bug(_) => "no process has started since".to_owned(),
+            Expectation::Property(_, key) => {
                 format!("no process that reads {key} has started with this value")
             }
-            Awaited::Pause(..) | Awaited::Drift(..) => {
+            Expectation::Pause(..) | Expectation::Drift(..) => {
                 "no time has passed while this was in force".to_owned()
             }
-            Awaited::Response(_) | Awaited::Error(_) => {
+            Expectation::Response(_) | Expectation::Error(_) => {
                 "the run ended before the response; `run until requests-completed` waits for it"
                     .to_owned()
             }

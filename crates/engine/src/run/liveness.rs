@@ -13,7 +13,7 @@ use world::Machine;
 use super::{Agent, Phrase, Run, Wording};
 use crate::observer::EventData;
 
-/// A supervisor restarts a process sooner than this, so a process that keeps exiting has done so within this time.
+/// How far back to look for an exit when detecting a crash loop. The window exceeds the supervisor's restart delay.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
 
 impl Run {
@@ -43,17 +43,17 @@ impl Run {
         invariant: Option<&str>,
         is_met: bool,
     ) -> Result<(), String> {
-        self.observer.awaited(invariant);
+        self.observer.mark_checked(invariant);
         if is_met {
             return Ok(());
         }
-        let named = self.condition_text(condition, invariant);
-        let found = self.found_in(condition, self.wording_of_wait(invariant));
-        let what = format!(
-            "`{named}` did not hold within {}: {found}",
+        let text = self.condition_text(condition, invariant);
+        let actual = self.explain_with(condition, self.wording_of_wait(invariant));
+        let message = format!(
+            "`{text}` did not hold within {}: {actual}",
             duration::print(within)
         );
-        Err(self.report_violation(invariant, condition, what))
+        Err(self.report_violation(invariant, condition, message))
     }
 
     /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
@@ -62,6 +62,7 @@ impl Run {
     /// # Errors
     ///
     /// Returns the error of the agent.
+    #[deprecated = "RENAME run_while"]
     pub fn stay(
         &mut self,
         condition: &Condition,
@@ -69,7 +70,7 @@ impl Run {
         invariant: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
-        self.observer.awaited(invariant);
+        self.observer.mark_checked(invariant);
         let (deadline, was_true) = (self.now() + length, self.holds(condition));
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
@@ -79,7 +80,7 @@ impl Run {
             "`{}` {}: {}",
             self.condition_text(condition, invariant),
             Phrase::StoppedHolding.text(wording),
-            self.found_in(condition, wording)
+            self.explain_with(condition, wording)
         );
         let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
@@ -92,7 +93,7 @@ impl Run {
                 for circumstance in self.circumstances_of_processes() {
                     self.observer.circumstance_holds(now, circumstance);
                 }
-                self.observer_mut().report_breach(now, id, breach);
+                self.observer.report_breach(now, id, breach);
                 Ok(Err(unmet))
             }
             _ => Ok(Err(self.report_violation(invariant, condition, unmet))),
@@ -102,12 +103,12 @@ impl Run {
     /// Checks whether a condition holds now. If not, the result describes the actual state, and
     /// `invariant` is violated, if one is given.
     pub fn expect(&mut self, condition: &Condition, invariant: Option<&str>) -> Result<(), String> {
-        self.observer.awaited(invariant);
+        self.observer.mark_checked(invariant);
         if self.holds(condition) {
             return Ok(());
         }
-        let named = self.condition_text(condition, invariant);
-        let found = self.found_in(
+        let text = self.condition_text(condition, invariant);
+        let actual = self.explain_with(
             condition,
             invariant.map_or(Wording::Standard, |_| Wording::Frozen),
         );
@@ -115,30 +116,30 @@ impl Run {
         Err(self.report_violation(
             invariant,
             condition,
-            format!("expected {named}; {found}{hint}"),
+            format!("expected {text}; {actual}{hint}"),
         ))
     }
 
-    /// A failed wait is either a violation, which is hashed, or a line of the transcript.
+    /// The wording for a failed wait. It must stay frozen in violations, which are hashed, and in transcripts before version 3.
     fn wording_of_wait(&self, invariant: Option<&str>) -> Wording {
-        match (invariant, self.setting().version) {
+        match (invariant, self.setting.version) {
             (None, 3..) => Wording::Standard,
             _ => Wording::Frozen,
         }
     }
 
-    /// The hash of a run covers its violations, so their text is the same in every version of a scenario.
+    /// Formats a condition. Violations are hashed, so their text must be the same in every scenario version.
     fn condition_text(&self, condition: &Condition, invariant: Option<&str>) -> String {
         match invariant {
             Some(_) => condition.without_secrets().to_string(),
-            None => self.worded(condition),
+            None => self.format_condition(condition),
         }
     }
 
-    /// What to append to the failure of a condition that was probably meant differently; otherwise empty.
+    /// A hint for a failed `exited` condition that probably should be `down`; otherwise empty.
     pub(crate) fn hint(&self, condition: &Condition) -> &'static str {
         let was_stopped = |id| {
-            let down = self.world().machine(id).and_then(Machine::down);
+            let down = self.machine(id).and_then(Machine::down);
             down.is_some_and(|down| !down.by_itself())
         };
         let means_down = condition.clauses.iter().any(|clause| {
@@ -156,15 +157,15 @@ impl Run {
         }
     }
 
-    /// Reports a violation of the liveness property `id`, if one is given. Returns `what` unchanged.
+    /// Reports a violation of the liveness property `id`, if any, and returns the message unchanged.
     fn report_violation(
         &mut self,
         id: Option<&str>,
         condition: &Condition,
-        what: String,
+        message: String,
     ) -> String {
         if let Some(id) = id {
-            let (now, breach) = (self.now(), self.classify_stall(condition, what.clone()));
+            let (now, breach) = (self.now(), self.classify_stall(condition, message.clone()));
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
                     self.observer
@@ -175,9 +176,9 @@ impl Run {
                         .circumstance_holds(now, Circumstance::ClearedElr);
                 }
             }
-            self.observer_mut().report_breach(now, id, breach);
+            self.observer.report_breach(now, id, breach);
         }
-        what
+        message
     }
 
     fn circumstances_of_processes(&self) -> Vec<Circumstance> {
@@ -208,10 +209,7 @@ impl Run {
         let incomplete: Vec<_> = partitions
             .filter(|partition| partition.isr.len() < partition.replicas.len())
             .collect();
-        let committed = self.observer.invariants().logs().committed();
-        let mut records = committed
-            .iter()
-            .flat_map(invariants::CommittedBatch::metadata);
+        let mut records = self.committed_records();
         !incomplete.is_empty()
             && incomplete.iter().all(|partition| {
                 partition.isr.is_empty()
@@ -262,7 +260,6 @@ impl Run {
         if let Some(reason) = self.recent_exit() {
             Breach::ProcessExits { reason, unmet }
         } else if self
-            .world()
             .machines()
             .any(|machine| machine.clock_behind_until() > self.now())
         {
@@ -289,10 +286,10 @@ impl Run {
     }
 
     fn recent_exit(&self) -> Option<ExitReason> {
-        let journal = self.observer().journal().iter().rev();
+        let journal = self.observer.journal().iter().rev();
         let mut recent =
             journal.take_while(|entry| self.now().since(entry.at) <= CRASH_LOOP_WINDOW);
-        let down = self.world().machines().find_map(Machine::exit_reason);
+        let down = self.machines().find_map(Machine::exit_reason);
         down.or_else(|| {
             recent.find_map(|entry| match entry.data {
                 EventData::Exit(reason) => reason,

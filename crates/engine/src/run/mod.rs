@@ -1,7 +1,7 @@
-//! A world with its observer, and the only loop that advances time.
+//! Performs actions on a simulated cluster, evaluates conditions, and advances time.
 //!
-//! A scenario parses [actions](scenario::Action) and [conditions](scenario::Condition), a seed generates them, and a rehearsal
-//! lists them. This module gives them their meaning.
+//! Scenarios, random runs and upgrade rehearsals all consist of the [actions](scenario::Action) and [conditions](scenario::Condition) that
+//! this module implements.
 //!
 //! Reading order: [`Setting`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
 //! action), `facts` and `select` (the meaning of conditions and roles), [`Roles`] (placeholders for ids).
@@ -49,7 +49,7 @@ pub(crate) use effects::{Effect, Refusal};
 pub use facts::Truth;
 pub use partitions::PartitionStates;
 pub(crate) use phrase::{Phrase, Wording};
-pub(crate) use real_nodes::only_modelled;
+pub(crate) use real_nodes::needs_model_error;
 pub use registered_brokers::RegisteredBroker;
 pub use roles::Roles;
 pub use rolling_restart::RollingRestart;

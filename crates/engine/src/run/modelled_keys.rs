@@ -1,4 +1,4 @@
-//! Which properties of `server.properties` can change a run.
+//! Determines which keys of `server.properties` can affect a run.
 //!
 //! The model reads its configuration from the typed fields of [`ServerConfig`], so a key counts if another value changes one of them.
 //! The lists name the exceptions. Any other key is ignored, even if its value is validated.
@@ -79,7 +79,7 @@ pub(super) fn is_modelled(
             Some(value) => lines.insert(key.to_owned(), value.to_owned()),
             None => lines.remove(key),
         };
-        setting.parsed(release, lines)
+        setting.parse_config(release, lines)
     };
     let value = lines.get(key).map(String::as_str);
     let (Ok(config), Ok(before)) = (parse_with(value), parse_with(earlier)) else {

@@ -1,4 +1,4 @@
-//! Detects that the quorum is unavailable to a broker, which excuses a failed registration.
+//! Detects when the quorum is unavailable to a broker. A failed registration is not a violation during such an outage.
 
 use config::ProcessRole;
 use records::NodeId;
@@ -9,7 +9,7 @@ use super::Run;
 impl Run {
     /// Records the brokers that cannot reach a quorum now. It is called before each command, which may end an outage,
     /// and at each exit.
-    pub(super) fn note_outages(&mut self) {
+    pub(super) fn record_outages(&mut self) {
         let machines = self
             .world
             .machines()

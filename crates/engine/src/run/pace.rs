@@ -3,12 +3,12 @@
 use determinism::Time;
 use records::NodeId;
 
-/// The events since the pace was last measured.
+/// Statistics of the events since the last check for a busy loop.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Pace {
     pub(super) since: Time,
     pub(super) messages_before: u64,
-    /// The candidate of Boyer and Moore's majority vote among the nodes of the events, and its lead.
+    /// The node with the most events, estimated by the Boyer-Moore majority vote algorithm, and that algorithm's counter.
     pub(super) busiest: (Option<NodeId>, u32),
 }
 

@@ -1,4 +1,4 @@
-//! Which partitions cannot be read or written.
+//! Classifies partitions as offline, under min ISR or under-replicated.
 
 use image::MetadataImage;
 use image::parts::configs::{BROKER, TOPIC};
@@ -62,7 +62,7 @@ impl<'a> PartitionStates<'a> {
         count
     }
 
-    /// The configuration of a leader without a machine is unknown, so the controller's is used instead.
+    /// The effective `min.insync.replicas`. If the leader has no simulated machine, the static value comes from `self.node`.
     fn min_isr(self, image: &MetadataImage, topic: &str, leader: NodeId) -> usize {
         let configs = image.configs();
         let dynamic = configs
@@ -74,7 +74,6 @@ impl<'a> PartitionStates<'a> {
             .unwrap_or_else(|| {
                 let config = self
                     .run
-                    .world()
                     .machine(leader)
                     .map_or(self.node.config(), world::Machine::config);
                 config.server().min_insync_replicas.unsigned_abs() as usize

@@ -1,4 +1,4 @@
-//! The parts of messages that have both a standard and a frozen wording.
+//! Message fragments with two wordings: the current one, and a frozen one that keeps stored hashes and transcripts valid.
 
 use records::NodeId;
 use world::Down;

@@ -23,7 +23,7 @@ fn reads(point: &DiskPoint) -> bool {
 impl Run {
     /// Whether a real node has started in this run.
     pub fn has_real_node(&self) -> bool {
-        self.observer()
+        self.observer
             .invariants()
             .has_skipped(invariants::Skip::RealNode)
     }
@@ -46,7 +46,7 @@ impl Run {
             let mut machines = self
                 .select_all(nodes)
                 .into_iter()
-                .filter_map(|id| self.world().machine(id));
+                .filter_map(|id| self.machine(id));
             text.contains(' ')
                 && machines.any(|machine| {
                     is_real(machine) && machine.down().is_some_and(world::Down::by_itself)
@@ -59,7 +59,7 @@ impl Run {
                 .any(|clause| quotes_model(&clause.fact))
             && !self.holds(condition)
         {
-            let problem = only_modelled("the description of an exit", span);
+            let problem = needs_model_error("the description of an exit", span);
             return Err(problem
                 .suggesting("name the class of the exception instead, or run it without jars"));
         }
@@ -69,29 +69,22 @@ impl Run {
     /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.
     pub(super) fn has_endless_real_node(&self) -> bool {
         let mut endless = self
-            .world()
             .machines()
             .filter(|machine| machine.exit_reason() == Some(node::ExitReason::EndlessLoop));
-        endless.any(is_real) && self.observer().reported_violations().next().is_some()
+        endless.any(is_real) && self.observer.reported_violations().next().is_some()
     }
 
     fn release_at_start(&self, id: NodeId, named: Option<Release>) -> Release {
-        let before = self
-            .world()
-            .machine(id)
-            .filter(|machine| machine.starts() > 0);
-        self.setting()
+        let before = self.machine(id).filter(|machine| machine.starts() > 0);
+        self.setting
             .process_release(named.or(before.map(|machine| machine.rules().release)))
     }
 
     /// The feature of this action that only the model supports; `None` if the action can run on its nodes.
     #[doc(hidden)]
     pub fn needs_model(&self, action: &Action) -> Option<&'static str> {
-        let any_real = |ids: Vec<NodeId>| {
-            ids.iter()
-                .filter_map(|id| self.world().machine(*id))
-                .any(is_real)
-        };
+        let any_real =
+            |ids: Vec<NodeId>| ids.iter().filter_map(|id| self.machine(*id)).any(is_real);
         match action {
             Action::Process(ProcessAction::Flip { nodes, .. })
                 if any_real(self.select_all(nodes)) =>
@@ -117,7 +110,7 @@ impl Run {
     }
 
     fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
-        let (setting, machine) = (self.setting(), self.world().machine(id)?);
+        let (setting, machine) = (self.setting(), self.machine(id)?);
         let reads = |fault: &world::DiskFault| {
             fault
                 .operation
@@ -145,18 +138,17 @@ impl Run {
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         let named = Release::with_jars_suffix(release.name()).unwrap_or(release.base());
-        let known = self.setting.tool_release(Some(named));
-        if known.runner().is_none() {
+        let bound_release = self.setting.tool_release(Some(named));
+        if bound_release.runner().is_none() {
             self.setting.bind(release);
-        } else if release.is_jars() && known != release {
+        } else if release.is_jars() && bound_release != release {
             let problem = Problem::new(0..0, format!("{release} stands for other jars already"));
             return Err(problem.suggesting("give each build a name of its own"));
         }
         Ok(())
     }
 
-    /// Why Kafka's classes could not be driven. The run says nothing about Kafka then: it does not advance, and its judgement does not
-    /// pass.
+    /// The error that prevented running Kafka's jars, if any. After such an error, the run neither advances nor passes.
     #[doc(hidden)]
     pub fn driver_failure(&self) -> Option<DriverError> {
         let mut used = self.used_jars.iter();
@@ -190,7 +182,7 @@ impl Run {
     pub(super) fn check_real_nodes(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         let releases = match action {
             Action::Disk(DiskAction::Format(format)) => {
-                vec![self.setting().tool_release(format.release)]
+                vec![self.setting.tool_release(format.release)]
             }
             Action::Process(ProcessAction::Start(nodes, named)) => {
                 let ids = self.select_all(nodes).into_iter();
@@ -200,29 +192,29 @@ impl Run {
         };
         for release in releases.into_iter().filter(|release| release.is_jars()) {
             if Runner::of(release).is_none() {
-                return Err(unbound(release, span));
+                return Err(missing_jars_error(release, span));
             }
             if !self.used_jars.contains(&release) {
                 self.used_jars.push(release);
             }
         }
         self.needs_model(action)
-            .map_or(Ok(()), |what| Err(only_modelled(what, span)))
+            .map_or(Ok(()), |feature| Err(needs_model_error(feature, span)))
     }
 }
 
-fn unbound(release: Release, span: &Span) -> Problem {
-    let what = format!("{release} stands for Kafka's own classes, and no jars are given");
-    Problem::new(span.clone(), what).suggesting(format!(
+fn missing_jars_error(release: Release, span: &Span) -> Problem {
+    let message = format!("{release} stands for Kafka's own classes, and no jars are given");
+    Problem::new(span.clone(), message).suggesting(format!(
         "give `--jars {release}=DIR` to run, sweep or shrink"
     ))
 }
 
 /// The error for something that a real node cannot do.
-pub(crate) fn only_modelled(what: &str, span: &Span) -> Problem {
+pub(crate) fn needs_model_error(feature: &str, span: &Span) -> Problem {
     Problem::new(
         span.clone(),
-        format!("this scenario cannot run on real nodes: {what} needs the model"),
+        format!("this scenario cannot run on real nodes: {feature} needs the model"),
     )
     .suggesting("run it without jars")
 }

@@ -17,7 +17,7 @@ pub struct RegisteredBroker {
     pub broker: Broker,
     /// The reason for its exit, if it has exited.
     pub fault: Option<BrokerFault>,
-    pub(super) journaled: Option<BrokerState>,
+    pub(super) logged_state: Option<BrokerState>,
 }
 
 impl RegisteredBroker {
@@ -42,7 +42,7 @@ impl RegisteredBrokers {
         self.next.map_or(Time::MAX, |(at, _)| at)
     }
 
-    pub(super) fn find_next(&mut self) {
+    pub(super) fn reschedule(&mut self) {
         let live = self.all.iter().filter(|(_, entry)| entry.is_up());
         self.next = live
             .filter_map(|(id, entry)| Some((entry.broker.next_at()?, *id)))
@@ -68,7 +68,7 @@ impl RegisteredBrokers {
             for entry in self.all.values_mut() {
                 entry.broker.image_published(now, loader.image, offset);
             }
-            self.find_next();
+            self.reschedule();
         }
     }
 
@@ -90,7 +90,7 @@ impl RegisteredBrokers {
                 _ => None,
             };
             entry.broker.answered(now, number, outcome);
-            self.find_next();
+            self.reschedule();
         }
         true
     }

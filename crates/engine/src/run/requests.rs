@@ -6,16 +6,17 @@ use invariants::inspection::{ActiveController, Inspection, Reply};
 use invariants::observation::Answer;
 use node::{NodeView, Thread};
 use quorum_controller::ControllerRequest;
+use quorum_controller::request::Execution;
 use records::NodeId;
 use scenario::Problem;
 use world::{AdminRequest, AdminResponse, Machine, World};
 
 use super::Run;
-use super::admin_changes::{Purpose, classify_response, possible_changes, single_change};
+use super::admin_changes::{classify_response, possible_changes, single_change};
 use super::responses::{LastRequest, kind};
 
 /// Normalizes a request for the invariants. The controller receives the original, because the hash covers it.
-fn general_form(admin_request: &AdminRequest) -> AdminRequest {
+fn normalize(admin_request: &AdminRequest) -> AdminRequest {
     match admin_request {
         AdminRequest::Controller(request) => request.general_form().map(AdminRequest::Controller),
         _ => None,
@@ -41,11 +42,12 @@ fn active_controller(world: &World, id: NodeId) -> Option<(NodeView<'_>, ActiveC
 
 impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
+    #[deprecated = "RENAME send_request"]
     pub fn ask(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
-        let (general, now) = (general_form(&admin_request), self.now());
-        let single = single_change(&general);
-        let modelled = self.modelled(node, &general);
-        let mut possible = possible_changes(&general);
+        let (normalized, now) = (normalize(&admin_request), self.now());
+        let single = single_change(&normalized);
+        let modelled = self.model_request(node, &normalized);
+        let mut possible = possible_changes(&normalized);
         possible.retain(|change| single.as_ref().is_none_or(|(single, _)| single != change));
         let number = self.send(node, admin_request);
         if let Some((request, server)) = &modelled {
@@ -57,7 +59,7 @@ impl Run {
             self.observer.check(now, node, requested);
         }
         self.open_requests
-            .insert(number, (node, command, kind(&general)));
+            .insert(number, (node, command, kind(&normalized)));
         self.last_request = Some(LastRequest {
             number: Some(number),
             code: None,
@@ -66,10 +68,10 @@ impl Run {
             .iter()
             .map(|change| (change, Some(Answer::SaysNothing)));
         // A validate-only change must never be applied, so it counts as refused.
-        let single = single.iter().map(|(change, purpose)| {
+        let single = single.iter().map(|(change, execution)| {
             (
                 change,
-                (*purpose == Purpose::ValidateOnly).then_some(Answer::Refused),
+                (*execution == Execution::ValidateOnly).then_some(Answer::Refused),
             )
         });
         for (change, answer) in possible.chain(single) {
@@ -88,15 +90,15 @@ impl Run {
 
     /// Sends a request and returns its number.
     pub(super) fn send(&mut self, id: NodeId, admin_request: AdminRequest) -> u32 {
-        if !self.setting().is_strict {
+        if !self.setting.is_strict {
             return self.world.ask(id, admin_request);
         }
-        let general = match general_form(&admin_request) {
+        let normalized = match normalize(&admin_request) {
             AdminRequest::Controller(request) => Some(request),
             _ => None,
         };
-        // These have no effect that the sequential model computes.
-        let request = general.as_ref().filter(|request| {
+        // The sequential model does not cover injected errors and controller unregistrations.
+        let request = normalized.as_ref().filter(|request| {
             !matches!(
                 request,
                 ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_)
@@ -104,7 +106,7 @@ impl Run {
         });
         let (now, number) = (self.now(), self.world.next_request_number());
         let is_only_client = self.world.unanswered() == 0
-            && self.setting().brokers.is_empty()
+            && self.setting.brokers.is_empty()
             && self.registered.all.is_empty();
         let active = request
             .filter(|_| is_only_client)
@@ -134,7 +136,7 @@ impl Run {
         receiver: Option<(NodeId, &str)>,
         response: &AdminResponse,
     ) {
-        if !self.setting().is_strict {
+        if !self.setting.is_strict {
             return;
         }
         let (id, command) = receiver.unwrap_or((world::ADMINISTRATOR, ""));
@@ -166,7 +168,7 @@ impl Run {
         admin_response: &AdminResponse,
     ) {
         let now = self.now();
-        if self.setting().is_strict {
+        if self.setting.is_strict {
             let response = &super::admin_model::response(admin_response);
             self.observer
                 .check(now, node, Observed::Responded { number, response });
@@ -178,7 +180,7 @@ impl Run {
             return;
         }
         let mut answer = classify_response(admin_response);
-        if answer == Answer::Refused && self.setting().has_auto_join() {
+        if answer == Answer::Refused && self.setting.has_auto_join() {
             // A controller may have asked for the same change.
             answer = Answer::SaysNothing;
         }
@@ -187,6 +189,7 @@ impl Run {
     }
 
     /// The number of requests that LIN-3 has compared with its model.
+    #[deprecated = "RENAME checked_request_count"]
     pub fn judged_requests(&self) -> u64 {
         self.observer.invariants().exact_checks().0
     }
@@ -196,10 +199,10 @@ impl Run {
         let (checked, sent) = self.observer.invariants().exact_checks();
         let (span, before) = self.first_metadata_request.clone()?;
         let (checked, sent) = (checked - before.0, sent - before.1);
-        let what = format!(
+        let message = format!(
             "LIN-3 has checked only {checked} of the {sent} requests from here on; it needs Kafka 4.1.1 or later and \
              a pause before each request, and does not model every request: see docs/invariants.md"
         );
-        (checked < sent).then(|| Problem::new(span, what))
+        (checked < sent).then(|| Problem::new(span, message))
     }
 }

@@ -1,5 +1,6 @@
 //! Describes the responses to an administrator.
 
+use invariants::one_line::joined;
 use node::{FinalizedFeatures, error_code};
 use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::{
@@ -63,7 +64,9 @@ pub(super) fn describe(response: &AdminResponse) -> String {
         AdminResponse::Raft(Response::DescribeQuorum(quorum)) => quorum_description(quorum),
         AdminResponse::Raft(other) => other.top_level_error().to_string(),
         AdminResponse::Told(features) => finalized_features(features),
-        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => features(outcome),
+        AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => {
+            controller_result(outcome)
+        }
     }
 }
 
@@ -84,7 +87,7 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
                 None => format!("{id} at {end}"),
             }
         });
-        format!("{{{}}}", descriptions.collect::<Vec<_>>().join(", "))
+        format!("{{{}}}", joined(descriptions))
     };
     format!(
         "leader {}, epoch {}, committed {}, voters {}, observers {}",
@@ -99,13 +102,11 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
 /// The finalized features as one line of text.
 fn finalized_features(features: &FinalizedFeatures) -> String {
     let levels = features.levels.iter();
-    let levels: Vec<String> = levels
-        .map(|(name, level)| format!("{name} {level}"))
-        .collect();
+    let levels = joined(levels.map(|(name, level)| format!("{name} {level}")));
     match features.epoch {
-        Some(epoch) => format!("{}, since offset {epoch}", levels.join(", ")),
+        Some(epoch) => format!("{levels}, since offset {epoch}"),
         None if levels.is_empty() => "the features are not known".to_owned(),
-        None => format!("{}, since an unknown offset", levels.join(", ")),
+        None => format!("{levels}, since an unknown offset"),
     }
 }
 
@@ -117,19 +118,19 @@ fn voter_change(response: &VoterChangeResponse) -> String {
     }
 }
 
-fn features(outcome: &Result<ControllerResponse, RequestError>) -> String {
-    let refused = |error: &RequestError| format!("{}: {error}", error_code(error));
+fn controller_result(outcome: &Result<ControllerResponse, RequestError>) -> String {
+    let describe_error = |error: &RequestError| format!("{}: {error}", error_code(error));
     match outcome {
         Ok(ControllerResponse::Features(results)) => {
             let mut refusals = results.values().filter_map(|result| result.as_ref().err());
             refusals
                 .next()
-                .map_or_else(|| Errors::NONE.to_string(), refused)
+                .map_or_else(|| Errors::NONE.to_string(), describe_error)
         }
         Ok(response) => match response.first_error() {
             Some(error) => format!("{}: {error}", error.error.name()),
             None => Errors::NONE.to_string(),
         },
-        Err(error) => refused(error),
+        Err(error) => describe_error(error),
     }
 }

@@ -5,39 +5,36 @@ const MIN_CLUSTER_ID_BYTES: usize = 8;
 
 /// Random ids and their placeholders, such as `<dir 1>`.
 ///
-/// The output contains the placeholders, so that it does not change if other ids are drawn.
+/// Output shows the placeholders instead of the ids, so that it does not depend on the random values.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME IdPlaceholders"]
 pub struct Roles {
-    known: Vec<(String, String)>,
+    entries: Vec<(String, String)>,
 }
 
 impl Roles {
     /// Adds the id of a node's metadata directory. A second id of the same node gets a number.
     pub fn directory(&mut self, node: NodeId, id: Uuid) {
-        self.add(&format!("dir {node}"), id);
+        if !id.is_reserved() {
+            self.add(&format!("dir {node}"), id.to_string());
+        }
     }
 
     /// Adds the cluster id. A short id is not replaced, because other words can contain it.
     pub fn cluster(&mut self, id: &str) {
         if id.len() >= MIN_CLUSTER_ID_BYTES {
-            self.add_text("cluster", id.to_owned());
+            self.add("cluster", id.to_owned());
         }
     }
 
-    fn add(&mut self, label: &str, id: Uuid) {
-        if !id.is_reserved() {
-            self.add_text(label, id.to_string());
-        }
-    }
-
-    fn add_text(&mut self, label: &str, id: String) {
-        if self.known.iter().any(|(known, _)| *known == id) {
+    fn add(&mut self, label: &str, id: String) {
+        if self.entries.iter().any(|(other, _)| *other == id) {
             return;
         }
         let (first, numbered_prefix) = (format!("<{label}>"), format!("<{label}, "));
         let has_label = |name: &String| *name == first || name.starts_with(&numbered_prefix);
         let before = self
-            .known
+            .entries
             .iter()
             .filter(|(_, name)| has_label(name))
             .count();
@@ -45,13 +42,13 @@ impl Roles {
             0 => first,
             n => format!("<{label}, {}>", n + 1),
         };
-        self.known.push((id, name));
+        self.entries.push((id, name));
     }
 
     /// The id for a placeholder such as `<dir 1>`.
     pub fn id_of(&self, label: &str) -> Option<&str> {
-        let mut known = self.known.iter();
-        known
+        let mut entries = self.entries.iter();
+        entries
             .find(|(_, name)| name == label)
             .map(|(id, _)| id.as_str())
     }
@@ -59,7 +56,7 @@ impl Roles {
     /// Replaces every known id in a text by its placeholder.
     pub fn replace(&self, text: &str) -> String {
         let mut text = text.to_owned();
-        for (id, name) in &self.known {
+        for (id, name) in &self.entries {
             if text.contains(id.as_str()) {
                 text = text.replace(id.as_str(), name);
             }

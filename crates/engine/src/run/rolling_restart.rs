@@ -1,4 +1,4 @@
-//! [`RollingRestart`]: the one procedure behind the rolls of scenarios, of the library and of rehearsals.
+//! The rolling restart procedure that scenarios, the library API and upgrade rehearsals share.
 
 use config::ProcessRole;
 use records::NodeId;
@@ -19,7 +19,7 @@ impl RollingRestart {
         RollingRestart { order }
     }
 
-    /// In the given order, except that the leader comes last, so that one election is enough.
+    /// Restarts the nodes in `order`, but the leader last, so that one election is enough.
     pub fn leader_last(run: &Run, mut order: Vec<NodeId>) -> Self {
         let leader = run.leader();
         order.sort_by_key(|id| Some(*id) == leader);
@@ -34,8 +34,9 @@ impl RollingRestart {
         self
     }
 
-    /// What must hold for a restarted broker before the next one may stop; nothing for another node. It ignores the replicas of other
-    /// brokers, because one that stays down would block the roll.
+    /// The conditions for a restarted broker to count as recovered; empty if `id` is not a broker. Other brokers are ignored, because one
+    /// that stays down would block the restart.
+    #[deprecated = "RENAME broker_recovery_facts"]
     pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<Fact> {
         if run.has_role(id, ProcessRole::Broker) {
             vec![Fact::Unfenced(Nodes::one(id)), Fact::InIsr(Nodes::one(id))]
@@ -44,8 +45,8 @@ impl RollingRestart {
         }
     }
 
-    /// What to wait for before the broker `next` stops: the other running brokers are in their ISRs. `None` if they are already, or if
-    /// no broker runs on `next`.
+    /// The condition to await before stopping `next`: the other running brokers are in their ISRs. `None` if the condition already holds,
+    /// or if no broker runs on `next`.
     pub fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
         let brokers = run.setting().brokers.iter().copied();
         let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();

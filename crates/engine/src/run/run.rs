@@ -50,10 +50,10 @@ pub struct Run {
     /// The disks that `back-up` kept.
     pub(super) backups: BTreeMap<String, SimDisk>,
     /// The files for the paths in actions.
-    pub(super) given: BTreeMap<String, Files>,
+    pub(super) input_files: BTreeMap<String, Files>,
     /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared: disk::SharedFiles,
-    /// Number of formatting tools that have run. Each of them draws its own ids.
+    /// The number of storage tool runs so far. Each run generates ids from its own random stream.
     pub(super) formats: u32,
     pub(crate) effects: Effects,
     /// Open requests by number.
@@ -91,6 +91,7 @@ impl Run {
     }
 
     /// Makes a run from a world with existing machines.
+    #[deprecated = "RENAME with_world"]
     pub fn over(mut world: World, setting: Setting) -> Self {
         world.set_wire(setting.wire);
         if setting.connection_errors {
@@ -116,7 +117,7 @@ impl Run {
             placeholders,
             copies: BTreeMap::new(),
             backups: BTreeMap::new(),
-            given: BTreeMap::new(),
+            input_files: BTreeMap::new(),
             formats: 0,
             effects: Effects::default(),
             open_requests: BTreeMap::new(),
@@ -162,7 +163,7 @@ impl Run {
         self.check_real_nodes(action, span)?;
         self.resolve_pending_effects();
         self.effects.begin(span);
-        self.note_outages();
+        self.record_outages();
         let result = match action {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
@@ -210,12 +211,14 @@ impl Run {
     }
 
     /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
+    #[deprecated = "RENAME send_unrecorded"]
     pub fn ask_quietly(&mut self, node: NodeId, admin_request: AdminRequest) {
         self.send(node, admin_request);
         self.look(node);
     }
 
     /// The new responses to requests from `ask_quietly`.
+    #[deprecated = "RENAME take_unrecorded_responses"]
     pub fn take_quiet_answers(&mut self) -> Vec<AdminResponse> {
         std::mem::take(&mut self.quiet_responses)
     }
@@ -228,13 +231,13 @@ impl Run {
             .map(|release| self.setting.rules(*release))
             .collect();
         readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::of(rules)));
-        self.observer
-            .audit(self.world.now(), self.world.machines(), &readers);
+        self.observer.audit(&self.world, &readers);
     }
 
     /// Provides the files for a path that `load` and `write` use.
+    #[deprecated = "RENAME add_input_files"]
     pub fn give(&mut self, path: &str, files: Files) {
-        self.given.insert(path.to_owned(), files);
+        self.input_files.insert(path.to_owned(), files);
     }
 
     /// Configures all machines. Running processes keep the configuration of their start.
@@ -254,10 +257,11 @@ impl Run {
     // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Updates the observer after an action has changed a machine.
+    #[deprecated = "RENAME observe"]
     pub fn look(&mut self, id: NodeId) {
-        self.note_trace();
+        self.flush_trace();
         if let Some(machine) = self.world.machine(id) {
-            self.effects.overlaps.note_event(machine, self.world.now());
+            self.effects.overlaps.on_event(machine, self.world.now());
             self.observer.look(self.world.now(), machine);
         }
     }
@@ -271,25 +275,25 @@ impl Run {
         self.world.record_trace(detail);
     }
 
-    pub(super) fn note_trace(&mut self) {
+    pub(super) fn flush_trace(&mut self) {
         if !self.world.has_trace() {
             return;
         }
         for (at, node, event) in self.world.take_trace() {
             self.trace_events += 1;
-            self.observer.note(at, node, JournalEvent::Saw(event));
+            self.observer.record(at, node, JournalEvent::Saw(event));
         }
     }
 
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
         let touched = self.world.touched().map(Machine::id);
         if self.world.touched().and_then(Machine::down).is_some() {
-            self.note_outages();
+            self.record_outages();
         }
         if let Some(machine) = self.world.touched() {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
-            self.effects.overlaps.note_event(machine, self.world.now());
+            self.effects.overlaps.on_event(machine, self.world.now());
             self.registered.publish(self.world.now(), machine);
         } else {
             self.record_responses();
@@ -304,7 +308,7 @@ impl Run {
                 self.report_response(number, node, &response);
                 self.record_response_code(number, code(&response));
                 let outcome = (describe(&response), code(&response));
-                self.observer.note_response(
+                self.observer.record_response(
                     self.world.now(),
                     node,
                     (command.clone(), kind),
@@ -364,11 +368,13 @@ impl Run {
     }
 
     /// The placeholders, such as `<dir 1>`, that replace random ids in output.
+    #[deprecated = "RENAME placeholders"]
     pub fn roles(&self) -> &Roles {
         &self.placeholders
     }
 
     /// The responses with their commands, in the order of arrival.
+    #[deprecated = "RENAME responses"]
     pub fn answers(&self) -> &[(String, AdminResponse)] {
         &self.responses
     }
@@ -396,6 +402,7 @@ impl Run {
     }
 
     /// Whether the latest response to an admin request reports success.
+    #[deprecated = "RENAME last_request_succeeded"]
     pub fn is_granted(&self) -> bool {
         let last = self.responses.last();
         last.is_some_and(|(_, response)| code(response) == ResponseCode::NONE)
@@ -459,7 +466,7 @@ impl Run {
     /// Reports that an action has no effect.
     pub(crate) fn warn(&mut self, span: &Span, why: String) {
         self.effects.span = span.clone();
-        self.effects.note(Effect::None, || why.clone());
+        self.effects.record(Effect::None, || why.clone());
         self.push_warning(span, why);
     }
 
@@ -467,7 +474,7 @@ impl Run {
     pub(super) fn warn_phrase(&mut self, span: &Span, why: Phrase<'_>) {
         self.effects.span = span.clone();
         self.effects
-            .note(Effect::None, || why.text(Wording::Standard));
+            .record(Effect::None, || why.text(Wording::Standard));
         self.push_warning(span, why.text(Wording::Frozen));
     }
 

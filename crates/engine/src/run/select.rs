@@ -3,12 +3,33 @@
 use config::ProcessRole;
 use node::NodeView;
 use records::NodeId;
+use records::metadata::VersionedRecord;
 use scenario::action::{NodeSelector, Nodes};
 use world::Machine;
 
 use super::Run;
 
 impl Run {
+    pub(crate) fn machine(&self, id: NodeId) -> Option<&Machine> {
+        self.world.machine(id)
+    }
+
+    pub(crate) fn machines(&self) -> impl Iterator<Item = &Machine> {
+        self.world.machines()
+    }
+
+    /// The latest process of each node, even if that process has exited.
+    pub(crate) fn last_processes(&self) -> impl Iterator<Item = NodeView<'_>> {
+        self.machines().filter_map(Machine::last_process)
+    }
+
+    pub(super) fn committed_records(&self) -> impl Iterator<Item = &VersionedRecord> {
+        let batches = self.observer.invariants().logs().committed();
+        batches
+            .iter()
+            .flat_map(invariants::CommittedBatch::metadata)
+    }
+
     /// The running processes.
     pub(crate) fn processes(&self) -> impl Iterator<Item = NodeView<'_>> {
         self.world.machines().filter_map(Machine::process)
@@ -24,11 +45,12 @@ impl Run {
         if let NodeSelector::Number(id) = selector {
             return vec![id];
         }
-        let nodes = self.world().machines().map(Machine::id);
+        let nodes = self.machines().map(Machine::id);
         nodes.filter(|id| self.means(selector, *id)).collect()
     }
 
     /// Whether a selector matches this node. It allocates nothing, because conditions call it after every event.
+    #[deprecated = "RENAME selector_matches"]
     pub fn means(&self, selector: NodeSelector, id: NodeId) -> bool {
         match selector {
             NodeSelector::Number(number) => number == id,
@@ -90,7 +112,7 @@ impl Run {
 
     fn old_leader(&self) -> Option<NodeId> {
         let current_leader = self.leader();
-        let mut before = self.observer().leaders().iter().rev().copied();
+        let mut before = self.observer.leaders().iter().rev().copied();
         before.find(|id| Some(*id) != current_leader)
     }
 
@@ -101,8 +123,7 @@ impl Run {
 
     /// Whether the configuration of a node has a role.
     pub fn has_role(&self, id: NodeId, role: ProcessRole) -> bool {
-        self.world()
-            .machine(id)
+        self.machine(id)
             .is_some_and(|machine| machine.has_role(role))
     }
 
@@ -119,8 +140,8 @@ impl Run {
 
     /// The highest high watermark that any process knows; 0 if there is none.
     pub fn high_watermark(&self) -> i64 {
-        let known = self.processes().filter_map(node::NodeView::high_watermark);
-        known.max().unwrap_or(0)
+        let offsets = self.processes().filter_map(node::NodeView::high_watermark);
+        offsets.max().unwrap_or(0)
     }
 
     /// Whether a node has a running process.

@@ -28,6 +28,7 @@ pub const DIRECTORY: &str = "/data";
     clippy::struct_excessive_bools,
     reason = "they are independent declarations"
 )]
+#[deprecated = "RENAME ClusterSpec"]
 pub struct Setting {
     pub seed: u64,
     pub controllers: Vec<NodeId>,
@@ -94,7 +95,7 @@ pub(crate) enum Echo {
 pub enum Delays {
     /// All messages have the same delay.
     Fixed,
-    /// The seed draws a delay for each message.
+    /// Each message gets a random delay, derived from the seed.
     Random,
 }
 
@@ -168,6 +169,7 @@ impl Setting {
     }
 
     /// Adds and removes known bugs in every release, after the declarations.
+    #[deprecated = "RENAME override_bugs"]
     pub fn force_quirks(&mut self, quirks: &BugOverrides) {
         self.forced_bugs = quirks.clone();
     }
@@ -179,6 +181,7 @@ impl Setting {
     }
 
     /// Adds a declaration. `span` is its position, for errors in the configuration.
+    #[deprecated = "RENAME apply"]
     pub fn take(&mut self, declaration: &Declaration, span: &Span) {
         let ids = |nodes: &[Spanned<NodeId>]| nodes.iter().map(|node| node.value).collect();
         if matches!(
@@ -282,7 +285,7 @@ impl Setting {
 
     /// The rules of a release, with the known bugs that the scenario adds or removes.
     pub fn rules(&self, release: Release) -> Rules {
-        thread_local!(static BUILT: RecentResults<Rules> = const { RecentResults::new() });
+        thread_local!(static CACHE: RecentResults<Rules> = const { RecentResults::new() });
         let build = || {
             let rules = self
                 .declared_bugs
@@ -304,7 +307,7 @@ impl Setting {
                 rules
             })
         } else {
-            BUILT.with(|recent| recent.get_or(&self.rules_key(release), build))
+            CACHE.with(|recent| recent.get_or(&self.rules_key(release), build))
         };
         rules.vary(&self.variation);
         for change in &self.changes {
@@ -351,12 +354,12 @@ impl Setting {
     }
 
     /// Parses a configuration. The result is cached, because all seeds of a profile share a few configurations.
-    pub(super) fn parsed(
+    pub(super) fn parse_config(
         &self,
         release: Release,
         lines: BTreeMap<String, String>,
     ) -> Result<ServerConfig, ConfigError> {
-        thread_local!(static PARSED: RecentResults<ServerConfig> = const { RecentResults::new() });
+        thread_local!(static CACHE: RecentResults<ServerConfig> = const { RecentResults::new() });
         if !self.changes.is_empty() || self.variation != Variation::default() || release.is_jars() {
             return ServerConfig::parse(&self.rules(release), lines);
         }
@@ -365,7 +368,7 @@ impl Setting {
         for text in lines.iter().flat_map(|(key, value)| [key, value]) {
             push_text(&mut key, text);
         }
-        PARSED
+        CACHE
             .with(|recent| recent.get_or(&key, || ServerConfig::parse(&self.rules(release), lines)))
     }
 
@@ -420,8 +423,8 @@ impl Setting {
         let named = self.properties_set(node);
         let named = named.filter(|property| error.contains(&property.key));
         // If several keys have the same length, the last one is used.
-        let blamed = named.max_by_key(|property| property.key.len());
-        blamed.map_or(self.span.clone(), |property| property.span.clone())
+        let culprit = named.max_by_key(|property| property.key.len());
+        culprit.map_or(self.span.clone(), |property| property.span.clone())
     }
 
     /// A node's `server.properties`, as a release reads them.
@@ -431,15 +434,16 @@ impl Setting {
     /// Fails if Kafka would refuse them.
     pub fn config(&self, node: NodeId, release: Release) -> Result<NodeConfig, Problem> {
         let lines = self.properties_of(node);
-        let server = self.parsed(release, lines).map_err(|error| {
+        let server = self.parse_config(release, lines).map_err(|error| {
             let error = error.to_string();
             let shown = scenario::secrets::output_without_secrets(&error);
-            let what = format!("node {node} cannot be configured: {shown}");
-            Problem::new(self.error_span(node, &error), what)
+            let message = format!("node {node} cannot be configured: {shown}");
+            Problem::new(self.error_span(node, &error), message)
         })?;
         if !server.has_role(ProcessRole::Controller) && !self.brokers.contains(&node) {
-            let what = format!("node {node} is not a controller, and is not among the `brokers`");
-            let problem = Problem::new(self.error_span(node, "process.roles"), what);
+            let message =
+                format!("node {node} is not a controller, and is not among the `brokers`");
+            let problem = Problem::new(self.error_span(node, "process.roles"), message);
             return Err(problem.suggesting(format!(
                 "declare it with `brokers {node}`, or let process.roles name controller"
             )));
@@ -464,8 +468,8 @@ pub fn properties(
     controllers: &[NodeId],
     quorum: QuorumKind,
 ) -> BTreeMap<String, String> {
-    let list_voters = |form: fn(NodeId) -> String| {
-        let voters: Vec<String> = controllers.iter().map(|id| form(*id)).collect();
+    let list_voters = |format: fn(NodeId) -> String| {
+        let voters: Vec<String> = controllers.iter().map(|id| format(*id)).collect();
         voters.join(",")
     };
     let (voters_key, voters) = match quorum {

@@ -1,4 +1,4 @@
-//! Lets every node recognize the input files of the others, which it may fetch or receive as a copy.
+//! Shares the decoded input files among all disks, because a node can fetch or be sent a copy of another node's files.
 
 use disk::{Disk, SharedFiles};
 use world::{Machine, World};

@@ -9,7 +9,7 @@ thread_local! {
 /// The number of events between two checks for a stop.
 pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 
-/// Calls `runs` on this thread. All runs in it end soon after `stops` returns true.
+/// Calls `runs` on this thread. Every simulation that the closure starts is interrupted soon after `stops` returns true.
 ///
 /// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be
 /// discarded.

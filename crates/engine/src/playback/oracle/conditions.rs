@@ -1,4 +1,4 @@
-//! Every condition has the value that the manual defines, after every event.
+//! Tests that conditions agree with a reference implementation of the manual, after every event of generated scenarios.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +13,8 @@ use super::definitions::{Reference, Value};
 use super::generator::{SELECTORS, pick, scenario};
 use crate::playback::Options;
 use crate::playback::executor::Executor;
-use crate::playback::scenario_agent::{Moment, ScenarioAgent};
-use crate::playback::tests::nothing_to_load;
+use crate::playback::scenario_agent::{ScenarioAgent, Trigger};
+use crate::playback::tests::no_files;
 use crate::run::{Agent, Run, Truth};
 
 /// The facts that are unknown only if a role has no node. `G` is a selector, `N` a node and `C` a count.
@@ -118,10 +118,9 @@ const COUNTS: &[&str] = &[
 
 /// A fact with its placeholders filled in.
 struct Sample {
-    form: &'static str,
+    template: &'static str,
     text: String,
-    /// Whether it selects nodes by role. Every fact is unknown for a role without a node, so that does not count as
-    /// coverage.
+    /// Whether the fact selects nodes by role. Any fact is unknown if no node has the role, so that case is not counted as coverage.
     has_role: bool,
     condition: Condition,
 }
@@ -133,9 +132,9 @@ fn condition(text: &str) -> Condition {
     }
 }
 
-fn sample(rng: &mut Rng, form: &'static str) -> Sample {
+fn sample(rng: &mut Rng, template: &'static str) -> Sample {
     let (mut text, mut has_role) = (
-        form.replace(" C", &format!(" {}", pick(rng, COUNTS))),
+        template.replace(" C", &format!(" {}", pick(rng, COUNTS))),
         false,
     );
     while text.contains(" G") {
@@ -144,13 +143,13 @@ fn sample(rng: &mut Rng, form: &'static str) -> Sample {
         text = text.replacen(" G", &format!(" {selector}"), 1);
     }
     // Few scenarios remove a voter, so these conditions also ask about a node that never was one.
-    let ids = if form.contains("voter N") { 4 } else { 3 };
+    let ids = if template.contains("voter N") { 4 } else { 3 };
     while text.contains(" N") && !text.contains("NONE") {
         text = text.replacen(" N", &format!(" {}", rng.below(ids) + 1), 1);
     }
     let condition = condition(&text);
     Sample {
-        form,
+        template,
         text,
         has_role,
         condition,
@@ -159,21 +158,21 @@ fn sample(rng: &mut Rng, form: &'static str) -> Sample {
 
 struct Comparison {
     rng: Rng,
-    /// For each form, some samples.
+    /// For each template, some samples.
     samples: Vec<Vec<Sample>>,
     /// Samples with `no` and `and`.
     compounds: Vec<(String, Condition)>,
-    reached: BTreeSet<(&'static str, Value)>,
-    /// The first disagreement of each form.
+    coverage: BTreeSet<(&'static str, Value)>,
+    /// The first disagreement of each template.
     mismatches: BTreeMap<&'static str, String>,
 }
 
 impl Comparison {
     fn new() -> Self {
         let mut rng = Rng::from_seed(1);
-        let forms = TWO_VALUED.iter().chain(THREE_VALUED);
-        let samples: Vec<Vec<Sample>> = forms
-            .map(|form| (0..60).map(|_| sample(&mut rng, form)).collect())
+        let templates = TWO_VALUED.iter().chain(THREE_VALUED);
+        let samples: Vec<Vec<Sample>> = templates
+            .map(|template| (0..60).map(|_| sample(&mut rng, template)).collect())
             .collect();
         let mut clause = || {
             let candidates = rng.pick(&samples).unwrap();
@@ -192,39 +191,39 @@ impl Comparison {
             rng,
             samples,
             compounds,
-            reached: BTreeSet::new(),
+            coverage: BTreeSet::new(),
             mismatches: BTreeMap::new(),
         }
     }
 
-    /// Compares one in `rarity` of the forms.
-    fn compare(&mut self, reference: &Reference<'_>, seed: u64, rarity: u64) {
-        let mut check = |form, text: &str, condition| {
-            let (run, defined) = (reference.run, reference.value(condition));
-            let found = match run.evaluate(condition) {
+    /// Compares a sample of each template with probability `1 / one_in`.
+    fn compare(&mut self, reference: &Reference<'_>, seed: u64, one_in: u64) {
+        let mut check = |template, text: &str, condition| {
+            let (run, expected) = (reference.run, reference.value(condition));
+            let actual = match run.evaluate(condition) {
                 Truth::Unknown(_) => None,
                 known => Some(known == Truth::True),
             };
-            if found != defined || run.holds(condition) != (defined == Some(true)) {
-                self.mismatches.entry(form).or_insert_with(|| {
+            if actual != expected || run.holds(condition) != (expected == Some(true)) {
+                self.mismatches.entry(template).or_insert_with(|| {
                     let (now, state) = (run.now(), run.found(condition));
                     format!(
-                        "seed {seed} at {now}: `{text}` is {found:?} and not {defined:?}: {state}"
+                        "seed {seed} at {now}: `{text}` is {actual:?} and not {expected:?}: {state}"
                     )
                 });
             }
-            defined
+            expected
         };
         for candidates in &self.samples {
-            if self.rng.chance(1, rarity) {
+            if self.rng.chance(1, one_in) {
                 let sample = self.rng.pick(candidates).unwrap();
-                let value = check(sample.form, &sample.text, &sample.condition);
+                let value = check(sample.template, &sample.text, &sample.condition);
                 if value.is_some() || !sample.has_role {
-                    self.reached.insert((sample.form, value));
+                    self.coverage.insert((sample.template, value));
                 }
             }
         }
-        if self.rng.chance(4, rarity.max(4)) {
+        if self.rng.chance(4, one_in.max(4)) {
             let (text, condition) = self.rng.pick(&self.compounds).unwrap();
             check("no, and", text, condition);
         }
@@ -256,7 +255,7 @@ impl Watcher<'_> {
         {
             *highest = reference.value(condition).max(*highest);
         }
-        // Most events are fetches of an idle cluster, and a sample of the forms is enough after those.
+        // Most events are fetches of an idle cluster, and a sample of the templates is enough after those.
         let mut digest = Digest::new();
         digest.write_u64(run.observer().journal().len() as u64);
         let nodes = run.world().machines().filter_map(world::Machine::node);
@@ -293,10 +292,10 @@ impl Watcher<'_> {
                 run.advance(run.now() + *length, self, |_| false)?;
             }
             Command::Timing(Timing::When(condition, inner)) => {
-                // The command can end the very state that `never` forbids.
+                // The deferred command can make the condition false again, and `never` must still detect it.
                 self.watch(run, condition.clone());
                 self.agent
-                    .defer(Moment::When(condition.clone()), inner, span);
+                    .defer(Trigger::When(condition.clone()), inner, span);
             }
             // The journal could not tell the responses to two equal requests apart.
             Command::Action(Action::Client(request))
@@ -310,7 +309,7 @@ impl Watcher<'_> {
                     .take_if(|_| run.world().unanswered() == open);
             }
             Command::Action(_) => self.agent.command(run, command, span)?,
-            // These would let time pass unobserved.
+            // Other commands are skipped, because they could advance time without a comparison.
             _ => {}
         }
         Ok(())
@@ -338,14 +337,14 @@ impl Agent for Watcher<'_> {
 }
 
 /// Returns the highest value of each `never`.
-fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
+fn run_seed(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
     let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
     lines.extend(
         SECURITY[seed as usize % SECURITY.len()]
             .split(';')
             .map(str::to_owned),
     );
-    let mut load = nothing_to_load;
+    let mut load = no_files;
     let Executor { mut run, agent, .. } =
         Executor::new(&parse(&header).unwrap(), &Options::default(), &mut load).unwrap();
     let mut watcher = Watcher {
@@ -376,9 +375,13 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
             .iter()
             .any(|failure| failure.span == (number..usize::MAX));
         if has_failed == (*highest == Some(false)) {
-            let what =
+            let message =
                 format!("seed {seed}: `{condition}` reached {highest:?}; failed: {has_failed}");
-            watcher.comparison.mismatches.entry("never").or_insert(what);
+            watcher
+                .comparison
+                .mismatches
+                .entry("never")
+                .or_insert(message);
         }
     }
     watcher.never.into_iter().map(|watched| watched.1).collect()
@@ -388,15 +391,15 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
 fn every_condition_has_its_documented_value() {
     let mut comparison = Comparison::new();
     let never: BTreeSet<Value> = (0..40)
-        .flat_map(|seed| play(&mut comparison, seed))
+        .flat_map(|seed| run_seed(&mut comparison, seed))
         .collect();
     let known = TWO_VALUED
         .iter()
         .chain(THREE_VALUED)
-        .flat_map(|form| [(*form, Some(false)), (*form, Some(true))]);
-    let documented = known.chain(THREE_VALUED.iter().map(|form| (*form, None)));
+        .flat_map(|template| [(*template, Some(false)), (*template, Some(true))]);
+    let documented = known.chain(THREE_VALUED.iter().map(|template| (*template, None)));
     let missed: Vec<_> = documented
-        .filter(|case| !comparison.reached.contains(case))
+        .filter(|case| !comparison.coverage.contains(case))
         .collect();
     let mismatches = comparison.mismatches;
     assert!(

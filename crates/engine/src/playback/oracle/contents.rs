@@ -1,4 +1,4 @@
-//! The definitions that read one disk or one image.
+//! Reference implementations of the conditions that read one disk or one metadata image.
 
 use image::MetadataImage;
 use listener::RaftClient as _;
@@ -9,19 +9,19 @@ use records::metadata::MetadataRecord;
 use scenario::condition::{Count, Entity, PartitionState};
 use world::Machine;
 
-pub(super) fn admits(count: Count, found: i64) -> bool {
+pub(super) fn admits(count: Count, actual: i64) -> bool {
     match count {
-        Count::Exactly(wanted) => (wanted..=wanted).contains(&found),
-        Count::AtLeast(min) => (min..).contains(&found),
-        Count::AtMost(max) => (..=max).contains(&found),
+        Count::Exactly(expected) => (expected..=expected).contains(&actual),
+        Count::AtLeast(min) => (min..).contains(&actual),
+        Count::AtMost(max) => (..=max).contains(&actual),
     }
 }
 
 pub(super) fn batches(machine: &Machine) -> Vec<Batch> {
     let files = machine.disk().files_in(machine.partition_dir());
     let segments = files.filter(|file| file.name.rsplit('.').next() == Some("log"));
-    let read = segments.flat_map(|file| read_batches(file.name, &file.content(), 0));
-    read.map_while(Result::ok).collect()
+    let results = segments.flat_map(|file| read_batches(file.name, &file.content(), 0));
+    results.map_while(Result::ok).collect()
 }
 
 /// The metadata records on the disk below an offset.
@@ -80,20 +80,20 @@ pub(super) fn partitions(image: &MetadataImage, state: PartitionState) -> i64 {
 
 pub(super) fn feature_level(node: &Node, name: &str) -> Option<i16> {
     let features = node.image().features();
-    let own = [
+    let built_in = [
         ("metadata.version", features.metadata_version()?.0),
         ("kraft.version", node.replica().kraft_version()),
     ];
-    let mut levels = own.into_iter().chain(features.levels());
+    let mut levels = built_in.into_iter().chain(features.levels());
     Some(
         levels
-            .find(|(known, _)| *known == name)
+            .find(|(feature, _)| *feature == name)
             .map_or(0, |(_, level)| level),
     )
 }
 
-/// The metadata of a node, once it has loaded them.
-pub(super) fn loaded(node: &Node) -> Option<&MetadataImage> {
+/// The image of a node; `None` until its loader has caught up.
+pub(super) fn loaded_image(node: &Node) -> Option<&MetadataImage> {
     let loader = node.loader()?;
     (!loader.is_catching_up()).then(|| loader.image())
 }
@@ -107,7 +107,7 @@ pub(super) fn is_in_isrs(image: &MetadataImage, NodeId(id): NodeId) -> bool {
         .all(|partition| partition.replicas.contains(&id) == partition.isr.contains(&id))
 }
 
-/// Scans the whole image instead of using its indexes.
+/// Whether the entity exists; `None` if that is unknown. Scans the image instead of using its indexes.
 pub(super) fn has_entity(image: &MetadataImage, entity: &Entity) -> Option<bool> {
     let partitions_of = |name: &str| {
         let named = image.topics().iter().find(|topic| topic.name() == name);
@@ -147,8 +147,8 @@ pub(super) fn has_entity(image: &MetadataImage, entity: &Entity) -> Option<bool>
                     value.as_deref().unwrap_or(entry.3),
                 )
         }),
-        Entity::Acl(wanted) => image.acls().iter().cloned().any(|acl| {
-            *wanted
+        Entity::Acl(expected) => image.acls().iter().cloned().any(|acl| {
+            *expected
                 == quorum_controller::request::Acl::new(
                     (acl.resource_type, acl.resource_name, acl.pattern_type),
                     (acl.principal, acl.host, acl.operation, acl.permission_type),

@@ -13,13 +13,13 @@ use scenario::condition::{Condition, Count, Fact, On, Quantifier, Sense};
 use world::{Down, Machine};
 
 use super::contents::{
-    admits, batches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded, log_end,
-    partitions, records,
+    admits, batches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded_image,
+    log_end, partitions, records,
 };
 use crate::observer::{ActivationRow, EventData, JournalEvent};
 use crate::run::Run;
 
-/// `None` is unknown.
+/// The value of a condition; `None` if it cannot be evaluated.
 pub(super) type Value = Option<bool>;
 
 fn and(values: impl IntoIterator<Item = Value>) -> Value {
@@ -47,8 +47,8 @@ fn is_active(node: &Node) -> bool {
     activations.any(|activation| Some(activation.epoch) == claim(node))
 }
 
-/// What a controller has committed, without an open transaction.
-fn committed(node: &Node) -> Option<&MetadataImage> {
+/// A controller's committed metadata, excluding any open transaction.
+fn committed_image(node: &Node) -> Option<&MetadataImage> {
     let offsets = node.controller()?.offsets();
     let state = offsets.timeline().state_at(offsets.last_stable_offset())?;
     Some(state.image())
@@ -94,11 +94,11 @@ impl<'a> Reference<'a> {
             move |machine: &Machine| Some(machine.node().is_some_and(test))
         };
         match fact {
-            Fact::Active(on) => self.this_or_any(on, is_active),
+            Fact::Active(on) => self.selected_or_any(on, is_active),
             Fact::Claimed(on) => {
-                self.this_or_any(on, |node| claim(node).is_some() && !is_active(node))
+                self.selected_or_any(on, |node| claim(node).is_some() && !is_active(node))
             }
-            Fact::Leader(on) => self.this_or_any(on, leads),
+            Fact::Leader(on) => self.selected_or_any(on, leads),
             Fact::Leads(id, epoch) => {
                 let leaders = || self.running().filter(|node| leads(node));
                 let leads_epoch =
@@ -106,7 +106,8 @@ impl<'a> Reference<'a> {
                 Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
             }
             Fact::Working => Some(self.running().filter(|node| is_active(node)).any(|node| {
-                committed(node).is_some_and(|image| image.features().metadata_version().is_some())
+                committed_image(node)
+                    .is_some_and(|image| image.features().metadata_version().is_some())
             })),
             Fact::MovedOn(nodes, offset) => not(self.each(nodes, |machine| {
                 let active = machine.node().filter(|node| is_active(node));
@@ -134,7 +135,7 @@ impl<'a> Reference<'a> {
             Fact::Unfenced(nodes) => self.each(nodes, |machine| self.unfenced(machine)),
             Fact::Fenced(nodes) => self.each(nodes, |machine| self.fenced(machine)),
             Fact::Partitions(state, count) => {
-                Some(admits(*count, partitions(self.loaded()?, *state)))
+                Some(admits(*count, partitions(self.loaded_image()?, *state)))
             }
             Fact::Answered => Some(self.run.world().unanswered() == 0),
             Fact::Response(code) => Some(self.response()? == code),
@@ -156,11 +157,11 @@ impl<'a> Reference<'a> {
     fn content(&self, fact: &Fact) -> Value {
         match fact {
             Fact::InIsr(nodes) => self.each(nodes, |machine| {
-                Some(self.unfenced(machine)? && is_in_isrs(self.loaded()?, machine.id()))
+                Some(self.unfenced(machine)? && is_in_isrs(self.loaded_image()?, machine.id()))
             }),
-            Fact::Exists(entity, None) => has_entity(self.loaded()?, entity),
+            Fact::Exists(entity, None) => has_entity(self.loaded_image()?, entity),
             Fact::Exists(entity, on) => {
-                self.on_running(on, |node| has_entity(loaded(node)?, entity))
+                self.on_running(on, |node| has_entity(loaded_image(node)?, entity))
             }
             Fact::LogEnd(count, on) => {
                 self.on(on, |machine| Some(admits(*count, log_end(machine))))
@@ -171,7 +172,7 @@ impl<'a> Reference<'a> {
                     (known, _) => Some(admits(*count, known?)),
                 }
             }),
-            Fact::MetadataVersion(wanted, on) => self.metadata_version(wanted.as_ref(), on),
+            Fact::MetadataVersion(expected, on) => self.metadata_version(expected.as_ref(), on),
             Fact::Feature(name, level, on) => {
                 self.on_running(on, |node| Some(feature_level(node, name)? == *level))
             }
@@ -189,9 +190,11 @@ impl<'a> Reference<'a> {
                 disk.recover();
                 Some(disk.look(&path).is_some() || disk::Disk::list(&mut disk, &path).is_ok())
             }),
-            Fact::SameLog(nodes) => self.same(nodes, |machine| Some(batches(machine))),
-            Fact::SameImage(nodes) => self.same(nodes, |machine| machine.node().map(Node::image)),
-            // `writable` is defined by a trial, in `writes.rs`.
+            Fact::SameLog(nodes) => self.all_equal(nodes, |machine| Some(batches(machine))),
+            Fact::SameImage(nodes) => {
+                self.all_equal(nodes, |machine| machine.node().map(Node::image))
+            }
+            // `writes.rs` tests `writable` with an actual write.
             other => panic!("{other} has no definition"),
         }
     }
@@ -224,8 +227,8 @@ impl<'a> Reference<'a> {
     }
 
     /// The metadata of the active controller, once it has loaded them.
-    fn loaded(&self) -> Option<&'a MetadataImage> {
-        loaded(self.active()?)
+    fn loaded_image(&self) -> Option<&'a MetadataImage> {
+        loaded_image(self.active()?)
     }
 
     fn follows(&self, node: &Node) -> bool {
@@ -307,7 +310,7 @@ impl<'a> Reference<'a> {
         and(self.running().map(test))
     }
 
-    fn this_or_any(&self, on: &On, test: fn(&Node) -> bool) -> Value {
+    fn selected_or_any(&self, on: &On, test: fn(&Node) -> bool) -> Value {
         match on {
             Some(_) => self.on(on, |machine| Some(machine.node().is_some_and(test))),
             None => Some(self.running().any(test)),
@@ -324,7 +327,7 @@ impl<'a> Reference<'a> {
             .map(test)
     }
 
-    fn same<T: PartialEq>(
+    fn all_equal<T: PartialEq>(
         &self,
         nodes: &Nodes,
         value_of: impl Fn(&'a Machine) -> Option<T>,
@@ -345,7 +348,7 @@ impl<'a> Reference<'a> {
         }
     }
 
-    fn metadata_version(&self, wanted: Option<&String>, on: &On) -> Value {
+    fn metadata_version(&self, expected: Option<&String>, on: &On) -> Value {
         self.on_running(on, |node| {
             let level = node
                 .image()
@@ -356,7 +359,7 @@ impl<'a> Reference<'a> {
                 scenario::feature_level("metadata.version", &scenario::Spanned::made(name.clone()))
                     .ok()
             };
-            Some(level.is_some() && wanted.is_none_or(|name| named(name) == level))
+            Some(level.is_some() && expected.is_none_or(|name| named(name) == level))
         })
     }
 
@@ -448,7 +451,7 @@ impl<'a> Reference<'a> {
         if let Some(node) = machine.node() {
             return Some(is_registered(node));
         }
-        let (cluster, id) = (self.loaded()?.cluster(), machine.id());
+        let (cluster, id) = (self.loaded_image()?.cluster(), machine.id());
         (cluster.controller(id).is_none() && cluster.broker(id).is_none()).then_some(false)
     }
 

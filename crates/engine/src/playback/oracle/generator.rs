@@ -44,7 +44,7 @@ const FAULTS: &[&str] = &[
     "clock N steady",
 ];
 
-const OTHERS: &[&str] = &[
+const COMMANDS: &[&str] = &[
     "start all",
     "heal;resume all;start all",
     "restart G",
@@ -115,7 +115,7 @@ const OPERATIONS: &[&str] = &[
     "truncate of *.log",
     "operation 9",
 ];
-const KINDS: &[&str] = &[
+const MESSAGE_KINDS: &[&str] = &[
     "any",
     "vote-request",
     "fetch-response",
@@ -127,8 +127,8 @@ const SMALL_SNAPSHOTS: &str = "set metadata.log.max.record.bytes.between.snapsho
 const BROKERS: &str = "brokers 3 11;set broker.session.timeout.ms 1500;set broker.heartbeat.interval.ms 300;\
     set default.replication.factor 2";
 
-pub(super) fn pick<'a>(rng: &mut Rng, words: &[&'a str]) -> &'a str {
-    rng.pick(words).unwrap()
+pub(super) fn pick<'a>(rng: &mut Rng, choices: &[&'a str]) -> &'a str {
+    rng.pick(choices).unwrap()
 }
 
 fn expand(rng: &mut Rng, entry: &str) -> String {
@@ -139,7 +139,7 @@ fn expand(rng: &mut Rng, entry: &str) -> String {
         .replace(" D", &format!(" {}", pick(rng, OPERATIONS)))
         .replace(":L", ":__cluster_metadata-0/00000000000000000000.log")
         .replace("KAFKA", "kafka")
-        .replace(" K", &format!(" {}", pick(rng, KINDS)))
+        .replace(" K", &format!(" {}", pick(rng, MESSAGE_KINDS)))
         .replace("kafka", "KAFKA")
         .replace(
             " T",
@@ -151,13 +151,13 @@ fn expand(rng: &mut Rng, entry: &str) -> String {
 
 /// The lines of one entry from each list. Consecutive numbers cover every entry.
 pub(super) fn round_robin_lines(rng: &mut Rng, number: usize) -> Vec<String> {
-    let [other, fault] = [OTHERS, FAULTS].map(|list| list[number % list.len()]);
+    let [other, fault] = [COMMANDS, FAULTS].map(|list| list[number % list.len()]);
     let lines = expand(rng, &format!("{other};run 200ms;{fault};run T"));
     lines.split(';').map(str::to_owned).collect()
 }
 
-pub(super) const ROUND_ROBIN_COUNT: usize = if OTHERS.len() > FAULTS.len() {
-    OTHERS.len()
+pub(super) const ROUND_ROBIN_COUNT: usize = if COMMANDS.len() > FAULTS.len() {
+    COMMANDS.len()
 } else {
     FAULTS.len()
 };
@@ -206,7 +206,7 @@ pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
         }),
     );
     for _ in 0..entries {
-        let list = if rng.chance(1, 2) { FAULTS } else { OTHERS };
+        let list = if rng.chance(1, 2) { FAULTS } else { COMMANDS };
         let entry = format!(
             "{}{}",
             pick(rng, list),

@@ -13,7 +13,7 @@ use super::generator::{ROUND_ROBIN_COUNT, round_robin_lines, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::playback::Options;
 use crate::playback::executor::Executor;
-use crate::playback::tests::nothing_to_load;
+use crate::playback::tests::no_files;
 use crate::run::Run;
 
 #[derive(Default)]
@@ -35,25 +35,25 @@ struct Observations {
 
 /// Fingerprints the disk and network state, which commands can change without causing an event.
 fn state(run: &Run) -> u128 {
-    let (mut all, network) = (Fingerprint::default(), run.world().network());
-    all.add(&network.is_whole());
+    let (mut hasher, network) = (Fingerprint::default(), run.world().network());
+    hasher.add(&network.is_whole());
     for machine in run.world().machines() {
         let (disk, from) = (machine.disk(), machine.id());
-        all.add(&(disk.armed(), disk.disk_state()));
+        hasher.add(&(disk.armed(), disk.disk_state()));
         for file in disk.files_in("") {
-            all.add_bytes(file.name.as_bytes());
-            all.add_bytes(&file.content());
+            hasher.add_bytes(file.name.as_bytes());
+            hasher.add_bytes(&file.content());
         }
         for to in run.world().machines().map(Machine::id) {
             let link = Direction { from, to };
-            all.add(&(network.is_impaired(link), network.resolved(link)));
+            hasher.add(&(network.is_impaired(link), network.resolved(link)));
         }
     }
-    all.value()
+    hasher.value()
 }
 
 /// Runs the lines after the header. Tracing is slow, and only [`exemption`] needs it.
-fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Observations, Problem> {
+fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observations, Problem> {
     let text = format!("{header}{}\n", lines.join("\n"));
     let index = |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
     let scenario = parse(&text).unwrap();
@@ -66,7 +66,7 @@ fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Observations,
         detail,
         ..Options::default()
     };
-    let mut load = nothing_to_load;
+    let mut load = no_files;
     let mut executor = Executor::new(&scenario, &options, &mut load).unwrap();
     let mut observed = Observations::default();
     for statement in scenario.statements() {
@@ -88,11 +88,11 @@ fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Observations,
                 JournalEvent::Started(_) | JournalEvent::Refused(_)
             );
             if let Some(id) = entry.node.filter(|_| is_traced && (is_start || is_format)) {
-                let of_process = run.world().machine(id).unwrap().rules().release;
+                let process_release = run.world().machine(id).unwrap().rules().release;
                 let release = if is_format {
                     setting.tool_release(None)
                 } else {
-                    of_process
+                    process_release
                 };
                 observed.settings_read.push(format!(
                     "{:?}",
@@ -142,19 +142,19 @@ fn changes_state(command: &Command) -> bool {
 fn exemption(
     command: &Command,
     at: usize,
-    with: &Observations,
-    without: &Observations,
+    original: &Observations,
+    reduced: &Observations,
 ) -> Option<&'static str> {
     use NetworkAction::{Cut, CutOneWay, Isolate, Single, Split};
     let is_lost = |kind: MessageKind| {
-        without.journal[without.journal_starts[at]..]
+        reduced.journal[reduced.journal_starts[at]..]
             .iter()
             .any(|entry| {
                 matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. })
     if kind == MessageKind::Any || lost == kind.name())
             })
     };
-    let shadowed = Some("another fault loses the messages that meet it");
+    let shadowed = Some("another fault loses the messages that it matches");
     match command.deferred().unwrap_or(command) {
         Command::Action(Action::Network(Single { kind, .. })) if is_lost(*kind) => shadowed,
         Command::Action(Action::Network(Cut(..) | CutOneWay(_) | Isolate(_) | Split(_)))
@@ -171,13 +171,13 @@ fn exemption(
             | Declaration::With(_)
             | Declaration::Without(_)
             | Declaration::Release(_),
-        ) if with.settings_read != without.settings_read => {
-            Some("a process has read it, and does not mind")
+        ) if original.settings_read != reduced.settings_read => {
+            Some("a process has read it, with no visible effect")
         }
-        _ if with.journal != without.journal || with.faults != without.faults => {
-            Some("a message or an operation has met it, and the cluster does not mind")
+        _ if original.journal != reduced.journal || original.faults != reduced.faults => {
+            Some("it affects a message or a disk operation, but not the cluster")
         }
-        _ if !with.reported.is_subset(&without.reported) => {
+        _ if !original.reported.is_subset(&reduced.reported) => {
             Some("a command that was redundant takes its place")
         }
         _ => None,
@@ -192,15 +192,15 @@ fn a_command_that_changes_nothing_is_reported() {
         let (header, mut lines) = scenario(&mut rng, 3);
         lines.extend(round_robin_lines(&mut rng, seed));
         // This line does nothing, and keeps the positions of the others.
-        let removed = || "expect epoch at-least 0".to_owned();
-        let with = loop {
-            match play(&header, &lines, false) {
+        let no_op_line = || "expect epoch at-least 0".to_owned();
+        let original = loop {
+            match run_lines(&header, &lines, false) {
                 Ok(observed) => break observed,
                 Err(problem) => {
                     let text = lines.join("\n");
                     lines[text[..problem.span.start - header.len()]
                         .matches('\n')
-                        .count()] = removed();
+                        .count()] = no_op_line();
                 }
             }
         };
@@ -210,24 +210,24 @@ fn a_command_that_changes_nothing_is_reported() {
             .position(|line| line.starts_with("run "))
             .unwrap_or(1);
         for (at, line) in lines.iter().enumerate().skip(first) {
-            if line.starts_with("run ") || *line == removed() {
+            if line.starts_with("run ") || *line == no_op_line() {
                 continue;
             }
             let (command, mut others) = (parse_command(line).unwrap(), lines.clone());
-            others[at] = removed();
+            others[at] = no_op_line();
             // A later command can undo a change of the state, so all states count and not only the last.
-            let is_same = |without: &Observations| {
+            let is_same = |reduced: &Observations| {
                 let inner = command.deferred().unwrap_or(&command);
-                without.hash == with.hash
-                    && (!changes_state(inner) || without.states == with.states)
+                reduced.hash == original.hash
+                    && (!changes_state(inner) || reduced.states == original.states)
             };
-            let verdict = match play(&header, &others, false).ok().filter(is_same) {
+            let verdict = match run_lines(&header, &others, false).ok().filter(is_same) {
                 None => Some("changed"),
-                Some(_) if with.reported.contains(&at) => Some("reported"),
+                Some(_) if original.reported.contains(&at) => Some("reported"),
                 Some(_) => {
-                    let [with, without] =
-                        [&lines, &others].map(|lines| play(&header, lines, true).unwrap());
-                    exemption(&command, at, &with, &without)
+                    let [original, reduced] =
+                        [&lines, &others].map(|lines| run_lines(&header, lines, true).unwrap());
+                    exemption(&command, at, &original, &reduced)
                 }
             };
             match verdict {

@@ -9,7 +9,7 @@ use world::{AdminRequest, AdminResponse};
 
 use super::generator::scenario;
 use crate::playback::executor::Executor;
-use crate::playback::tests::nothing_to_load;
+use crate::playback::tests::no_files;
 use crate::playback::{Options, attempt};
 use crate::run::Run;
 
@@ -67,8 +67,7 @@ fn each_obstacle_prevents_a_commit() {
     ];
     for fault in harmless.iter().chain(&obstacles) {
         let scenario = parse(&format!("{start};{fault}").replace(';', "\n")).unwrap();
-        let (run, is_complete) =
-            attempt(&scenario, &Options::default(), &mut nothing_to_load).unwrap();
+        let (run, is_complete) = attempt(&scenario, &Options::default(), &mut no_files).unwrap();
         assert!(is_complete && run.holds(&Fact::Working.into()), "{fault}");
         let results = [
             run.holds(&Fact::Writable.into()),
@@ -80,16 +79,13 @@ fn each_obstacle_prevents_a_commit() {
 
 #[test]
 fn writable_predicts_a_commit_in_generated_runs() {
-    let (writable, mut wrong, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
+    let (writable, mut mismatches, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
     // With seeds 73 and 212, a leader resigns just after it resumes.
     for seed in (0..40).chain([73, 212]) {
         let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
         // `writable` ignores timers, and a clock jump expires them all at once.
         lines.retain(|line| !line.contains("forward"));
-        let (scenario, mut load) = (
-            parse(&(header + &lines.join("\n"))).unwrap(),
-            nothing_to_load,
-        );
+        let (scenario, mut load) = (parse(&(header + &lines.join("\n"))).unwrap(), no_files);
         let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
         for statement in scenario.statements() {
             // An impossible command is left out.
@@ -106,7 +102,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
                 run.clone().run_until(time, |later| later.holds(&writable))
             });
             if !agrees {
-                wrong.push(format!(
+                mismatches.push(format!(
                     "seed {seed}, after `{}`: {time:?}, {}\n{scenario}",
                     statement.command,
                     run.found(&writable)
@@ -115,8 +111,8 @@ fn writable_predicts_a_commit_in_generated_runs() {
         }
     }
     assert!(
-        wrong.is_empty() && counts.iter().all(|count| *count > 20),
+        mismatches.is_empty() && counts.iter().all(|count| *count > 20),
         "{counts:?} {}",
-        wrong.join("\n")
+        mismatches.join("\n")
     );
 }

@@ -20,14 +20,14 @@ const IGNORED_SUFFIXES: [&str; 7] = [
 
 /// The differences between the logs and the files of two nodes.
 pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
-    let (first, other) = (batches(a), batches(b));
+    let (first, second) = (batches(a), batches(b));
     let common = first
         .iter()
-        .zip(&other)
-        .take_while(|(first, other)| first.bytes() == other.bytes());
+        .zip(&second)
+        .take_while(|(first, second)| first.bytes() == second.bytes());
     let common = common.count();
     let mut lines = vec![match common {
-        _ if common == first.len() && common == other.len() => "the same log".to_owned(),
+        _ if common == first.len() && common == second.len() => "the same log".to_owned(),
         0 => "nothing of the logs is the same".to_owned(),
         _ => format!(
             "the same log up to offset {}",
@@ -35,25 +35,23 @@ pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
         ),
     }];
     lines.extend(unique_records(a, &first[common..]));
-    lines.extend(unique_records(b, &other[common..]));
+    lines.extend(unique_records(b, &second[common..]));
     lines.extend(files(a, b));
     lines
 }
 
 fn unique_records(machine: &Machine, batches: &[Batch]) -> Vec<String> {
     let id = machine.id();
-    let describe_batch = |batch: &Batch| {
+    let mut lines = Vec::new();
+    for batch in batches {
         let epoch = batch.leader_epoch();
-        let lines = describe::batch_lines(batch);
-        let description = move |line: describe::RecordLine| {
-            format!(
-                "only node {id}: offset {}, epoch {epoch}: {}",
-                line.offset, line.text
-            )
-        };
-        lines.into_iter().map(description).collect::<Vec<_>>()
-    };
-    batches.iter().flat_map(describe_batch).collect()
+        for describe::RecordLine { offset, text } in describe::batch_lines(batch) {
+            lines.push(format!(
+                "only node {id}: offset {offset}, epoch {epoch}: {text}"
+            ));
+        }
+    }
+    lines
 }
 
 fn files(a: &Machine, b: &Machine) -> Vec<String> {
@@ -80,9 +78,9 @@ fn files(a: &Machine, b: &Machine) -> Vec<String> {
         match (description(a), description(b)) {
             (Some(_), None) => lines.push(format!("{name}: only node {id_a} has it")),
             (None, Some(_)) => lines.push(format!("{name}: only node {id_b} has it")),
-            (Some(first), Some(other)) if first != other => {
+            (Some(first), Some(second)) if first != second => {
                 lines.push(format!("{name} of node {id_a}: {first}"));
-                lines.push(format!("{name} of node {id_b}: {other}"));
+                lines.push(format!("{name} of node {id_b}: {second}"));
             }
             _ => {}
         }

@@ -1,3 +1,4 @@
+use invariants::one_line::joined;
 use node::NodeView;
 
 use crate::describe;
@@ -49,10 +50,7 @@ pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
         table.row(["SCRAM user".to_owned(), user.name.clone()]);
     }
     if configs.next().is_some() || users.next().is_some() {
-        table.row([
-            "…".to_owned(),
-            "more configs or users are left out".to_owned(),
-        ]);
+        table.row(["…", "more configs or users are left out"]);
     }
     table.lines()
 }
@@ -76,10 +74,9 @@ pub(crate) fn registrations(node: NodeView<'_>) -> Vec<String> {
 }
 
 fn list(ids: &[i32]) -> String {
-    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     if ids.is_empty() {
         "none".to_owned()
     } else {
-        ids.join(", ")
+        joined(ids)
     }
 }

@@ -46,12 +46,12 @@ pub(crate) fn log(machine: &Machine, from: i64) -> Vec<String> {
         (false, true) => vec![format!("it ends before offset {from}")],
         (false, false) => table.lines(),
     };
-    lines.extend(committed(machine, &all));
+    lines.extend(commit_status(machine, &all));
     lines
 }
 
 /// The high watermark that a running node knows.
-fn committed(machine: &Machine, batches: &[Batch]) -> Option<String> {
+fn commit_status(machine: &Machine, batches: &[Batch]) -> Option<String> {
     let high_watermark = machine.process()?.high_watermark();
     let Some(committed) = high_watermark else {
         return Some("high watermark unknown".to_owned());

@@ -5,17 +5,17 @@ use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Explanation, Truth, has_loaded, number};
+use super::{Explanation, Truth, check_count, has_loaded};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
     /// Why a broker does not serve clients; `None` if it does.
     pub fn why_fenced(&self, broker: &node::Broker) -> Option<String> {
-        let known = self
+        let record = self
             .active_process()
             .and_then(|node| node.image().cluster().broker(broker.id()));
-        let is_unfenced = known
-            .is_some_and(|known| !known.fenced && known.incarnation_id == broker.incarnation());
+        let is_unfenced = record
+            .is_some_and(|record| !record.fenced && record.incarnation_id == broker.incarnation());
         Some(match broker.refusal() {
             _ if is_unfenced && broker.state() == BrokerState::Running => return None,
             Some(refusal) => format!("the controller refuses it: {refusal}"),
@@ -30,32 +30,28 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Explanation<'_>) -> Truth {
+    pub(super) fn is_unfenced(&self, machine: &Machine, report: &mut Explanation<'_>) -> Truth {
         let Some(broker) = machine.process().and_then(NodeView::broker) else {
-            found.describe(|| "no broker runs there".to_owned());
+            report.set("no broker runs there");
             return Truth::False;
         };
         let Some(why) = self.why_fenced(broker) else {
             return Truth::True;
         };
-        found.describe(|| why);
+        report.describe(|| why);
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Explanation<'_>) -> Truth {
-        let known = self
+    pub(super) fn is_fenced(&self, machine: &Machine, report: &mut Explanation<'_>) -> Truth {
+        let record = self
             .active_process()
             .and_then(|node| node.image().cluster().broker(machine.id()));
-        found.describe(|| {
-            known
-                .map_or(
-                    "no active controller has its registration",
-                    |_| "it is unfenced",
-                )
-                .to_owned()
+        report.set(match record {
+            Some(_) => "it is unfenced",
+            None => "no active controller has its registration",
         });
         self.active().map_or(NO_ACTIVE, |_| {
-            known.is_some_and(|known| known.fenced).into()
+            record.is_some_and(|record| record.fenced).into()
         })
     }
 
@@ -63,7 +59,7 @@ impl Run {
         &self,
         state: PartitionState,
         count: Count,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
         let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
             has_loaded(node).then_some(node).ok_or(Truth::Unknown(
@@ -71,6 +67,6 @@ impl Run {
             ))
         });
         let actual = loaded.map(|node| PartitionStates::of_process(self, node).count(state));
-        number(state.name(), count, actual, found)
+        check_count(state.name(), count, actual, report)
     }
 }

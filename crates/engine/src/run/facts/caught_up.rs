@@ -1,4 +1,4 @@
-//! `caught-up`: every part of a process has reached the state of the quorum.
+//! Evaluates `caught-up`: a node's replica, loader, controller and registration are all up to date.
 
 use determinism::Time;
 use node::{NodeView, RegistrationState, Thread};
@@ -7,29 +7,26 @@ use records::feature::Capability;
 use records::metadata::MetadataRecord;
 use world::Machine;
 
-use super::{Explanation, runs};
+use super::{Explanation, is_running};
 use crate::run::{Phrase, Run};
 
 impl Run {
-    pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Explanation<'_>) -> bool {
-        let is_up = runs(machine, found);
+    pub(super) fn is_caught_up(&self, machine: &Machine, report: &mut Explanation<'_>) -> bool {
+        let is_up = is_running(machine, report);
         let Some(node) = machine.process().filter(|_| is_up) else {
             return false;
         };
         let Some(leader) = self.leading_process() else {
-            found.state(Phrase::NoLeader);
+            report.phrase(Phrase::NoLeader);
             return false;
         };
         let lag = self.lag_of(node, leader);
-        lag.inspect(|lag| found.describe(|| (*lag).to_owned()))
+        lag.inspect(|lag| report.describe(|| (*lag).to_owned()))
             .is_none()
     }
 
     fn was_unregistered(&self, id: NodeId) -> bool {
-        let committed = self.observer().invariants().logs().committed();
-        let mut records = committed
-            .iter()
-            .flat_map(invariants::CommittedBatch::metadata);
+        let mut records = self.committed_records();
         records.any(|entry| {
             matches!(&entry.record, MetadataRecord::UnregisterController(removal)
             if removal.controller_id == id.0)
@@ -39,13 +36,13 @@ impl Run {
     /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. SNAP-3 reports that, and the images
     /// never converge.
     fn has_wrong_delta(&self, node: NodeView<'_>) -> bool {
-        let (rules, own, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
+        let (rules, local, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
         let differs = !rules.deletion_clears_new_configs.is_present()
-            && own.configs() != loaded.configs()
-            || !rules.deletion_keeps_other_users.is_present() && own.scram() != loaded.scram();
+            && local.configs() != loaded.configs()
+            || !rules.deletion_keeps_other_users.is_present() && local.scram() != loaded.scram();
         differs
             && self
-                .observer()
+                .observer
                 .invariants()
                 .violations()
                 .iter()
@@ -53,8 +50,8 @@ impl Run {
     }
 
     /// Why a node has not caught up with the leader; `None` if it has.
-    fn lag_of(&self, node: NodeView<'_>, leading: NodeView<'_>) -> Option<&'static str> {
-        let current = leading.leader_and_epoch();
+    fn lag_of(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
+        let current = leader.leader_and_epoch();
         let Some(committed) = node
             .high_watermark()
             .filter(|_| node.leader_and_epoch() == current)
@@ -104,8 +101,8 @@ fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
     else {
         return Some("it is not registered");
     };
-    let mut own = node.config().endpoints().iter();
-    let endpoints_match = own.all(|(_, at)| {
+    let mut local = node.config().endpoints().iter();
+    let endpoints_match = local.all(|(_, at)| {
         registration
             .end_points
             .iter()

@@ -17,41 +17,43 @@ use crate::run::Run;
 /// Checks the image of a node. The result is unknown while the image is incomplete.
 fn in_image(
     node: Option<NodeView<'_>>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
     check: impl FnOnce(&MetadataImage, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
-    found.describe(|| "there are no metadata to look at".to_owned());
+    report.set("there are no metadata to look at");
     match node.map(NodeView::loader) {
         None => NO_ACTIVE,
         Some(Some(loader)) if !loader.is_catching_up && loader.is_complete => {
-            check(loader.image, found)
+            check(loader.image, report)
         }
         Some(_) => Truth::Unknown("the node has not loaded all of the metadata"),
     }
 }
 
 impl Run {
-    pub(super) fn exists(&self, entity: &Entity, on: &On, found: &mut Explanation<'_>) -> Truth {
+    pub(super) fn exists(&self, entity: &Entity, on: &On, report: &mut Explanation<'_>) -> Truth {
         let check =
-            |image: &MetadataImage, found: &mut Explanation<'_>| contains(image, entity, found);
+            |image: &MetadataImage, report: &mut Explanation<'_>| contains(image, entity, report);
         match on {
-            Some(_) => self.on_each(on, found, |node, found| in_image(Some(node), found, check)),
-            None => in_image(self.active_process(), found, check),
+            Some(_) => self.on_each(on, report, |node, report| {
+                in_image(Some(node), report, check)
+            }),
+            None => in_image(self.active_process(), report, check),
         }
     }
 
-    /// No broker can join the ISR of a partition without a leader, so such partitions do not count.
-    pub(super) fn is_in_isr(&self, id: NodeId, found: &mut Explanation<'_>) -> Truth {
+    /// Whether a broker is in the ISR of all its partitions. Leaderless partitions are ignored, because their ISR cannot grow.
+    pub(super) fn is_in_isr(&self, id: NodeId, report: &mut Explanation<'_>) -> Truth {
         let lacks_broker = |partition: &&PartitionRecord| {
             partition.leader >= 0
                 && partition.replicas.contains(&id.0)
                 && !partition.isr.contains(&id.0)
         };
-        in_image(self.active_process(), found, |image, found| {
+        in_image(self.active_process(), report, |image, report| {
             let mut topics = image.topics().iter();
             let lacking = topics
                 .find_map(|topic| Some((topic.name(), topic.partitions().find(lacks_broker)?)));
-            found.describe(|| match lacking {
+            report.describe(|| match lacking {
                 Some((topic, partition)) => {
                     format!("it is not in the ISR of {topic}-{}", partition.partition_id)
                 }
@@ -62,12 +64,12 @@ impl Run {
     }
 }
 
-fn contains(image: &MetadataImage, entity: &Entity, found: &mut Explanation<'_>) -> Truth {
-    found.describe(|| "it does not exist".to_owned());
+fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>) -> Truth {
+    report.set("it does not exist");
     Truth::from(match entity {
         Entity::Topic { name, partitions } => image.topics().named(name).is_some_and(|topic| {
             let actual = || topic.partitions().count() as i64;
-            found.describe(|| format!("it exists; partitions: {}", actual()));
+            report.describe(|| format!("it exists; partitions: {}", actual()));
             partitions.is_none_or(|count| count.admits(actual()))
         }),
         Entity::Partition {
@@ -81,7 +83,7 @@ fn contains(image: &MetadataImage, entity: &Entity, found: &mut Explanation<'_>)
                 .named(topic)
                 .and_then(|topic| topic.partition(*index))
             {
-                Some(partition) => has_state(partition, *leader, isr.as_deref(), found),
+                Some(partition) => has_state(partition, *leader, isr.as_deref(), report),
                 None if leader.is_none() && isr.is_none() => false,
                 // Otherwise a `never` with a misspelt topic would pass.
                 None => return Truth::Unknown("there is no such partition"),
@@ -96,23 +98,21 @@ fn contains(image: &MetadataImage, entity: &Entity, found: &mut Explanation<'_>)
                 .configs()
                 .get(resource.kind as i8, &resource.name, key);
             actual.is_some_and(|actual| {
-                found.describe(|| describe_config(key, actual));
-                value.as_ref().is_none_or(|wanted| wanted == actual)
+                report.describe(|| describe_config(key, actual));
+                value.as_ref().is_none_or(|expected| expected == actual)
             })
         }
-        Entity::Acl(wanted) => {
+        Entity::Acl(expected) => {
             let equal = image.acls().iter().find(|acl| {
-                acl.resource_type == wanted.resource_type
-                    && acl.resource_name == wanted.resource_name
-                    && acl.pattern_type == wanted.pattern_type
-                    && acl.principal == wanted.principal
-                    && acl.host == wanted.host
-                    && acl.operation == wanted.operation
-                    && acl.permission_type == wanted.permission_type
+                acl.resource_type == expected.resource_type
+                    && acl.resource_name == expected.resource_name
+                    && acl.pattern_type == expected.pattern_type
+                    && acl.principal == expected.principal
+                    && acl.host == expected.host
+                    && acl.operation == expected.operation
+                    && acl.permission_type == expected.permission_type
             });
-            equal
-                .inspect(|_| found.describe(|| "it exists".to_owned()))
-                .is_some()
+            equal.inspect(|_| report.set("it exists")).is_some()
         }
         Entity::ScramUser {
             name,
@@ -124,7 +124,7 @@ fn contains(image: &MetadataImage, entity: &Entity, found: &mut Explanation<'_>)
                     && mechanism.is_none_or(|code| code == credential.mechanism)
             });
             credentials.any(|credential| {
-                found.describe(|| format!("it exists, with {} iterations", credential.iterations));
+                report.describe(|| format!("it exists, with {} iterations", credential.iterations));
                 iterations.is_none_or(|count| count == credential.iterations)
             })
         }
@@ -136,9 +136,9 @@ fn has_state(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
 ) -> bool {
-    found.describe(|| match partition.leader {
+    report.describe(|| match partition.leader {
         ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),
         id => format!(
             "it has the leader {id}, and the ISR [{}]",

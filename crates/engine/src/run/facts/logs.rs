@@ -10,11 +10,15 @@ use scenario::condition::{Count, On};
 use world::Machine;
 
 use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Explanation, Truth, all, all_nodes, number};
+use super::{Explanation, Truth, all, all_nodes, check_count};
 use crate::observer::log_reader;
 use crate::run::Run;
 
 const NO_LEADER: Truth = Truth::Unknown("there is no leader");
+
+fn selector_or_leader(on: &On) -> NodeSelector {
+    on.as_ref().map_or(NodeSelector::Leader, |on| on.value)
+}
 
 fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
     let node = machine.process().ok_or(IS_DOWN)?;
@@ -51,25 +55,25 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
 
 impl Run {
     /// Checks a number on each of the given nodes, or on the leader by default.
-    fn number_on(
+    fn check_count_on(
         &self,
-        (what, count): (&str, Count),
+        (label, count): (&str, Count),
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
-        match self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value)) {
-            Some(machines) => all(machines, found, |machine, found| {
-                number(what, count, value_of(machine), found)
+        match self.machines_of(selector_or_leader(on)) {
+            Some(machines) => all(machines, report, |machine, report| {
+                check_count(label, count, value_of(machine), report)
             }),
-            None if on.is_none() => number(what, count, Err(NO_LEADER), found),
-            None => number(what, count, Err(NO_SUCH_NODE), found),
+            None if on.is_none() => check_count(label, count, Err(NO_LEADER), report),
+            None => check_count(label, count, Err(NO_SUCH_NODE), report),
         }
     }
 
-    /// The log of a node that is down is still on its disk.
-    pub(super) fn log_end(&self, count: Count, on: &On, found: &mut Explanation<'_>) -> Truth {
-        self.number_on(("log end", count), on, found, |machine| {
+    /// Checks the log end offset, which is read from disk if the node is down.
+    pub(super) fn log_end(&self, count: Count, on: &On, report: &mut Explanation<'_>) -> Truth {
+        self.check_count_on(("log end", count), on, report, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
                 node::NodeView::log_end_offset,
@@ -77,13 +81,13 @@ impl Run {
         })
     }
 
-    pub(super) fn committed(&self, count: Count, on: &On, found: &mut Explanation<'_>) -> Truth {
+    pub(super) fn committed(&self, count: Count, on: &On, report: &mut Explanation<'_>) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_below = on.is_some() && matches!(count, Count::AtLeast(1..));
-        self.number_on(
+        self.check_count_on(
             ("high watermark", count),
             on,
-            found,
+            report,
             |machine| match high_watermark(machine) {
                 Err(NO_HIGH_WATERMARK) if is_below => Err(Truth::False),
                 other => other,
@@ -96,9 +100,9 @@ impl Run {
         name: &str,
         count: Count,
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
-        self.number_on((name, count), on, found, |machine| {
+        self.check_count_on((name, count), on, report, |machine| {
             if machine.down().is_none() {
                 return Ok(count_records(machine, name, high_watermark(machine)?));
             }
@@ -120,30 +124,27 @@ impl Run {
             first.unwrap_or_else(|| log_reader::end_offset(machine)) > 0
                 && count_records(machine, name, high_watermark(machine).unwrap_or(0)) < threshold
         };
-        let mut machines =
-            self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))?;
+        let mut machines = self.machines_of(selector_or_leader(on))?;
         machines.find(is_inconclusive).map(Machine::id)
     }
 
     /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
-    pub(super) fn open_transaction(&self, on: &On, found: &mut Explanation<'_>) -> Truth {
-        let Some(machines) =
-            self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))
-        else {
-            found.describe(|| "there is no such node".to_owned());
+    pub(super) fn open_transaction(&self, on: &On, report: &mut Explanation<'_>) -> Truth {
+        let Some(machines) = self.machines_of(selector_or_leader(on)) else {
+            report.set("there is no such node");
             return NO_SUCH_NODE;
         };
-        all_nodes(machines, found, |machine, found| {
+        all_nodes(machines, report, |machine, report| {
             let last = log_reader::log(machine)
                 .without_no_ops()
                 .rev()
                 .find_map(begins_transaction);
-            let place = if last == Some(true) {
+            let position = if last == Some(true) {
                 "inside"
             } else {
                 "outside"
             };
-            found.describe(|| format!("the log ends {place} a transaction"));
+            report.describe(|| format!("the log ends {position} a transaction"));
             (last == Some(true)).into()
         })
     }
@@ -151,42 +152,35 @@ impl Run {
     pub(super) fn fetched_snapshot(
         &self,
         nodes: Option<&Nodes>,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
-            return self.check_each(nodes, found, |machine, found| {
-                found.describe(|| "no process has fetched a snapshot there".to_owned());
+            return self.check_each(nodes, report, |machine, report| {
+                report.set("no process has fetched a snapshot there");
                 machine
                     .process()
                     .map_or(IS_DOWN, |node| has_fetched(node).into())
             });
         }
         let any = self.processes().map(has_fetched).max();
-        found.describe(|| {
-            format!(
-                "{} process has fetched a snapshot",
-                if any == Some(true) { "a" } else { "no" }
-            )
-        });
+        let article = if any == Some(true) { "a" } else { "no" };
+        report.describe(|| format!("{article} process has fetched a snapshot"));
         any.map_or(NONE_RUNNING, Truth::from)
     }
 
-    pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Explanation<'_>) -> Truth {
+    pub(super) fn file(&self, file: &Spanned<FileRef>, report: &mut Explanation<'_>) -> Truth {
         let Some(machines) = self.machines_of(file.value.node) else {
-            found.describe(|| "there is no such node".to_owned());
+            report.set("there is no such node");
             return NO_SUCH_NODE;
         };
-        all(machines, found, |machine, found| {
+        all(machines, report, |machine, report| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
             let exists = machine.disk().has_entry(&path);
-            found.describe(|| {
-                if exists {
-                    "it is there"
-                } else {
-                    "it is not there"
-                }
-                .to_owned()
+            report.set(if exists {
+                "it is there"
+            } else {
+                "it is not there"
             });
             exists.into()
         })

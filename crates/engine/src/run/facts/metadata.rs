@@ -6,7 +6,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::condition::{Count, On};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Explanation, Truth, all_nodes, number};
+use super::{Explanation, Truth, all_nodes, check_count};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
@@ -16,40 +16,42 @@ impl Run {
     pub(super) fn on_each(
         &self,
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
         check: impl Fn(NodeView<'_>, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
-        let machines = self.world().machines().filter(|machine| match on {
+        let machines = self.machines().filter(|machine| match on {
             Some(on) => self.means(on.value, machine.id()),
             None => machine.process().is_some(),
         });
         let mut machines = machines.peekable();
         if machines.peek().is_none() {
-            found.describe(|| "no such node runs".to_owned());
+            report.set("no such node runs");
             return if on.is_some() {
                 NO_SUCH_NODE
             } else {
                 NONE_RUNNING
             };
         }
-        all_nodes(machines, found, |machine, found| {
-            found.describe(|| "it is down".to_owned());
-            machine.process().map_or(IS_DOWN, |node| check(node, found))
+        all_nodes(machines, report, |machine, report| {
+            report.set("it is down");
+            machine
+                .process()
+                .map_or(IS_DOWN, |node| check(node, report))
         })
     }
 
     pub(super) fn metadata_version(
         &self,
-        wanted: Option<&str>,
+        expected: Option<&str>,
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, found, |node, found| {
+        self.on_each(on, report, |node, report| {
             let name = node.image().features().metadata_version().map(version_name);
             let holds = name
                 .as_deref()
-                .is_some_and(|name| wanted.is_none_or(|wanted| wanted == name));
-            found.describe(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
+                .is_some_and(|name| expected.is_none_or(|expected| expected == name));
+            report.describe(|| name.unwrap_or_else(|| "no metadata.version".to_owned()));
             holds.into()
         })
     }
@@ -59,17 +61,17 @@ impl Run {
         name: &str,
         level: i16,
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
-        self.on_each(on, found, |node, found| {
+        self.on_each(on, report, |node, report| {
             let features = node.image().features();
-            // These two are not stored as ordinary features in the image.
+            // The image does not store kraft.version and metadata.version as ordinary features.
             let actual = match name {
                 KRAFT_VERSION => node.kraft_version(),
                 METADATA_VERSION => features.metadata_version().map_or(0, |version| version.0),
                 _ => features.level(name),
             };
-            found.describe(|| format!("{name} {actual}"));
+            report.describe(|| format!("{name} {actual}"));
             match features.metadata_version() {
                 Some(_) => (actual == level).into(),
                 None => {
@@ -81,29 +83,34 @@ impl Run {
 
     /// The last activation on the given nodes, or on any node.
     fn last_activation(&self, on: &On) -> Result<&ActivationRow, Truth> {
-        let mut rows = self.observer().activations().iter();
+        let mut rows = self.observer.activations().iter();
         let last = rows.rfind(|row| on.as_ref().is_none_or(|on| self.means(on.value, row.node)));
         last.ok_or(Truth::Unknown("there was no activation"))
     }
 
-    pub(super) fn source(&self, wanted: SourceKind, on: &On, found: &mut Explanation<'_>) -> Truth {
+    pub(super) fn source(
+        &self,
+        expected: SourceKind,
+        on: &On,
+        report: &mut Explanation<'_>,
+    ) -> Truth {
         let last = self.last_activation(on);
-        found.describe(|| match last {
+        report.describe(|| match last {
             Ok(row) => format!("the source is {}", row.source),
             Err(_) => "there was no activation".to_owned(),
         });
-        last.map_or_else(|unknown| unknown, |row| (row.source == wanted).into())
+        last.map_or_else(|unknown| unknown, |row| (row.source == expected).into())
     }
 
     pub(super) fn bootstrap_records(
         &self,
         count: Count,
         on: &On,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
     ) -> Truth {
         let last = self
             .last_activation(on)
             .map(|row| row.bootstrap_records as i64);
-        number("bootstrap records", count, last, found)
+        check_count("bootstrap records", count, last, report)
     }
 }

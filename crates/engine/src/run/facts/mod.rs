@@ -1,4 +1,4 @@
-//! Checks conditions, and describes the actual state.
+//! Evaluates scenario conditions. A condition is a conjunction of facts, which are predicates on the cluster's state.
 
 mod brokers;
 mod caught_up;
@@ -29,10 +29,14 @@ enum Explanation<'t> {
 }
 
 impl Explanation<'_> {
-    fn describe(&mut self, found: impl FnOnce() -> String) {
+    fn describe(&mut self, describe: impl FnOnce() -> String) {
         if let Explanation::Collect(text, _) = self {
-            **text = found();
+            **text = describe();
         }
+    }
+
+    fn set(&mut self, text: &str) {
+        self.describe(|| text.to_owned());
     }
 
     fn wording(&self) -> Wording {
@@ -42,7 +46,7 @@ impl Explanation<'_> {
         }
     }
 
-    fn state(&mut self, phrase: Phrase<'_>) {
+    fn phrase(&mut self, phrase: Phrase<'_>) {
         let wording = self.wording();
         self.describe(|| phrase.text(wording));
     }
@@ -64,18 +68,19 @@ impl Run {
 
     /// The value of a condition now. `no` keeps an unknown value, and `and` is false if any clause is.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        let check = |clause, found: &mut Explanation<'_>| self.clause(clause, found);
+        let check = |clause, report: &mut Explanation<'_>| self.clause(clause, report);
         all(&condition.clauses, &mut Explanation::Discard, check)
     }
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
+    #[deprecated = "RENAME explain"]
     pub fn found(&self, condition: &Condition) -> String {
-        self.found_in(condition, Wording::Standard)
+        self.explain_with(condition, Wording::Standard)
     }
 
-    pub(super) fn found_in(&self, condition: &Condition, wording: Wording) -> String {
+    pub(super) fn explain_with(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
-        let check = |clause, found: &mut Explanation<'_>| self.clause(clause, found);
+        let check = |clause, report: &mut Explanation<'_>| self.clause(clause, report);
         all(
             &condition.clauses,
             &mut Explanation::Collect(&mut text, wording),
@@ -84,97 +89,97 @@ impl Run {
         text
     }
 
-    fn clause(&self, clause: &Clause, found: &mut Explanation<'_>) -> Truth {
+    fn clause(&self, clause: &Clause, report: &mut Explanation<'_>) -> Truth {
         match clause.sense {
-            Sense::Holds => self.fact(&clause.fact, found),
-            Sense::HoldsNot => !self.fact(&clause.fact, found),
+            Sense::Holds => self.fact(&clause.fact, report),
+            Sense::HoldsNot => !self.fact(&clause.fact, report),
         }
     }
 
-    fn fact(&self, fact: &Fact, found: &mut Explanation<'_>) -> Truth {
+    fn fact(&self, fact: &Fact, report: &mut Explanation<'_>) -> Truth {
         match fact {
-            Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", found),
+            Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", report),
             Fact::Claimed(node) => {
                 let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.check_role(node.as_ref(), claimed, "claiming", found)
+                self.check_role(node.as_ref(), claimed, "claiming", report)
             }
             Fact::Leader(node) => {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
-                self.check_role(node.as_ref(), leads, "leading", found)
+                self.check_role(node.as_ref(), leads, "leading", report)
             }
-            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, found),
-            Fact::Quantified(_, fact) => self.fact(fact, found),
-            Fact::Writable => self.is_writable(found).into(),
-            Fact::LeaderUnchanged => self.is_leader_unchanged(found),
-            Fact::Exists(entity, on) => self.exists(entity, on, found),
-            Fact::InIsr(nodes) => self.check_each(nodes, found, |machine, found| {
-                match self.is_unfenced(machine, found) {
-                    Truth::True => self.is_in_isr(machine.id(), found),
+            Fact::Quantified(Quantifier::Any, fact) => self.any(fact, report),
+            Fact::Quantified(_, fact) => self.fact(fact, report),
+            Fact::Writable => self.is_writable(report).into(),
+            Fact::LeaderUnchanged => self.is_leader_unchanged(report),
+            Fact::Exists(entity, on) => self.exists(entity, on, report),
+            Fact::InIsr(nodes) => self.check_each(nodes, report, |machine, report| {
+                match self.is_unfenced(machine, report) {
+                    Truth::True => self.is_in_isr(machine.id(), report),
                     other => other,
                 }
             }),
-            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
-            Fact::Working => self.is_ready(found).into(),
-            Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, found),
-            Fact::CaughtUp(nodes) => self.check_each(nodes, found, |machine, found| {
-                self.is_caught_up(machine, found).into()
+            Fact::Leads(id, epoch) => self.leads(id.value, *epoch, report).into(),
+            Fact::Working => self.is_ready(report).into(),
+            Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, report),
+            Fact::CaughtUp(nodes) => self.check_each(nodes, report, |machine, report| {
+                self.is_caught_up(machine, report).into()
             }),
-            Fact::InStep => self.is_converged(found).into(),
-            Fact::Quiet => self.is_quiescent(found).into(),
-            Fact::Voter(id) => self.voter(id.value, found),
-            Fact::VoterAt(id, port) => self.voter_at(id.value, *port, found),
-            Fact::NonVoter(id) => !self.voter(id.value, found),
-            Fact::Running(nodes) => {
-                self.check_each(nodes, found, |machine, found| runs(machine, found).into())
-            }
-            Fact::Down(nodes) => self.check_each(nodes, found, |machine, found| {
-                found.state(Phrase::Running);
+            Fact::InStep => self.is_converged(report).into(),
+            Fact::Quiet => self.is_quiescent(report).into(),
+            Fact::Voter(id) => self.voter(id.value, report),
+            Fact::VoterAt(id, port) => self.voter_at(id.value, *port, report),
+            Fact::NonVoter(id) => !self.voter(id.value, report),
+            Fact::Running(nodes) => self.check_each(nodes, report, |machine, report| {
+                is_running(machine, report).into()
+            }),
+            Fact::Down(nodes) => self.check_each(nodes, report, |machine, report| {
+                report.phrase(Phrase::Running);
                 machine.down().is_some().into()
             }),
-            Fact::Exited(nodes, text) => self.check_each(nodes, found, |machine, found| {
-                exited(machine, text.as_deref(), found).into()
+            Fact::Exited(nodes, text) => self.check_each(nodes, report, |machine, report| {
+                exited(machine, text.as_deref(), report).into()
             }),
-            Fact::Registered(nodes) => self.check_each(nodes, found, |machine, found| {
-                registered(machine, self.active_process(), found)
+            Fact::Registered(nodes) => self.check_each(nodes, report, |machine, report| {
+                registered(machine, self.active_process(), report)
             }),
-            Fact::Unfenced(nodes) => self.check_each(nodes, found, |machine, found| {
-                self.is_unfenced(machine, found)
+            Fact::Unfenced(nodes) => self.check_each(nodes, report, |machine, report| {
+                self.is_unfenced(machine, report)
             }),
-            Fact::Fenced(nodes) => self.check_each(nodes, found, |machine, found| {
-                self.is_fenced(machine, found)
+            Fact::Fenced(nodes) => self.check_each(nodes, report, |machine, report| {
+                self.is_fenced(machine, report)
             }),
-            Fact::Partitions(state, count) => self.partitions(*state, *count, found),
-            Fact::Answered => self.answered(found).into(),
-            Fact::Epoch(count) => self.epoch(*count, found),
-            Fact::LogEnd(count, on) => self.log_end(*count, on, found),
-            Fact::Committed(count, on) => self.committed(*count, on, found),
+            Fact::Partitions(state, count) => self.partitions(*state, *count, report),
+            Fact::Answered => self.answered(report).into(),
+            Fact::Epoch(count) => self.epoch(*count, report),
+            Fact::LogEnd(count, on) => self.log_end(*count, on, report),
+            Fact::Committed(count, on) => self.committed(*count, on, report),
             Fact::MetadataVersion(version, on) => {
-                self.metadata_version(version.as_deref(), on, found)
+                self.metadata_version(version.as_deref(), on, report)
             }
-            Fact::Feature(name, level, on) => self.feature(name, *level, on, found),
-            Fact::Source(source, on) => self.source(*source, on, found),
-            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, found),
-            Fact::Records(name, count, on) => self.records(name, *count, on, found),
-            Fact::Response(code) => self.response(code, found),
-            Fact::OpenTransaction(on) => self.open_transaction(on, found),
-            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), found),
-            Fact::File(file) => self.file(file, found),
+            Fact::Feature(name, level, on) => self.feature(name, *level, on, report),
+            Fact::Source(source, on) => self.source(*source, on, report),
+            Fact::BootstrapRecords(count, on) => self.bootstrap_records(*count, on, report),
+            Fact::Records(name, count, on) => self.records(name, *count, on, report),
+            Fact::Response(code) => self.response(code, report),
+            Fact::OpenTransaction(on) => self.open_transaction(on, report),
+            Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), report),
+            Fact::File(file) => self.file(file, report),
             Fact::SameLog(nodes) => {
-                let content = |machine: &Machine| Some(self.observer().log_content(machine));
+                let content = |machine: &Machine| Some(self.observer.log_content(machine));
                 let detail = |_: &Machine, _: &Machine| Some("`diff` shows where".to_owned());
-                self.all_equal(nodes, "log", found, content, detail)
+                self.all_equal(nodes, "log", report, content, detail)
             }
             Fact::SameImage(nodes) => {
                 let hash = |machine: &Machine| Some(machine.process()?.image().hash());
-                self.all_equal(nodes, "image", found, hash, Self::image_difference)
+                self.all_equal(nodes, "image", report, hash, Self::image_difference)
             }
         }
     }
 
     /// Whether a fact holds for any of its nodes.
-    fn any(&self, fact: &Fact, found: &mut Explanation<'_>) -> Truth {
+    fn any(&self, fact: &Fact, report: &mut Explanation<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
-            return self.fact(fact, found);
+            return self.fact(fact, report);
         };
         let mut none = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
@@ -183,48 +188,44 @@ impl Run {
                 &mut Explanation::Discard,
             );
             if truth == Truth::True {
-                found.describe(|| format!("it is true for node {id}"));
+                report.describe(|| format!("it is true for node {id}"));
                 return truth;
             }
             none = none.and(!truth);
         }
-        found.describe(|| "it is true for none of them".to_owned());
+        report.set("it is true for none of them");
         !none
     }
 
     /// Formats a condition for a failure or a warning. Scenario versions 1 and 2 use the older keywords.
-    pub(crate) fn worded(&self, condition: &Condition) -> String {
+    pub(crate) fn format_condition(&self, condition: &Condition) -> String {
         let shown = condition.without_secrets();
-        if self.setting().version >= 3 {
+        if self.setting.version >= 3 {
             format!("{shown:#}")
         } else {
             shown.to_string()
         }
     }
 
-    fn epoch(&self, count: Count, found: &mut Explanation<'_>) -> Truth {
+    fn epoch(&self, count: Count, report: &mut Explanation<'_>) -> Truth {
         let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
-        number("epoch", count, epoch.ok_or(NONE_RUNNING), found)
+        check_count("epoch", count, epoch.ok_or(NONE_RUNNING), report)
     }
 
-    fn response(&self, wanted: &str, found: &mut Explanation<'_>) -> Truth {
+    fn response(&self, expected: &str, report: &mut Explanation<'_>) -> Truth {
         let code = self.last_request.and_then(|request| request.code);
-        found.describe(|| {
-            format!(
-                "the response is {}",
-                code.map_or("unknown", |code| code.name)
-            )
-        });
+        let name = code.map_or("unknown", |code| code.name);
+        report.describe(|| format!("the response is {name}"));
         code.map_or(
             Truth::Unknown("the last request has no response, or none was sent"),
-            |code| (code.name == wanted).into(),
+            |code| (code.name == expected).into(),
         )
     }
 
-    fn answered(&self, found: &mut Explanation<'_>) -> bool {
-        let unanswered = self.world().unanswered();
-        found.state(Phrase::OpenRequests(unanswered));
+    fn answered(&self, report: &mut Explanation<'_>) -> bool {
+        let unanswered = self.world.unanswered();
+        report.phrase(Phrase::OpenRequests(unanswered));
         unanswered == 0
     }
 
@@ -233,19 +234,19 @@ impl Run {
         &self,
         on: Option<&Spanned<NodeSelector>>,
         has_role: impl Fn(NodeView<'_>) -> bool,
-        what: &str,
-        found: &mut Explanation<'_>,
+        label: &str,
+        report: &mut Explanation<'_>,
     ) -> Truth {
         let holders = || {
             let nodes = self.processes();
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
-        let wording = found.wording();
-        found.describe(|| {
+        let wording = report.wording();
+        report.describe(|| {
             let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
             match names.as_slice() {
-                [] => Phrase::NoneInRole(what).text(wording),
-                some => format!("{what}: {}", some.join(", ")),
+                [] => Phrase::NoneInRole(label).text(wording),
+                some => format!("{label}: {}", some.join(", ")),
             }
         });
         match on.map(|selector| selector.value) {
@@ -253,7 +254,7 @@ impl Run {
             Some(NodeSelector::Number(id)) => holders().any(|holder| holder == id).into(),
             Some(selector) => match self.select(selector).as_slice() {
                 [] => NO_SUCH_NODE,
-                wanted => wanted
+                expected => expected
                     .iter()
                     .all(|id| holders().any(|holder| holder == *id))
                     .into(),
@@ -263,11 +264,8 @@ impl Run {
 
     /// `True` if every selector matches a node; otherwise `Unknown`.
     fn all_selectors_match(&self, nodes: &Nodes) -> Truth {
-        let has_match = |selector: &Spanned<NodeSelector>| {
-            self.world()
-                .machines()
-                .any(|machine| self.means(selector.value, machine.id()))
-        };
+        let has_match =
+            |selector: &Spanned<NodeSelector>| self.machines_of(selector.value).is_some();
         if !nodes.0.is_empty() && nodes.0.iter().all(has_match) {
             Truth::True
         } else {
@@ -278,7 +276,7 @@ impl Run {
     fn check_each(
         &self,
         nodes: &Nodes,
-        found: &mut Explanation<'_>,
+        report: &mut Explanation<'_>,
         check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let is_selected = |machine: &&Machine| {
@@ -287,13 +285,13 @@ impl Run {
                 .iter()
                 .any(|selector| self.means(selector.value, machine.id()))
         };
-        let truth = all_nodes(self.world().machines().filter(is_selected), found, check);
+        let truth = all_nodes(self.machines().filter(is_selected), report, check);
         if truth != Truth::True {
             return truth;
         }
         let truth = self.all_selectors_match(nodes);
-        let wording = found.wording();
-        found.describe(|| match truth {
+        let wording = report.wording();
+        report.describe(|| match truth {
             Truth::True => Phrase::TrueFor(&self.select_all(nodes)).text(wording),
             _ => "there is no such node".to_owned(),
         });
@@ -302,7 +300,7 @@ impl Run {
 
     /// The machines that a selector matches; `None` if there are none.
     fn machines_of(&self, selector: NodeSelector) -> Option<impl Iterator<Item = &Machine>> {
-        let machines = self.world().machines();
+        let machines = self.machines();
         let mut matching = machines
             .filter(move |machine| self.means(selector, machine.id()))
             .peekable();
@@ -314,26 +312,26 @@ impl Run {
     fn all_equal<T: PartialEq>(
         &self,
         nodes: &Nodes,
-        what: &str,
-        found: &mut Explanation<'_>,
+        label: &str,
+        report: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Option<T>,
         detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
         let ids = self.select_all(nodes);
         let values = ids
             .iter()
-            .filter_map(|id| Some((*id, value_of(self.world().machine(*id)?)?)));
+            .filter_map(|id| Some((*id, value_of(self.machine(*id)?)?)));
         let values: Vec<(NodeId, T)> = values.collect();
         if let Some(((first, expected), rest)) = values.split_first()
             && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
-            let wording = found.wording();
-            let detail = || detail_of(self.world().machine(*first)?, self.world().machine(*id)?);
-            found.describe(|| match (wording, detail()) {
+            let wording = report.wording();
+            let detail = || detail_of(self.machine(*first)?, self.machine(*id)?);
+            report.describe(|| match (wording, detail()) {
                 (Wording::Standard, Some(detail)) => {
-                    format!("nodes {first} and {id} differ in their {what}: {detail}")
+                    format!("nodes {first} and {id} differ in their {label}: {detail}")
                 }
-                _ => format!("nodes {first} and {id} differ in their {what}"),
+                _ => format!("nodes {first} and {id} differ in their {label}"),
             });
             return Truth::False;
         }
@@ -344,24 +342,24 @@ impl Run {
             } else {
                 Truth::True
             });
-        found.describe(|| match truth {
-            Truth::True => format!("the same {what}"),
-            _ => format!("not every {what} is there"),
+        report.describe(|| match truth {
+            Truth::True => format!("the same {label}"),
+            _ => format!("not every {label} is there"),
         });
         truth
     }
 }
 
-/// The conjunction over all items. `found` describes the first one that is not true, or else the last one.
+/// The conjunction over all items. `report` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
     check: impl Fn(T, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
     let mut truth = Truth::True;
     for item in items {
         truth = match truth {
-            Truth::True => check(item, found),
+            Truth::True => check(item, report),
             Truth::False => break,
             unknown => unknown.and(check(item, &mut Explanation::Discard)),
         };
@@ -369,55 +367,55 @@ fn all<T>(
     truth
 }
 
-/// Like `all`, but `found` also names the node.
+/// Like `all`, but `report` also names the node.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
     check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
-    all(machines, found, |machine, found| {
-        let truth = check(machine, found);
+    all(machines, report, |machine, report| {
+        let truth = check(machine, report);
         if truth != Truth::True {
-            found.prefix_node(machine.id());
+            report.prefix_node(machine.id());
         }
         truth
     })
 }
 
-/// Checks a number against `wanted`. An error in `value` is the result to use if the number is unavailable.
-fn number(
-    what: &str,
-    wanted: Count,
+/// Checks a number against `expected`. An error in `value` is the result to use if the number is unavailable.
+fn check_count(
+    label: &str,
+    expected: Count,
     value: Result<i64, Truth>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
 ) -> Truth {
-    found.describe(|| match value {
-        Ok(value) => format!("{what}: {value}"),
-        Err(_) => format!("{what}: unknown"),
+    report.describe(|| match value {
+        Ok(value) => format!("{label}: {value}"),
+        Err(_) => format!("{label}: unknown"),
     });
-    value.map_or_else(|unknown| unknown, |value| wanted.admits(value).into())
+    value.map_or_else(|unknown| unknown, |value| expected.admits(value).into())
 }
 
 fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
-fn runs(machine: &Machine, found: &mut Explanation<'_>) -> bool {
+fn is_running(machine: &Machine, report: &mut Explanation<'_>) -> bool {
     let down = machine.down();
-    found.describe(|| down.map_or_else(String::new, ToString::to_string));
+    report.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
-fn exited(machine: &Machine, text: Option<&str>, found: &mut Explanation<'_>) -> bool {
+fn exited(machine: &Machine, text: Option<&str>, report: &mut Explanation<'_>) -> bool {
     let Some(down) = machine.down() else {
-        found.state(Phrase::Running);
+        report.phrase(Phrase::Running);
         return false;
     };
     if !down.by_itself() {
-        found.state(Phrase::StoppedExternally(down));
+        report.phrase(Phrase::StoppedExternally(down));
         return false;
     }
-    found.describe(|| down.to_string());
+    report.describe(|| down.to_string());
     text.is_none_or(|text| {
         down.to_string().contains(text) || machine.exit_exception() == Some(text)
     })
@@ -428,15 +426,15 @@ fn exited(machine: &Machine, text: Option<&str>, found: &mut Explanation<'_>) ->
 fn registered(
     machine: &Machine,
     active: Option<NodeView<'_>>,
-    found: &mut Explanation<'_>,
+    report: &mut Explanation<'_>,
 ) -> Truth {
     let Some(node) = machine.process() else {
-        found.describe(|| "it is down".to_owned());
+        report.set("it is down");
         let cluster = active
             .filter(|node| has_loaded(*node))
             .map(|node| node.image().cluster());
-        let is_gone = cluster.is_some_and(|known| {
-            known.controller(machine.id()).is_none() && known.broker(machine.id()).is_none()
+        let is_gone = cluster.is_some_and(|cluster| {
+            cluster.controller(machine.id()).is_none() && cluster.broker(machine.id()).is_none()
         });
         return if is_gone { Truth::False } else { IS_DOWN };
     };
@@ -444,9 +442,9 @@ fn registered(
         .broker()
         .is_some_and(|broker| broker.registration().is_none());
     if lacks_broker || node.registration_state() == RegistrationState::Pending {
-        found.describe(|| "its registration is not in the log".to_owned());
+        report.set("its registration is not in the log");
         return Truth::False;
     }
-    found.describe(|| "metadata.version has no registrations".to_owned());
+    report.set("metadata.version has no registrations");
     (!node.has_controller() || node.image().cluster().controller(node.id()).is_some()).into()
 }

@@ -19,7 +19,7 @@ pub(super) const NONE_RUNNING: Truth = Truth::Unknown("no node is running");
 pub(super) const NO_HIGH_WATERMARK: Truth = Truth::Unknown("the node knows no high watermark");
 
 impl Truth {
-    /// False if either is false, whatever the other is.
+    /// Three-valued conjunction: false if either operand is false, even if the other is unknown.
     #[must_use]
     pub(super) fn and(self, other: Truth) -> Truth {
         match (self, other) {

@@ -1,4 +1,4 @@
-//! `writable`: whether the active controller can commit a write. Real nodes cannot be cloned for a trial, so it is read from the state.
+//! Evaluates `writable`: the active controller can commit a write. Real nodes cannot be cloned for a test write, so state is inspected.
 
 use determinism::Time;
 use node::{Lifecycle, NodeView};
@@ -38,24 +38,24 @@ fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
 }
 
 impl Run {
-    pub(super) fn is_writable(&self, found: &mut Explanation<'_>) -> bool {
-        let works = self.is_ready(found);
-        let Some(leader) = self.active_process().filter(|_| works) else {
+    pub(super) fn is_writable(&self, report: &mut Explanation<'_>) -> bool {
+        let is_ready = self.is_ready(report);
+        let Some(leader) = self.active_process().filter(|_| is_ready) else {
             return false;
         };
         let obstacle = self.commit_obstacle(leader).or_else(|| {
-            let resumed_at = self.world().machine(leader.id())?.resumed_at();
+            let resumed_at = self.machine(leader.id())?.resumed_at();
             if resumed_at > Time::ZERO && self.now() < resumed_at + RESUME_GRACE_PERIOD {
                 return Some("it has only just resumed, and may resign");
             }
             let fetches = |voter: NodeView<'_>| {
                 voter.log_end_offset() >= leader.log_start_offset()
-                    && self.world().is_fetching(voter, leader)
+                    && self.world.is_fetching(voter, leader)
             };
             (!self.has_majority(leader, fetches))
                 .then_some("no majority of the voters is fetching its log yet")
         });
-        found.describe(|| match obstacle {
+        report.describe(|| match obstacle {
             Some(why) => format!("node {} is active, but {why}", leader.id()),
             None => format!("node {} replicates to a majority", leader.id()),
         });
@@ -67,7 +67,7 @@ impl Run {
         if leader.role() != Role::Leader || leader.claim_epoch() != Some(leader.epoch()) {
             return Some("it no longer leads");
         }
-        cannot_append(self.world().machine(leader.id())?, self.now()).or_else(|| {
+        cannot_append(self.machine(leader.id())?, self.now()).or_else(|| {
             (!self.has_majority(leader, |_| true))
                 .then_some("no majority of the voters can replicate its log")
         })
@@ -79,12 +79,11 @@ impl Run {
         let follows = |voter: NodeView<'_>| {
             voter.role() == Role::Follower
                 && voter.leader_and_epoch() == leader.leader_and_epoch()
-                && self.world().can_fetch(voter, leader)
+                && self.world.can_fetch(voter, leader)
                 && test(voter)
         };
         let voters = leader.voters();
         let replicas = self
-            .world()
             .machines()
             .filter(|machine| cannot_append(machine, self.now()).is_none())
             .filter_map(Machine::process)

@@ -23,7 +23,7 @@ use world::AdminRequest;
 use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
-use crate::run::effects::{Awaited, Effect, Refusal};
+use crate::run::effects::{Effect, Expectation, Refusal};
 use crate::run::phrase::Phrase;
 use crate::run::responses::LastRequest;
 
@@ -67,13 +67,13 @@ impl Run {
             .keys()
             .rev()
             .take_while(|number| Some(**number) > before);
-        let awaited = if *action == ClientAction::MeetBug {
-            Awaited::Error
+        let expected = if *action == ClientAction::MeetBug {
+            Expectation::Error
         } else {
-            Awaited::Response
+            Expectation::Response
         };
         for number in sent {
-            self.effects.expect(awaited(*number));
+            self.effects.expect(expected(*number));
         }
         if self.last_request.is_none() {
             self.effects.no_effect("no request was sent");
@@ -127,22 +127,23 @@ impl Run {
             | ClientAction::SetTopicConfig { .. }
             | ClientAction::DescribeFeatures(_)
             | ClientAction::StopBroker(_)
-            | ClientAction::MeetBug => plain_request(action).map(AdminRequest::Controller),
+            | ClientAction::MeetBug => stateless_request(action).map(AdminRequest::Controller),
             ClientAction::UpdateFeature {
                 feature,
                 level,
                 change,
                 execution,
             } => {
-                let wanted = wanted_levels(self.tool_features(), &feature.value, level, *change)?;
-                Some(update_features(wanted, *change, *execution))
+                let levels =
+                    requested_levels(self.tool_features(), &feature.value, level, *change)?;
+                Some(update_features(levels, *change, *execution))
             }
         };
         if let Some(admin_request) = admin_request {
             let text = if has_no_secret(action) {
                 action.to_string()
             } else {
-                self.setting().echo(action)
+                self.setting.echo(action)
             };
             self.ask(leader, admin_request, text);
         }
@@ -152,7 +153,6 @@ impl Run {
     /// The levels that `kafka-features` knows: those of the newest build on any node, or else those of the newest release.
     fn tool_features(&self) -> &'static FeatureTable {
         let builds = self
-            .world()
             .machines()
             .filter_map(|machine| Build::of(machine.rules().features));
         let newest = builds
@@ -170,7 +170,7 @@ impl Run {
             );
             return None;
         };
-        let machine = self.world().machine(id)?;
+        let machine = self.machine(id)?;
         Some(AdminRequest::Raft(Request::AddRaftVoter(
             AddRaftVoterRequest {
                 cluster_id: None,
@@ -218,27 +218,27 @@ impl Run {
 
     /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
     fn directory_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
-        let leading = self.process(leader)?;
-        let voter = leading.voters().voter(id);
-        let known = voter.and_then(|voter| voter.voter_key.directory_id);
-        known.or_else(|| self.directory_on_disk(id))
+        let process = self.process(leader)?;
+        let voter = process.voters().voter(id);
+        let directory = voter.and_then(|voter| voter.voter_key.directory_id);
+        directory.or_else(|| self.directory_on_disk(id))
     }
 
     /// Sends one registration for each broker. Only the process id and the supported features differ from the
     /// existing registration.
     fn register_brokers(&mut self, leader: NodeId, release: Release, amends: bool, span: &Span) {
         let features = broker_features(
-            &self.setting().rules(release),
+            &self.setting.rules(release),
             UnstableFeatureVersions::Disabled,
         );
         let node = self.process(leader);
-        let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
-        let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
+        let brokers = node.map(|node| node.image().cluster().brokers().cloned().collect());
+        let brokers: Vec<RegisterBrokerRecord> = brokers.unwrap_or_default();
 
-        if known.is_empty() {
+        if brokers.is_empty() {
             self.warn(span, "the metadata names no broker".to_owned());
         }
-        for broker in known {
+        for broker in brokers {
             let id = NodeId(broker.broker_id);
             let purpose = format!("broker {id} after epoch {}", broker.broker_epoch);
             let incarnation = if amends {
@@ -271,17 +271,17 @@ impl Run {
     fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<AdminRequest> {
         let node = self.process(leader)?;
         let image = node.newest_image();
-        let request = if let Some(known) = image.cluster().broker(broker) {
+        let request = if let Some(record) = image.cluster().broker(broker) {
             ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
                 broker_id: broker,
-                broker_epoch: known.broker_epoch,
+                broker_epoch: record.broker_epoch,
                 metadata_offset: node.high_watermark().unwrap_or(0),
                 wish: RequestedBrokerState::Serve,
                 offline_log_dirs: Vec::new(),
                 cordoned_log_dirs: None,
             })
         } else {
-            let mut ids = self.world().stream(&format!("broker {broker}"));
+            let mut ids = self.world.stream(&format!("broker {broker}"));
             ControllerRequest::RegisterBroker(BrokerRegistration {
                 broker_id: broker,
                 incarnation_id: Uuid::from_bytes(ids.bytes16()),
@@ -312,11 +312,11 @@ impl Run {
             code: Some(error.into()),
         });
         self.effects
-            .note(Effect::Refused(Refusal::Request(None)), || {
+            .record(Effect::Refused(Refusal::Request(None)), || {
                 format!("the request was refused with {error}")
             });
         let now = self.now();
-        self.observer_mut().note_response(
+        self.observer.record_response(
             now,
             leader,
             request,
@@ -329,8 +329,8 @@ impl Run {
     fn select_one(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<NodeId> {
         match self.select(node.value).as_slice() {
             [id] => Some(*id),
-            found => {
-                let count = found.len();
+            ids => {
+                let count = ids.len();
                 self.warn(span, format!("`{node}` is not one node now, but {count}"));
                 None
             }
@@ -338,12 +338,12 @@ impl Run {
     }
 
     fn directory_on_disk(&self, id: NodeId) -> Option<Uuid> {
-        super::disk::meta_properties_of(self.world().machine(id)?)?.directory_id
+        super::disk::meta_properties_of(self.machine(id)?)?.directory_id
     }
 }
 
 /// The request for an action that needs no cluster state; `None` for other actions.
-fn plain_request(action: &ClientAction) -> Option<ControllerRequest> {
+fn stateless_request(action: &ClientAction) -> Option<ControllerRequest> {
     Some(match action {
         ClientAction::CreateTopic { name, partitions } => {
             ControllerRequest::CreateTopics(vec![NewTopic {
@@ -371,7 +371,7 @@ fn plain_request(action: &ClientAction) -> Option<ControllerRequest> {
 
 /// The levels that `kafka-features` requests. For a release, it requests the default level of
 /// every feature, except upgrades to 0 (`4.4:tools/…/FeatureCommand.java`, `handleUpgradeOrDowngrade`).
-fn wanted_levels(
+fn requested_levels(
     table: &FeatureTable,
     feature: &str,
     level: &Spanned<String>,
@@ -395,7 +395,7 @@ fn wanted_levels(
 }
 
 fn update_features(
-    wanted: Vec<(String, i16)>,
+    levels: Vec<(String, i16)>,
     change: Change,
     execution: Execution,
 ) -> AdminRequest {
@@ -404,7 +404,7 @@ fn update_features(
         Change::Downgrade => UpgradeType::SafeDowngrade,
         Change::UnsafeDowngrade => UpgradeType::UnsafeDowngrade,
     };
-    let updates = wanted.into_iter().map(|(feature, level)| FeatureUpdate {
+    let updates = levels.into_iter().map(|(feature, level)| FeatureUpdate {
         feature,
         level,
         upgrade_type,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use bytes::Bytes;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
+use invariants::one_line::joined;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
@@ -28,20 +29,17 @@ impl Run {
         );
         let before = self.disks().filter(|_| !skips_comparison);
         self.perform_disk(action, span)?;
-        self.note_if_unchanged(before);
+        self.report_if_unchanged(before);
         Ok(())
     }
 
     /// Copies of all disks, if effects are tracked.
     pub(super) fn disks(&self) -> Option<Vec<SimDisk>> {
-        let disks = self
-            .world()
-            .machines()
-            .map(|machine| machine.disk().clone());
+        let disks = self.machines().map(|machine| machine.disk().clone());
         self.effects.is_tracked.then(|| disks.collect())
     }
 
-    pub(super) fn note_if_unchanged(&mut self, before: Option<Vec<SimDisk>>) {
+    pub(super) fn report_if_unchanged(&mut self, before: Option<Vec<SimDisk>>) {
         let is_same = |(machine, old): (&Machine, SimDisk)| {
             let [new_files, old_files] = [machine.disk(), &old].map(|disk| {
                 disk.files_in("")
@@ -49,7 +47,7 @@ impl Run {
             });
             new_files.eq(old_files)
         };
-        if before.is_some_and(|before| self.world().machines().zip(before).all(is_same)) {
+        if before.is_some_and(|before| self.machines().zip(before).all(is_same)) {
             self.effects.no_effect("no file changes");
         }
     }
@@ -72,20 +70,20 @@ impl Run {
             DiskAction::Remove(file) => self.remove(file, span),
             DiskAction::Truncate { file, keep } => {
                 let content = self.content(file)?;
-                let kept = kept(&content, *keep, file)?;
+                let kept = truncate(&content, *keep, file)?;
                 self.edit_file(file, span, |disk, path| disk.put(path, kept))
             }
             DiskAction::Corrupt { file, byte } => {
                 let mut content = self.content(file)?.to_vec();
                 let size = content.len();
                 let at = usize::try_from(*byte).ok();
-                let Some(found) = at.and_then(|at| content.get_mut(at)) else {
+                let Some(target) = at.and_then(|at| content.get_mut(at)) else {
                     return Err(Problem::new(
                         file.span.clone(),
                         format!("{} has {size} bytes, counted from 0", file.value),
                     ));
                 };
-                *found ^= 0xff;
+                *target ^= 0xff;
                 self.edit_file(file, span, |disk, path| disk.put(path, content.into()))
             }
             DiskAction::Wipe(nodes) => {
@@ -95,7 +93,7 @@ impl Run {
                 Ok(())
             }
             DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } if a.value == b.value => {
-                self.must_be_down(a.value, span)?;
+                self.ensure_down(a.value, span)?;
                 self.warn(
                     span,
                     format!("both are the disk of node {a}: nothing changes"),
@@ -128,8 +126,7 @@ impl Run {
     }
 
     fn disk_of(&self, id: NodeId) -> SimDisk {
-        self.world()
-            .machine(id)
+        self.machine(id)
             .map(|machine| machine.disk().clone())
             .unwrap_or_default()
     }
@@ -140,25 +137,25 @@ impl Run {
         disk: SimDisk,
         span: &Span,
     ) -> Result<(), Problem> {
-        self.must_be_down(id, span)?;
-        self.settle_faults(id);
-        self.settle_disk_state(id);
+        self.ensure_down(id, span)?;
+        self.resolve_faults(id);
+        self.resolve_disk_state(id);
         let before = self.disk_of(id);
         let change = if disk.files_in("").next().is_some() {
             DiskChange::Imported
         } else {
             DiskChange::Edited
         };
-        if let Some(own) = self.world_mut().disk_mut(id) {
-            *own = disk;
+        if let Some(slot) = self.world.disk_mut(id) {
+            *slot = disk;
         }
-        self.observer_mut().bootstraps_mut().forget(id);
+        self.observer.bootstraps_mut().forget(id);
         self.report_disk_change(id, before, change);
         Ok(())
     }
 
-    /// Disks can be changed from outside only while no process uses them.
-    pub(super) fn must_be_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
+    /// Fails if the node is running, because a disk in use must not be modified.
+    pub(super) fn ensure_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
         if self.is_up(id) {
             return Err(
                 Problem::new(span.clone(), format!("node {id} is running on this disk"))
@@ -171,25 +168,24 @@ impl Run {
     /// Reports a command's change to a disk. `before` is the disk before the command.
     pub(super) fn report_disk_change(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
         let now = self.now();
-        self.learn_ids(id);
+        self.register_ids(id);
         if let Some(machine) = self.world.machine(id) {
             self.observer.disk_changed(now, machine, before, change);
         }
-        if self.observer().bootstrap_outcome().source.is_some() {
+        if self.observer.bootstrap_outcome().source.is_some() {
             let logs: Vec<_> = self
-                .world()
                 .machines()
                 .map(crate::observer::log_reader::batches)
                 .collect();
-            self.observer_mut()
+            self.observer
                 .bootstraps_mut()
                 .disk_changed(logs.into_iter());
         }
     }
 
     /// Reads the ids from a node's `meta.properties`, so that the output can replace them by placeholders.
-    pub(super) fn learn_ids(&mut self, id: NodeId) {
-        let Some(meta) = self.world().machine(id).and_then(meta_properties_of) else {
+    pub(super) fn register_ids(&mut self, id: NodeId) {
+        let Some(meta) = self.machine(id).and_then(meta_properties_of) else {
             return;
         };
         if let Some(cluster) = &meta.cluster_id {
@@ -208,18 +204,15 @@ impl Run {
     }
 
     fn path_of(&self, id: NodeId, file: &Spanned<FileRef>) -> String {
-        let machine = self.world().machine(id);
+        let machine = self.machine(id);
         let folder = machine.map_or(DIRECTORY, Machine::metadata_dir);
         path::join(folder, &file.value.path)
     }
 
     fn content(&self, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
         let id = self.owner(file)?;
-        let machine = self.world().machine(id);
-        let content = machine.and_then(|machine| {
-            let path = path::join(machine.metadata_dir(), &file.value.path);
-            machine.disk().look(&path)
-        });
+        let machine = self.machine(id);
+        let content = machine.and_then(|machine| machine.disk().look(&self.path_of(id, file)));
         content.ok_or_else(|| {
             let existing = machine.into_iter();
             let existing =
@@ -241,9 +234,9 @@ impl Run {
         change: impl FnOnce(&mut SimDisk, &str),
     ) -> Result<(), Problem> {
         let id = self.owner(file)?;
-        self.must_be_down(id, span)?;
+        self.ensure_down(id, span)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
-        if let Some(disk) = self.world_mut().disk_mut(id) {
+        if let Some(disk) = self.world.disk_mut(id) {
             change(disk, &path);
         }
         self.report_disk_change(id, before, DiskChange::Edited);
@@ -252,9 +245,9 @@ impl Run {
 
     fn remove(&mut self, file: &Spanned<FileRef>, span: &Span) -> Result<(), Problem> {
         let id = self.owner(file)?;
-        self.must_be_down(id, span)?;
+        self.ensure_down(id, span)?;
         let (path, before) = (self.path_of(id, file), self.disk_of(id));
-        let Some(disk) = self.world_mut().disk_mut(id) else {
+        let Some(disk) = self.world.disk_mut(id) else {
             return Ok(());
         };
         let is_empty = disk.files_in(&path).next().is_none();
@@ -284,9 +277,13 @@ impl Run {
         into: Option<&str>,
         span: &Span,
     ) -> Result<(), Problem> {
-        self.must_be_down(id, span)?;
-        let files = self.given.get(&path.value).cloned().unwrap_or_default();
-        let machine = self.world().machine(id);
+        self.ensure_down(id, span)?;
+        let files = self
+            .input_files
+            .get(&path.value)
+            .cloned()
+            .unwrap_or_default();
+        let machine = self.machine(id);
         let (mut disk, folder, prefix) = if let Some(directory) = into {
             (self.disk_of(id), directory.to_owned(), String::new())
         } else {
@@ -316,49 +313,39 @@ pub(super) fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
     MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()
 }
 
-/// Finds the directory for `load`. Returns an error if there are several candidates.
+/// The path prefix of the directory with `meta.properties` or the metadata log; empty if there is none. Fails if there are several.
 fn find_metadata_directory(
     files: &[(String, Bytes)],
     path: &Spanned<String>,
 ) -> Result<String, Problem> {
-    metadata_directory(files).map_err(|several| {
-        let found = several.iter().map(|dir| match dir.as_str() {
-            "" => "`.`".to_owned(),
-            dir => format!("`{}`", dir.trim_end_matches('/')),
-        });
-        let found = found.collect::<Vec<_>>().join(", ");
-        let what = format!("{path} contains several log directories: {found}");
-        Problem::new(path.span.clone(), what).suggesting("name the one to load")
-    })
-}
-
-/// The path of the log directory in a list of files, with a `/` at the end. It is the directory with
-/// `meta.properties` or with the metadata log, or, if there is none, the top directory. If there are several
-/// candidates, the error names all of them.
-fn metadata_directory(files: &[(String, Bytes)]) -> Result<String, Vec<String>> {
-    let mut found = BTreeSet::new();
+    let mut candidates = BTreeSet::new();
     for (name, _) in files {
         let mut start = 0;
         for part in name.split_inclusive('/') {
             if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME]
                 .contains(&part.trim_end_matches('/'))
             {
-                found.insert(name[..start].to_owned());
+                candidates.insert(name[..start].to_owned());
                 break;
             }
             start += part.len();
         }
     }
-    if found.len() > 1 {
-        return Err(found.into_iter().collect());
+    if candidates.len() > 1 {
+        let names = joined(candidates.iter().map(|dir| match dir.as_str() {
+            "" => "`.`".to_owned(),
+            dir => format!("`{}`", dir.trim_end_matches('/')),
+        }));
+        let message = format!("{path} contains several log directories: {names}");
+        return Err(Problem::new(path.span.clone(), message).suggesting("name the one to load"));
     }
-    Ok(found.pop_first().unwrap_or_default())
+    Ok(candidates.pop_first().unwrap_or_default())
 }
 
 /// The part of a file that remains after a truncation.
-fn kept(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
+fn truncate(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
     let too_short =
-        |what: String| Problem::new(file.span.clone(), format!("{} has only {what}", file.value));
+        |size: String| Problem::new(file.span.clone(), format!("{} has only {size}", file.value));
     if let Keep::Bytes(bytes) = keep {
         let bytes = usize::try_from(bytes)
             .ok()
@@ -367,7 +354,7 @@ fn kept(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, P
         return Ok(content.slice(..bytes));
     }
     let batches: Vec<Batch> = read_batches("", content, 0).map_while(Result::ok).collect();
-    let (wanted, records) = match keep {
+    let (count, records) = match keep {
         Keep::Batches(batches) => (batches as usize, 0),
         Keep::Records { batches, records } => (batches as usize, records),
         Keep::Bytes(_) | Keep::ControlBatches => {
@@ -375,17 +362,17 @@ fn kept(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, P
             return Ok(control.flat_map(|batch| batch.bytes().to_vec()).collect());
         }
     };
-    if batches.len() < wanted {
+    if batches.len() < count {
         return Err(too_short(format!("{} batches", batches.len())));
     }
-    let mut out: Vec<u8> = batches[..wanted]
+    let mut out: Vec<u8> = batches[..count]
         .iter()
         .flat_map(|batch| batch.bytes().to_vec())
         .collect();
     if records > 0 {
         let next = batches
-            .get(wanted)
-            .ok_or_else(|| too_short(format!("{wanted} batches")))?;
+            .get(count)
+            .ok_or_else(|| too_short(format!("{count} batches")))?;
         if i64::from(next.count()) < i64::from(records) {
             return Err(too_short(format!("{} records in that batch", next.count())));
         }
@@ -396,15 +383,11 @@ fn kept(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, P
 
 /// A batch with the first records of another batch.
 fn first_records(batch: &Batch, records: usize) -> Batch {
-    let (offset, epoch, at) = (
-        batch.base_offset(),
-        batch.leader_epoch(),
-        batch.base_timestamp(),
-    );
+    let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
     let mut builder = if batch.is_control() {
-        BatchBuilder::control(offset, epoch, at)
+        BatchBuilder::control(offset, epoch, batch.base_timestamp())
     } else {
-        BatchBuilder::data(offset, epoch, at)
+        BatchBuilder::data(offset, epoch, batch.base_timestamp())
     };
     for record in batch.records().map_while(Result::ok).take(records) {
         builder.append(record.key.as_deref(), record.value.as_deref());

@@ -21,19 +21,19 @@ use crate::run::setting::{CLUSTER_ID, address};
 impl Run {
     /// The configuration of a machine, as this release reads it.
     fn config_read_by(&self, id: NodeId, release: Release) -> Result<NodeConfig, Problem> {
-        let own = self.world().machine(id).map(Machine::config);
-        match own.filter(|config| config.server().release == release) {
+        let current = self.machine(id).map(Machine::config);
+        match current.filter(|config| config.server().release == release) {
             Some(config) => Ok(config.clone()),
-            None => self.setting().config(id, release),
+            None => self.setting.config(id, release),
         }
     }
 
     pub(super) fn format(&mut self, format: &Format, span: &Span) -> Result<(), Problem> {
-        let release = self.setting().tool_release(format.release);
-        self.setting().check_rules(release, span)?;
+        let release = self.setting.tool_release(format.release);
+        self.setting.check_rules(release, span)?;
         let mut has_tried = false;
         for id in self.select_or_warn(&format.nodes, span) {
-            self.must_be_down(id, span)?;
+            self.ensure_down(id, span)?;
             let mut request = self.request(format);
             // Brokers ignore the quorum option, so that `format all initial-controllers` formats them too.
             let is_controller = self.has_role(id, config::ProcessRole::Controller);
@@ -48,13 +48,9 @@ impl Run {
             let rng = self.format_stream(&format!("format {}", self.formats));
             let directory =
                 (format.voters == Some(FormatVoters::Standalone)).then(|| self.directory_id(id));
-            let rules = self.setting().rules(release);
-            let was_empty = self
-                .world()
-                .machine(id)
-                .and_then(meta_properties_of)
-                .is_none();
-            let Some(disk) = self.world_mut().disk_mut(id) else {
+            let rules = self.setting.rules(release);
+            let was_empty = self.machine(id).and_then(meta_properties_of).is_none();
+            let Some(disk) = self.world.disk_mut(id) else {
                 continue;
             };
             let tool = Tool {
@@ -89,7 +85,7 @@ impl Run {
             has_tried |= effect != Effect::None;
             if effect != Effect::None || self.is_named(&format.nodes, id) {
                 self.effects
-                    .note(effect, || format!("node {id}: {message}"));
+                    .record(effect, || format!("node {id}: {message}"));
             }
             self.print_line(format!("node {id}: {message}"));
             self.effects.choose_release(format.release);
@@ -102,9 +98,9 @@ impl Run {
     }
 
     fn format_stream(&self, purpose: &str) -> Rng {
-        match self.setting().format_seed {
+        match self.setting.format_seed {
             Some(seed) => Rng::from_seed(seed).fork(purpose),
-            None => self.world().stream(purpose),
+            None => self.world.stream(purpose),
         }
     }
 
@@ -141,18 +137,18 @@ impl Run {
     /// The cluster id that most formatted disks have. An administrator would use the id of the existing cluster.
     fn cluster_id(&self) -> String {
         let mut counts: BTreeMap<String, usize> = BTreeMap::new();
-        let machines = self.world().machines();
+        let machines = self.machines();
         for id in machines.filter_map(|machine| meta_properties_of(machine)?.cluster_id) {
             *counts.entry(id).or_default() += 1;
         }
-        let most = counts.into_iter().max_by_key(|(_, count)| *count);
-        most.map_or_else(|| CLUSTER_ID.to_owned(), |(id, _)| id)
+        let most_common = counts.into_iter().max_by_key(|(_, count)| *count);
+        most_common.map_or_else(|| CLUSTER_ID.to_owned(), |(id, _)| id)
     }
 
-    /// `ID@HOST:PORT:DIRECTORY,…`. It is the same for all nodes that are formatted with this option.
+    /// The value of `--initial-controllers`, as `ID@HOST:PORT:DIRECTORY,…`. All nodes get the same value.
     fn initial_controllers(&self) -> String {
-        let voters = self.setting().controllers.iter().map(|id| {
-            let configured = self.world().machine(*id).and_then(|machine| {
+        let voters = self.setting.controllers.iter().map(|id| {
+            let configured = self.machine(*id).and_then(|machine| {
                 let mut endpoints = machine.config().endpoints().iter();
                 endpoints.next().map(|(_, at)| at.to_string())
             });

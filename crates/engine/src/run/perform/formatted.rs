@@ -22,12 +22,12 @@ impl Run {
         rules: &Rules,
         outcome: Option<Result<(), String>>,
     ) {
-        let Some(outcome) = outcome.filter(|_| self.setting().is_strict) else {
+        let Some(outcome) = outcome.filter(|_| self.setting.is_strict) else {
             return;
         };
         let has_all_options =
             rules.storage.format_options == releases::storage::FormatOptions::FeaturesAndQuorum;
-        let Some(machine) = self.world().machine(id).filter(|_| has_all_options) else {
+        let Some(machine) = self.machine(id).filter(|_| has_all_options) else {
             return;
         };
         let mut options = FormatOptions::default();
@@ -58,7 +58,7 @@ impl Run {
             },
         };
         let now = self.now();
-        self.observer_mut().inspect(now, id, &inspection);
+        self.observer.inspect(now, id, &inspection);
     }
 
     /// Reports the content of a formatted disk to the invariants.
@@ -70,40 +70,47 @@ impl Run {
         rules: &Rules,
     ) {
         let given_voters = match format.voters {
-            Some(FormatVoters::InitialControllers) => self.setting().controllers.clone(),
+            Some(FormatVoters::InitialControllers) => self.setting.controllers.clone(),
             Some(FormatVoters::Standalone) => vec![id],
             Some(FormatVoters::NoInitialControllers) | None => Vec::new(),
         };
         // `version` is what the tool claims to have written, so it is used only if the options do not determine the
         // version.
         let mut features = format.features.iter();
-        let given = features
+        let requested = features
             .find(|(name, _)| name == METADATA_VERSION)
             .map(|(_, level)| MetadataVersion(*level));
-        let version = match (&format.metadata_version, given) {
+        let version = match (&format.metadata_version, requested) {
             (Some(name), _) => rules
                 .features
                 .metadata_version_named(name)
                 .map_or(version, |info| info.version),
-            (None, Some(given)) if rules.safeguards.features_are_written.is_present() => given,
+            (None, Some(requested)) if rules.safeguards.features_are_written.is_present() => {
+                requested
+            }
             (None, _) => version,
         };
-        let is_default = |name: &str| format.features.iter().all(|(given, _)| given != name);
+        let is_default = |name: &str| {
+            format
+                .features
+                .iter()
+                .all(|(requested, _)| requested != name)
+        };
         let levels = rules.features.default_levels(version);
         let levels =
             levels.filter(|(name, level)| *level > 0 && *name != KRAFT_VERSION && is_default(name));
         let levels: Vec<(&str, i16)> = levels.chain([(METADATA_VERSION, version.0)]).collect();
-        let Some(machine) = self.world().machine(id) else {
+        let Some(machine) = self.machine(id) else {
             return;
         };
-        let (voters, zero) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
+        let (voters, checkpoint) = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID);
         let legacy = legacy_records(machine);
         let is_legacy =
             rules.storage.bootstrap_file == releases::storage::BootstrapFile::LegacyFile;
-        self.observer_mut()
+        self.observer
             .bootstraps_mut()
-            .on_format(id, if is_legacy { &legacy } else { &zero });
-        let records = [legacy, zero].concat();
+            .on_format(id, if is_legacy { &legacy } else { &checkpoint });
+        let records = [legacy, checkpoint].concat();
         let disk = FormattedDisk {
             given_voters: &given_voters,
             voters: voters.as_ref(),
@@ -111,7 +118,6 @@ impl Run {
             records: &records,
         };
         let now = self.now();
-        self.observer_mut()
-            .check(now, id, Observed::Formatted(disk));
+        self.observer.check(now, id, Observed::Formatted(disk));
     }
 }

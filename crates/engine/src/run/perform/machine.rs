@@ -4,9 +4,9 @@ use records::NodeId;
 use scenario::Span;
 use scenario::action::{ClockChange, MachineAction, Nodes};
 
-use super::process::Printed;
+use super::process::PrintWarning;
 use crate::run::Run;
-use crate::run::effects::Awaited;
+use crate::run::effects::Expectation;
 
 impl Run {
     pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction, span: &Span) {
@@ -15,10 +15,10 @@ impl Run {
                 if let ClockChange::Forward(by) | ClockChange::Back(by) = change
                     && by.as_millis() == 0
                 {
-                    let what = "a clock jumps by at least 1ms: nothing changes";
-                    self.warn(span, what.to_owned());
+                    let message = "a clock jumps by at least 1ms: nothing changes";
+                    self.warn(span, message.to_owned());
                 }
-                let chosen = self.select_or_warn(nodes, span);
+                let selected = self.select_or_warn(nodes, span);
                 let gain = match change {
                     ClockChange::Forward(by) | ClockChange::Back(by) => {
                         let sign = if matches!(change, ClockChange::Back(_)) {
@@ -26,9 +26,8 @@ impl Run {
                         } else {
                             1
                         };
-                        for id in chosen {
-                            self.world_mut()
-                                .move_clock(id, sign * by.as_millis() as i64);
+                        for id in selected {
+                            self.world.move_clock(id, sign * by.as_millis() as i64);
                         }
                         return;
                     }
@@ -36,21 +35,21 @@ impl Run {
                     ClockChange::Loses(by) => -(by.as_micros() as i32),
                     ClockChange::Steady => 0,
                 };
-                self.set_drift(nodes, &chosen, gain);
+                self.set_drift(nodes, &selected, gain);
             }
             MachineAction::Disk(nodes, state) => {
                 let has_state = |run: &Run, id| {
-                    let machine = run.world().machine(id);
+                    let machine = run.machine(id);
                     machine.is_some_and(|machine| machine.disk().disk_state() == *state)
                 };
                 if *state == world::DiskState::Slow(determinism::Time::ZERO) {
                     self.effects.no_effect("a delay of 0s slows nothing down");
                 }
-                let reason = ("already has this disk state", Printed::No);
+                let reason = ("already has this disk state", PrintWarning::No);
                 for id in self.select_except(nodes, span, has_state, reason) {
-                    self.settle_disk_state(id);
+                    self.resolve_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);
-                    if let Some(disk) = self.world_mut().disk_mut(id) {
+                    if let Some(disk) = self.world.disk_mut(id) {
                         disk.set_disk_state(*state);
                     }
                 }
@@ -58,23 +57,23 @@ impl Run {
         }
     }
 
-    fn set_drift(&mut self, nodes: &Nodes, chosen: &[NodeId], gain: i32) {
+    fn set_drift(&mut self, nodes: &Nodes, selected: &[NodeId], gain: i32) {
         let now = self.now();
         let has_gain = |run: &Run, id| {
-            let clock = run.world().machine(id).map(world::Machine::wall_clock);
+            let clock = run.machine(id).map(world::Machine::wall_clock);
             clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
         };
-        self.note_unaffected(nodes, chosen, has_gain, "already has this clock drift");
-        for &id in chosen {
+        self.report_unaffected(nodes, selected, has_gain, "already has this clock drift");
+        for &id in selected {
             if !has_gain(self, id) {
-                self.effects.settle(|awaited| {
-                    matches!(awaited, Awaited::Drift(node, _) if *node == id).then_some(false)
+                self.effects.resolve(|expected| {
+                    matches!(expected, Expectation::Drift(node, _) if *node == id).then_some(false)
                 });
                 if gain != 0 {
-                    self.expect_on(nodes, id, Awaited::Drift(id, now));
+                    self.expect_on(nodes, id, Expectation::Drift(id, now));
                 }
             }
-            self.world_mut().set_clock_gain(id, gain);
+            self.world.set_clock_gain(id, gain);
         }
     }
 }

@@ -33,7 +33,7 @@ fn epoch_of(image: &MetadataImage, broker: NodeId) -> i64 {
     image
         .cluster()
         .broker(broker)
-        .map_or(-1, |known| known.broker_epoch)
+        .map_or(-1, |record| record.broker_epoch)
 }
 
 fn topic_id(image: &MetadataImage, name: &str) -> Uuid {
@@ -52,10 +52,10 @@ impl Run {
         let node = self.process(leader)?;
         let image = node.newest_image();
         let directory = |broker, number: u32| {
-            let known = image.cluster().broker(broker).zip(number.checked_sub(1));
-            let known =
-                known.and_then(|(known, index)| known.log_dirs.get(index as usize).copied());
-            known.unwrap_or_else(|| {
+            let record = image.cluster().broker(broker).zip(number.checked_sub(1));
+            let record =
+                record.and_then(|(record, index)| record.log_dirs.get(index as usize).copied());
+            record.unwrap_or_else(|| {
                 self.seeded_id(&format!("lost directory {number} of broker {broker}"))
             })
         };
@@ -67,7 +67,7 @@ impl Run {
             } => self.registration(node, image, (broker, directories, incarnation)),
             MetadataRequest::Heartbeat {
                 broker,
-                wish,
+                wish: requested_state,
                 is_behind,
                 is_stale,
                 offline,
@@ -76,13 +76,11 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
                 metadata_offset: node.high_watermark().filter(|_| !is_behind).unwrap_or(0) - 1,
-                wish,
-                offline_log_dirs: offline
-                    .iter()
-                    .map(|number| directory(broker, *number))
-                    .collect(),
-                cordoned_log_dirs: cordoned.as_ref().map(|all| {
-                    all.iter()
+                wish: requested_state,
+                offline_log_dirs: Vec::from_iter(offline.map(|number| directory(broker, number))),
+                cordoned_log_dirs: cordoned.as_ref().map(|numbers| {
+                    numbers
+                        .iter()
                         .map(|number| directory(broker, *number))
                         .collect()
                 }),
@@ -118,27 +116,27 @@ impl Run {
         image: &MetadataImage,
         (broker, directories, incarnation): (NodeId, u32, Incarnation),
     ) -> ControllerRequest {
-        let known = image.cluster().broker(broker);
-        let same = known
+        let record = image.cluster().broker(broker);
+        let current_id = record
             .filter(|_| incarnation == Incarnation::Same)
-            .map(|known| known.incarnation_id);
+            .map(|record| record.incarnation_id);
         let purpose = format!("broker {broker} after epoch {}", epoch_of(image, broker));
         ControllerRequest::RegisterBroker(BrokerRegistration {
             broker_id: broker,
-            incarnation_id: same.unwrap_or_else(|| self.seeded_id(&purpose)),
+            incarnation_id: current_id.unwrap_or_else(|| self.seeded_id(&purpose)),
             endpoints: broker_endpoints(broker),
             features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
             log_dirs: (1..=directories)
                 .map(|number| self.seeded_id(&format!("directory {number} of broker {broker}")))
                 .collect(),
-            previous_epoch: known
+            previous_epoch: record
                 .filter(|_| incarnation == Incarnation::AfterShutdown)
-                .map(|known| known.broker_epoch),
+                .map(|record| record.broker_epoch),
         })
     }
 
     pub(super) fn seeded_id(&self, purpose: &str) -> Uuid {
-        Uuid::from_bytes(self.world().stream(purpose).bytes16())
+        Uuid::from_bytes(self.world.stream(purpose).bytes16())
     }
 }
 
@@ -154,12 +152,12 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     else {
         return None;
     };
-    let known = image
+    let record = image
         .topics()
         .named(topic)
         .and_then(|topic| topic.partition(*partition));
-    let leader = known
-        .map(|known| NodeId(known.leader))
+    let leader = record
+        .map(|record| NodeId(record.leader))
         .filter(|leader| leader.0 >= 0);
     let sender = sender.or(leader).or(isr.first().copied())?;
     let skew = |epoch| i32::from(*wrong_epoch == Some(epoch));
@@ -169,10 +167,10 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     }
     let change = IsrChange {
         partition: *partition,
-        leader_epoch: known
+        leader_epoch: record
             .map_or(0, |partition| partition.leader_epoch)
             .wrapping_add(skew(WrongEpoch::NewLeader) - skew(WrongEpoch::OldLeader)),
-        partition_epoch: known
+        partition_epoch: record
             .map_or(0, |partition| partition.partition_epoch)
             .wrapping_add(skew(WrongEpoch::NewPartition) - skew(WrongEpoch::OldPartition)),
         isr,
@@ -190,7 +188,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     }))
 }
 
-/// The requests that depend on no state.
+/// Converts a request that needs no cluster state; `None` for other requests.
 fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
     Some(match request {
         MetadataRequest::CreateTopic {

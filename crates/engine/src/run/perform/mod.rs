@@ -1,4 +1,4 @@
-//! The effect of each action.
+//! Performs scenario actions, with one module per group of commands.
 
 mod client;
 mod disk;

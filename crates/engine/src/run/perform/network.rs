@@ -13,8 +13,15 @@ use scenario::{Span, Spanned};
 use world::{Direction, LinkState, Machine, MessageRule, Resolved};
 
 use crate::run::Run;
-use crate::run::effects::{Awaited, Impairment};
+use crate::run::effects::{Expectation, Impairment};
 use crate::run::phrase::Phrase;
+
+/// The link from each source to each target other than itself.
+fn links_between(sources: &[NodeId], targets: &[NodeId]) -> Vec<Direction> {
+    let links_from = |from| targets.iter().map(move |&to| Direction { from, to });
+    let links = sources.iter().copied().flat_map(links_from);
+    links.filter(|link| link.from != link.to).collect()
+}
 
 impl Run {
     pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction, span: &Span) {
@@ -24,27 +31,24 @@ impl Run {
             _ => Vec::new(),
         };
         let is_impaired = |(from, to): &(&Spanned<NodeSelector>, &Spanned<NodeSelector>)| {
-            let has_impaired_link = |from| {
-                self.select(to.value)
-                    .into_iter()
-                    .any(|to| self.world().network().is_impaired(Direction { from, to }))
-            };
-            self.select(from.value).into_iter().any(has_impaired_link)
+            links_between(&self.select(from.value), &self.select(to.value))
+                .into_iter()
+                .any(|link| self.world.network().is_impaired(link))
         };
         let is_heal = *action == NetworkAction::Heal;
-        if is_heal && self.world().network().is_whole()
+        if is_heal && self.world.network().is_whole()
             || !repaired.is_empty() && !repaired.iter().any(is_impaired)
         {
             self.effects.no_effect("there is no fault to remove");
         }
         self.change_network(action, span);
         if self.effects.is_tracked {
-            self.settle_network(is_heal);
+            self.resolve_network(is_heal);
         }
     }
 
     /// Awaits a message that the impairment affects. Call it before the change.
-    fn impair(&mut self, directions: &[Direction], impairment: Impairment) {
+    fn expect_impairment(&mut self, directions: &[Direction], impairment: Impairment) {
         let network = self.world.network();
         let is_new = |direction: &&Direction| !impairment.is_in_force(network, **direction);
         if !directions.is_empty() && !directions.iter().any(|direction| is_new(&direction)) {
@@ -54,7 +58,7 @@ impl Run {
         let mut ends = directions.iter().flat_map(|link| [link.from, link.to]);
         let is_between_brokers = ends.all(|id| !self.has_role(id, ProcessRole::Controller));
         for direction in directions.iter().filter(is_new) {
-            self.effects.expect(Awaited::Link(
+            self.effects.expect(Expectation::Link(
                 *direction,
                 impairment,
                 impairment.messages(network, *direction),
@@ -66,7 +70,7 @@ impl Run {
     fn change_network(&mut self, network: &NetworkAction, span: &Span) {
         match network {
             NetworkAction::Cut(a, b) => {
-                let (a, b) = (self.one_side(a, span), self.one_side(b, span));
+                let (a, b) = (self.select_side(a, span), self.select_side(b, span));
                 self.cut_between(&a, &b, span);
             }
             NetworkAction::CutOneWay(link) => {
@@ -75,16 +79,13 @@ impl Run {
             }
             NetworkAction::Break(a, b) => self.break_connections(a, b, span),
             NetworkAction::Isolate(nodes) => {
-                let chosen = self.select_or_warn(nodes, span);
-                let others: Vec<NodeId> = self
-                    .all_nodes()
-                    .into_iter()
-                    .filter(|id| !chosen.contains(id))
-                    .collect();
+                let selected = self.select_or_warn(nodes, span);
+                let mut others = self.all_nodes();
+                others.retain(|id| !selected.contains(id));
                 if others.is_empty() {
                     self.warn(span, "there is no other node: nothing is cut".to_owned());
                 }
-                self.cut_between(&chosen, &others, span);
+                self.cut_between(&selected, &others, span);
             }
             NetworkAction::Split(sides) => self.split(sides, span),
             NetworkAction::Mend(a, b) => {
@@ -96,36 +97,34 @@ impl Run {
                 self.repair(&link(b, a), span);
             }
             NetworkAction::MendOneWay(link) => self.repair(link, span),
-            NetworkAction::Heal => self.world_mut().network_mut().heal(),
+            NetworkAction::Heal => self.world.network_mut().heal(),
             NetworkAction::Delay(link, by) => {
-                let (directions, delay) = (
-                    self.directions(link, span),
-                    self.world().network().default_delay() + *by,
-                );
-                self.impair(&directions, Impairment::Delay(delay));
+                let directions = self.directions(link, span);
+                let delay = self.world.network().default_delay() + *by;
+                self.expect_impairment(&directions, Impairment::Delay(delay));
                 for direction in directions {
-                    self.world_mut().network_mut().set_delay(direction, delay);
+                    self.world.network_mut().set_delay(direction, delay);
                 }
             }
             NetworkAction::Resolve { name, to, on } => {
-                let to = to.as_ref().map(|to| self.one_side(to, span));
+                let to = to.as_ref().map(|to| self.select_side(to, span));
                 let clients = match on {
                     Some(nodes) => self.select_or_warn(nodes, span),
                     None => self.all_nodes(),
                 };
-                for name in self.one_side(name, span) {
+                for name in self.select_side(name, span) {
                     self.resolve(name, to.as_deref(), &clients);
                 }
             }
             NetworkAction::Limit(link, bytes_per_second) => {
                 if *bytes_per_second == 0 {
-                    let what = "0 bytes per second count as 1; `cut` stops all messages";
-                    self.push_warning(span, what.to_owned());
+                    let message = "0 bytes per second count as 1; `cut` stops all messages";
+                    self.push_warning(span, message.to_owned());
                 }
                 let directions = self.directions(link, span);
-                self.impair(&directions, Impairment::Limit(*bytes_per_second));
+                self.expect_impairment(&directions, Impairment::Limit(*bytes_per_second));
                 for direction in directions {
-                    let network = self.world_mut().network_mut();
+                    let network = self.world.network_mut();
                     network.limit(direction, *bytes_per_second);
                 }
             }
@@ -146,19 +145,16 @@ impl Run {
         b: &Spanned<NodeSelector>,
         span: &Span,
     ) {
-        let (a, b) = (self.one_side(a, span), self.one_side(b, span));
-        let pairs = a.iter().flat_map(|a| b.iter().map(move |b| (*a, *b)));
-        let pairs: Vec<_> = pairs.filter(|(from, other)| from != other).collect();
-        self.warn_without_link(&a, &b, pairs.is_empty(), span);
-        if !pairs
-            .iter()
-            .any(|(from, other)| self.world().has_requests_between(*from, *other))
-        {
+        let (a, b) = (self.select_side(a, span), self.select_side(b, span));
+        let links = links_between(&a, &b);
+        self.warn_without_link(&a, &b, span);
+        let is_busy = |link: &Direction| self.world.has_requests_between(link.from, link.to);
+        if !links.iter().any(is_busy) {
             self.effects
                 .no_effect("no request is in flight between these nodes");
         }
-        for (from, other) in pairs {
-            self.world_mut().break_connections(from, other);
+        for link in links {
+            self.world.break_connections(link.from, link.to);
         }
     }
 
@@ -187,17 +183,9 @@ impl Run {
             // The empty selection has already caused a warning.
             Some([]) => return,
         };
-        let directions = clients
-            .iter()
-            .filter(|from| **from != name)
-            .map(|from| Direction {
-                from: *from,
-                to: name,
-            });
-        let directions: Vec<Direction> = directions.collect();
+        let directions = links_between(clients, &[name]);
         let is_unchanged = |direction: &Direction| {
-            self.world().network().resolved(*direction)
-                == resolved.unwrap_or(Resolved::Machine(name))
+            self.world.network().resolved(*direction) == resolved.unwrap_or(Resolved::Machine(name))
         };
         match resolved {
             _ if directions.iter().all(is_unchanged) => {
@@ -205,37 +193,29 @@ impl Run {
             }
             _ if directions
                 .iter()
-                .any(|direction| self.world().has_requests_between(direction.from, name)) => {}
-            Some(wrong) => self.impair(&directions, Impairment::Name(wrong)),
+                .any(|direction| self.world.has_requests_between(direction.from, name)) => {}
+            Some(target) => self.expect_impairment(&directions, Impairment::Name(target)),
             None => {}
         }
         for direction in directions {
-            self.world_mut().break_connections(direction.from, name);
-            self.world_mut().network_mut().resolve(direction, resolved);
+            self.world.break_connections(direction.from, name);
+            self.world.network_mut().resolve(direction, resolved);
         }
     }
 
     fn all_nodes(&self) -> Vec<NodeId> {
-        self.world().machines().map(Machine::id).collect()
+        self.machines().map(Machine::id).collect()
     }
 
-    fn one_side(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Vec<NodeId> {
+    fn select_side(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Vec<NodeId> {
         self.select_or_warn(&Nodes(vec![node.clone()]), span)
     }
 
     /// The directions of a link between two nodes, which can be given by their roles.
     fn directions(&mut self, link: &LinkEnds, span: &Span) -> Vec<Direction> {
-        let (from, to) = (
-            self.one_side(&link.from, span),
-            self.one_side(&link.to, span),
-        );
-        let pairs = from.iter().flat_map(|from| {
-            to.iter().map(|to| Direction {
-                from: *from,
-                to: *to,
-            })
-        });
-        let directions: Vec<Direction> = pairs.filter(|pair| pair.from != pair.to).collect();
+        let from = self.select_side(&link.from, span);
+        let to = self.select_side(&link.to, span);
+        let directions = links_between(&from, &to);
         if directions.is_empty() {
             self.warn(
                 span,
@@ -249,7 +229,7 @@ impl Run {
     }
 
     fn warn_if_down(&mut self, id: NodeId, span: &Span) {
-        let machine = self.world().machine(id);
+        let machine = self.machine(id);
         // A node that never ran may be started later, so there is no warning.
         let ran = machine.is_some_and(|machine| machine.starts() > 0);
         if ran && !self.is_up(id) {
@@ -263,7 +243,7 @@ impl Run {
     /// Resets a link to its initial state.
     fn repair(&mut self, link: &LinkEnds, span: &Span) {
         for direction in self.directions(link, span) {
-            self.world_mut().network_mut().mend(direction);
+            self.world.network_mut().mend(direction);
         }
     }
 
@@ -275,32 +255,26 @@ impl Run {
                 directions.push(Direction { from: *b, to: *a });
             }
         }
-        self.warn_without_link(first, other, directions.is_empty(), span);
+        self.warn_without_link(first, other, span);
         self.cut(directions, span);
     }
 
     /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
-    fn warn_without_link(
-        &mut self,
-        first: &[NodeId],
-        other: &[NodeId],
-        no_link: bool,
-        span: &Span,
-    ) {
-        if no_link && !first.is_empty() && !other.is_empty() {
+    fn warn_without_link(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
+        if links_between(first, other).is_empty() && !first.is_empty() && !other.is_empty() {
             self.warn(span, "there is no link between these nodes".to_owned());
         }
     }
 
     fn cut(&mut self, directions: Vec<Direction>, span: &Span) {
-        let network = self.world().network();
+        let network = self.world.network();
         let cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
         if !directions.is_empty() && directions.iter().all(cut) {
             self.warn_phrase(span, Phrase::AlreadyCut);
         }
-        self.impair(&directions, Impairment::Cut);
+        self.expect_impairment(&directions, Impairment::Cut);
         for direction in directions {
-            self.world_mut()
+            self.world
                 .network_mut()
                 .set_state(direction, LinkState::Cut);
         }
@@ -335,17 +309,15 @@ impl Run {
             None => vec![None],
             // The leader sends its registration to itself.
             Some(LinkEnds { from, to }) if from.value == to.value && is_registration => {
-                let itself = self.one_side(from, span).into_iter();
-                itself
-                    .map(|id| Some(Direction { from: id, to: id }))
-                    .collect()
+                let ids = self.select_side(from, span).into_iter();
+                ids.map(|id| Some(Direction { from: id, to: id })).collect()
             }
             Some(link) => self.directions(link, span).into_iter().map(Some).collect(),
         };
         for direction in directions {
             self.effects
-                .expect(Awaited::Rule(self.world.network().rules_used().len()));
-            self.world_mut().network_mut().add_rule(MessageRule {
+                .expect(Expectation::Rule(self.world.network().rules_used().len()));
+            self.world.network_mut().add_rule(MessageRule {
                 direction,
                 kind,
                 after,

@@ -8,11 +8,11 @@ use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
 use world::{DiskFault, Down, FaultEffect, Machine, NamePattern, STOP_LIMIT};
 
 use crate::run::Run;
-use crate::run::effects::{Awaited, Effect, Refusal};
+use crate::run::effects::{Effect, Expectation, Refusal};
 
 /// Whether a transcript has a warning for a node on which a command has no effect.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Printed {
+pub(super) enum PrintWarning {
     No,
     InVersion1,
 }
@@ -21,7 +21,7 @@ impl Run {
     pub(in crate::run) fn perform_process(&mut self, action: &ProcessAction, span: &Span) {
         match action {
             ProcessAction::Start(nodes, release) => {
-                let reason = ("runs already", Printed::InVersion1);
+                let reason = ("runs already", PrintWarning::InVersion1);
                 for id in self.select_except(nodes, span, Run::is_up, reason) {
                     self.start(id, *release);
                 }
@@ -29,21 +29,20 @@ impl Run {
             ProcessAction::Stop(nodes, limit) => {
                 for id in self.running(nodes, span) {
                     if let Some(machine) = self.world.machine(id) {
-                        self.effects.overlaps.note_stop(machine);
+                        self.effects.overlaps.on_stop(machine);
                     }
                     if self.is_paused(id) {
-                        self.effects.note(Effect::None, || {
+                        self.effects.record(Effect::None, || {
                             format!("node {id} is paused, and does not stop")
                         });
                     }
-                    self.world_mut()
-                        .stop_within(id, limit.unwrap_or(STOP_LIMIT));
+                    self.world.stop_within(id, limit.unwrap_or(STOP_LIMIT));
                     self.look(id);
                 }
             }
             ProcessAction::Crash(nodes) => {
                 for id in self.running(nodes, span) {
-                    self.world_mut().crash(id);
+                    self.world.crash(id);
                     self.look(id);
                 }
             }
@@ -76,16 +75,16 @@ impl Run {
                     .disks()
                     .filter(|_| !ids.iter().any(|id| self.is_up(*id)));
                 for id in ids {
-                    self.world_mut().power_loss(id, *torn);
+                    self.world.power_loss(id, *torn);
                     self.look(id);
                 }
-                self.note_if_unchanged(before);
+                self.report_if_unchanged(before);
             }
             ProcessAction::Pause(nodes, length) => self.pause(nodes, *length, span),
             ProcessAction::Resume(nodes) => {
-                let reason = ("is not paused", Printed::InVersion1);
+                let reason = ("is not paused", PrintWarning::InVersion1);
                 for id in self.select_except(nodes, span, |run, id| !run.is_paused(id), reason) {
-                    self.world_mut().resume(id);
+                    self.world.resume(id);
                     self.look(id);
                 }
             }
@@ -94,18 +93,17 @@ impl Run {
 
     fn disarm(&mut self, nodes: &Nodes, span: &Span) {
         let is_disarmed = |run: &Run, id| {
-            run.world()
-                .machine(id)
+            run.machine(id)
                 .is_some_and(|machine| machine.disk().armed().is_empty())
         };
         for id in self.select_except(
             nodes,
             span,
             is_disarmed,
-            ("has no armed fault", Printed::No),
+            ("has no armed fault", PrintWarning::No),
         ) {
-            self.settle_faults(id);
-            if let Some(disk) = self.world_mut().disk_mut(id) {
+            self.resolve_faults(id);
+            if let Some(disk) = self.world.disk_mut(id) {
                 disk.disarm();
             }
         }
@@ -116,22 +114,22 @@ impl Run {
             self.warn(span, "a pause of 0s ends at once".to_owned());
         }
         let running = self.running(nodes, span);
-        self.note_unaffected(nodes, &running, Run::is_paused, "is already paused");
+        self.report_unaffected(nodes, &running, Run::is_paused, "is already paused");
         for id in running {
             if self.is_paused(id) {
                 self.push_warning(span, format!("node {id} is paused already"));
             } else {
-                self.expect_on(nodes, id, Awaited::Pause(id, self.now()));
+                self.expect_on(nodes, id, Expectation::Pause(id, self.now()));
             }
-            self.world_mut().pause(id);
+            self.world.pause(id);
             if let Some(length) = length {
-                self.world_mut().resume_after(id, length);
+                self.world.resume_after(id, length);
             }
         }
     }
 
     fn is_paused(&self, id: NodeId) -> bool {
-        self.world().machine(id).is_some_and(Machine::is_paused)
+        self.machine(id).is_some_and(Machine::is_paused)
     }
 
     /// The selected nodes. If no node has the given role, this adds a warning.
@@ -151,11 +149,9 @@ impl Run {
             .into_iter()
             .filter_map(|id| self.world.machine(id))
         {
-            self.effects
-                .overlaps
-                .note_command(machine, self.world.now());
+            self.effects.overlaps.on_command(machine, self.world.now());
         }
-        let reason = ("is down", Printed::InVersion1);
+        let reason = ("is down", PrintWarning::InVersion1);
         self.select_except(nodes, span, |run, id| !run.is_up(id), reason)
     }
 
@@ -165,15 +161,16 @@ impl Run {
         nodes: &Nodes,
         span: &Span,
         is_unaffected: impl Fn(&Run, NodeId) -> bool,
-        (why, printed): (&str, Printed),
+        (why, printed): (&str, PrintWarning),
     ) -> Vec<NodeId> {
-        let chosen = self.select_or_warn(nodes, span);
+        let selected = self.select_or_warn(nodes, span);
         self.effects.span = span.clone();
-        self.note_unaffected(nodes, &chosen, &is_unaffected, why);
-        let (unaffected, others): (Vec<_>, Vec<_>) =
-            chosen.into_iter().partition(|id| is_unaffected(self, *id));
+        self.report_unaffected(nodes, &selected, &is_unaffected, why);
+        let (unaffected, others): (Vec<_>, Vec<_>) = selected
+            .into_iter()
+            .partition(|id| is_unaffected(self, *id));
         for id in unaffected {
-            if printed == Printed::InVersion1 {
+            if printed == PrintWarning::InVersion1 {
                 self.push_warning(span, format!("node {id} {why}"));
             }
         }
@@ -182,49 +179,50 @@ impl Run {
 
     /// Reports the selected nodes on which the command has no effect, if it names them explicitly or has no effect on
     /// any node.
-    pub(super) fn note_unaffected(
+    pub(super) fn report_unaffected(
         &mut self,
         nodes: &Nodes,
-        chosen: &[NodeId],
+        selected: &[NodeId],
         is_unaffected: impl Fn(&Run, NodeId) -> bool,
         why: &str,
     ) {
-        let none_affected = chosen.iter().all(|id| is_unaffected(self, *id));
-        for &id in chosen {
+        let none_affected = selected.iter().all(|id| is_unaffected(self, *id));
+        for &id in selected {
             if is_unaffected(self, id) && (none_affected || self.is_named(nodes, id)) {
                 self.effects
-                    .note(Effect::None, || format!("node {id} {why}"));
+                    .record(Effect::None, || format!("node {id} {why}"));
             }
         }
     }
 
     /// Starts a process with the given release, or else with the release that ran there before.
     fn start(&mut self, id: NodeId, release: Option<Release>) {
-        let machine = self.world().machine(id);
+        let machine = self.machine(id);
         let before = machine.filter(|machine| machine.starts() > 0);
         let before = before.map(|machine| machine.rules().release);
         self.effects.choose_release(release.or(before));
-        let release = self.setting().process_release(release.or(before));
-        let rules = self.setting().rules(release);
-        self.world_mut().set_rules(id, rules);
+        let release = self.setting.process_release(release.or(before));
+        let rules = self.setting.rules(release);
+        self.world.set_rules(id, rules);
         // The disk may be a new one.
         let shared = self.shared.clone();
-        if let Some(disk) = self.world_mut().disk_mut(id) {
+        if let Some(disk) = self.world.disk_mut(id) {
             disk.add_shared_files(&shared);
         }
-        self.world_mut().start(id);
-        self.learn_ids(id);
+        self.world.start(id);
+        self.register_ids(id);
         self.look(id);
         self.effects.read_settings(id, release);
         match self.world.machine(id).and_then(Machine::down) {
             Some(Down::Refused(why)) => {
-                self.effects.note(Effect::Refused(Refusal::Start(id)), || {
-                    format!("node {id} does not start: {why}")
-                });
+                self.effects
+                    .record(Effect::Refused(Refusal::Start(id)), || {
+                        format!("node {id} does not start: {why}")
+                    });
             }
             _ => self
                 .effects
-                .note(Effect::Granted, || format!("node {id} has started")),
+                .record(Effect::Succeeded, || format!("node {id} has started")),
         }
     }
 
@@ -239,10 +237,10 @@ impl Run {
             effect: effect.clone(),
         };
         for id in self.select_or_warn(nodes, span) {
-            if let Some(disk) = self.world_mut().disk_mut(id) {
+            if let Some(disk) = self.world.disk_mut(id) {
                 disk.arm(fault.clone());
             }
-            self.expect_on(nodes, id, Awaited::Fault(id, fault.clone()));
+            self.expect_on(nodes, id, Expectation::Fault(id, fault.clone()));
         }
     }
 }

@@ -40,7 +40,7 @@ pub(super) enum ToolResult {
 impl Tool<'_> {
     pub(super) fn run(mut self, disk: &mut SimDisk) -> ToolResult {
         let Some(driver) = Runner::of(self.rules.release) else {
-            return self.modelled(disk);
+            return self.run_model(disk);
         };
         let format = Format {
             moment: Moment {
@@ -66,14 +66,14 @@ impl Tool<'_> {
             })
     }
 
-    fn modelled(self, disk: &mut SimDisk) -> ToolResult {
-        let mut draws = Prescribed::over(SeededDraws::new(self.rng, EPOCH_MS));
+    fn run_model(self, disk: &mut SimDisk) -> ToolResult {
+        let mut ids = Prescribed::over(SeededDraws::new(self.rng, EPOCH_MS));
         if let Some(id) = self.directory {
-            draws.next_directory(id);
+            ids.next_directory(id);
         }
-        match storage_tool::plan(self.rules, self.config, self.request, disk, &mut draws) {
+        match storage_tool::plan(self.rules, self.config, self.request, disk, &mut ids) {
             Ok(plan) if plan.directories.is_empty() => ToolResult::AlreadyFormatted,
-            Ok(plan) => match plan.write(disk, &mut draws) {
+            Ok(plan) => match plan.write(disk, &mut ids) {
                 Ok(()) => ToolResult::Formatted(plan.version),
                 Err(error) => ToolResult::Failed(error.to_string()),
             },
@@ -111,14 +111,14 @@ impl Tool<'_> {
         let level = records.find_map(|entry| entry.record.metadata_version());
         // A tool that writes no bootstrap records for a node has still formatted it.
         let level = level.unwrap_or(self.rules.features.latest_production);
-        let known = self.rules.features.metadata_version(level);
+        let info = self.rules.features.metadata_version(level);
         let unknown = || {
             DriverError(format!(
                 "the tool has written metadata.version level {}, which its jars do not declare",
                 level.0
             ))
         };
-        known.map(ToolResult::Formatted).ok_or_else(unknown)
+        info.map(ToolResult::Formatted).ok_or_else(unknown)
     }
 }
 
@@ -148,7 +148,7 @@ fn arguments(request: &FormatRequest) -> Vec<String> {
 impl ToolResult {
     pub(super) fn effect(&self) -> Effect {
         match self {
-            ToolResult::Formatted(_) => Effect::Granted,
+            ToolResult::Formatted(_) => Effect::Succeeded,
             ToolResult::AlreadyFormatted => Effect::None,
             ToolResult::Refused(_) | ToolResult::Failed(_) => Effect::Refused(Refusal::Format),
         }

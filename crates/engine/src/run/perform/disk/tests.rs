@@ -34,7 +34,7 @@ fn file() -> Bytes {
 }
 
 fn truncated(keep: Keep) -> Result<Vec<Batch>, String> {
-    let kept = kept(&file(), keep, &name()).map_err(|problem| problem.message)?;
+    let kept = truncate(&file(), keep, &name()).map_err(|problem| problem.message)?;
     Ok(read_batches("", &kept, 0).map(Result::unwrap).collect())
 }
 
@@ -85,8 +85,8 @@ fn keeps_only_control_batches() {
 fn truncates_to_at_most_the_file_size() {
     let size = file().len() as u64;
     for bytes in [0, 5, size] {
-        let kept = kept(&file(), Keep::Bytes(bytes), &name()).unwrap();
+        let kept = truncate(&file(), Keep::Bytes(bytes), &name()).unwrap();
         assert_eq!(kept, file().slice(..bytes as usize));
     }
-    assert!(kept(&file(), Keep::Bytes(size + 1), &name()).is_err());
+    assert!(truncate(&file(), Keep::Bytes(size + 1), &name()).is_err());
 }

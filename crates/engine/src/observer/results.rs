@@ -15,7 +15,7 @@ const MAX_JOURNALED_BATCHES: usize = 50;
 
 /// The faults injected into the process of a node.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Causes {
+pub(crate) struct InjectedFaults {
     /// Whether an unexpected error was injected into the current process.
     pub(crate) was_error_injected: bool,
     /// The number of disk errors before the current process.
@@ -24,7 +24,7 @@ pub(crate) struct Causes {
 
 /// The results of the observations: the journal, the activations and the violations.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Notes {
+pub(super) struct Results {
     pub(super) invariants: Invariants,
     pub(super) journal: Vec<JournalEntry>,
     /// Whether the journal also has the progress of logs and listeners.
@@ -38,24 +38,24 @@ pub(super) struct Notes {
     pub(super) is_strict: bool,
     pub(super) disks: super::disk_changes::DiskChanges,
     pub(super) history: super::quorum_history::QuorumHistory,
-    pub(super) causes: BTreeMap<NodeId, Causes>,
+    pub(super) faults: BTreeMap<NodeId, InjectedFaults>,
     /// The nodes whose disks were formatted again after they had run.
     pub(super) reformatted: BTreeSet<NodeId>,
     /// The real nodes that have been in an endless loop, unless the run is strict, where EXIT-1 reports them.
-    pub(super) endless: BTreeSet<NodeId>,
+    pub(super) looping_nodes: BTreeSet<NodeId>,
     pub(super) crashes_at_disk: u64,
     /// The digests of the snapshots that an audit has read.
-    pub(super) audited: BTreeSet<u64>,
+    pub(super) audited_digests: BTreeSet<u64>,
     /// Whether the journal has the exits that scenarios of version 1 do not report.
     pub(super) reports_all_exits: bool,
 }
 
-impl Notes {
-    pub(super) fn note(&mut self, at: Time, node: Option<NodeId>, what: JournalEvent) {
-        self.note_data(at, node, what, EventData::None);
+impl Results {
+    pub(super) fn record(&mut self, at: Time, node: Option<NodeId>, what: JournalEvent) {
+        self.record_data(at, node, what, EventData::None);
     }
 
-    pub(super) fn note_data(
+    pub(super) fn record_data(
         &mut self,
         at: Time,
         node: Option<NodeId>,
@@ -76,27 +76,27 @@ impl Notes {
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
         let new_count = self.invariants.observe(now, &Observation { node, what });
-        self.note_violations(now, new_count);
+        self.record_violations(now, new_count);
     }
 
     /// Records and checks shared batches that were appended to a log.
     pub(super) fn appended_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
         for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
             let batch = batches.batch(index).clone();
-            self.note(now, Some(node), JournalEvent::Appended(batch));
+            self.record(now, Some(node), JournalEvent::Appended(batch));
         }
         let new_count = self.invariants.observe_shared(now, node, batches);
-        self.note_violations(now, new_count);
+        self.record_violations(now, new_count);
     }
 
     #[inline]
     pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
         let exits = self.invariants.all_violations().count();
         let new_count = self.invariants.inspect(now, node, inspection);
-        self.note_violations(now, new_count);
+        self.record_violations(now, new_count);
         if self.reports_all_exits && new_count == 0 {
             let exit = self.invariants.all_violations().nth(exits).cloned();
-            exit.inspect(|exit| self.note_violation(now, exit));
+            exit.inspect(|exit| self.record_violation(now, exit));
         }
     }
 
@@ -105,27 +105,27 @@ impl Notes {
         if let Some(violation) = self.invariants.exited(now, node, exit)
             && (self.reports_all_exits || self.invariants.violations().len() > hashed)
         {
-            self.note_violation(now, &violation);
+            self.record_violation(now, &violation);
         }
     }
 
     #[inline]
-    fn note_violations(&mut self, now: Time, new_count: usize) {
+    fn record_violations(&mut self, now: Time, new_count: usize) {
         let count = self.invariants.violations().len();
         for at in count - new_count..count {
-            self.note_violation(now, &self.invariants.violations()[at].clone());
+            self.record_violation(now, &self.invariants.violations()[at].clone());
         }
     }
 
-    fn note_violation(&mut self, now: Time, violation: &Violation) {
+    fn record_violation(&mut self, now: Time, violation: &Violation) {
         let what = JournalEvent::Violation(format!("of {}: {}", violation.id, violation.breach));
         let data = EventData::Violation(violation.id, violation.breach.symptom());
-        self.note_data(now, violation.node, what, data);
+        self.record_data(now, violation.node, what, data);
     }
 
     /// Records the violation of a liveness property.
     pub(super) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
         let is_new = self.invariants.judge_as(now, id, breach);
-        self.note_violations(now, usize::from(is_new));
+        self.record_violations(now, usize::from(is_new));
     }
 }

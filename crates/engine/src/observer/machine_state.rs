@@ -13,28 +13,28 @@ use super::stored_voters::StoredVoters;
 
 /// The last observed state of one machine.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Seen {
+pub(super) struct MachineState {
     pub(super) starts: u32,
     pub(super) up: bool,
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
     /// Whether a violation of the listener contract was already reported.
-    pub(super) broken: bool,
-    pub(super) claimed: Option<i32>,
+    pub(super) broke_contract: bool,
+    pub(super) claim_epoch: Option<i32>,
     pub(super) activations: usize,
     pub(super) warnings: usize,
     pub(super) high_watermark: Option<i64>,
     /// The raw content of `quorum-state`.
-    pub(super) election: Bytes,
+    pub(super) quorum_state_bytes: Bytes,
     /// The parsed content of `quorum-state`.
-    pub(super) stored: Option<QuorumStateFile>,
+    pub(super) quorum_state: Option<QuorumStateFile>,
     pub(super) listing: Listing,
     /// Number of disk operations when the listing was last updated.
-    pub(super) listed: Option<u64>,
+    pub(super) listed_at: Option<u64>,
     pub(super) log: LogReader,
-    pub(super) deep: SeenDeep,
-    /// When the strict properties inspect this process next.
-    pub(super) next_period: Time,
+    pub(super) deep: DeepCheckState,
+    /// The time of the next periodic inspection in strict mode.
+    pub(super) next_inspection: Time,
     pub(super) broker_state: Option<node::BrokerState>,
     pub(super) broker_offset: Option<i64>,
     pub(super) broker_warnings: usize,
@@ -47,42 +47,42 @@ pub(super) struct Seen {
     pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
 }
 
-/// The results of the last detailed observation.
+/// The values that the `deep_checks` module last observed.
 #[derive(Clone, Debug, Default)]
-pub(super) struct SeenDeep {
+pub(super) struct DeepCheckState {
     pub(super) has_deleted_legacy_file: bool,
     /// The latest durable snapshot.
     pub(super) durable_snapshot: Option<OffsetAndEpoch>,
     /// Whether the log and `quorum-state` were durable.
     pub(super) is_durable: bool,
-    /// Number of reported versions of requests.
+    /// The number of request versions already reported to the invariants.
     pub(super) request_versions: usize,
     /// The base offset of the first segment on disk.
     pub(super) first_segment: i64,
-    pub(super) begins: Option<LogBegin>,
+    pub(super) log_start: Option<LogBegin>,
     /// The log end offset at the start of the process.
-    pub(super) found_end: Option<i64>,
-    pub(super) committed: Option<i64>,
+    pub(super) initial_end: Option<i64>,
+    pub(super) committed_offset: Option<i64>,
     /// The election state in memory, and the one in the files.
     pub(super) election_states: Option<(ElectionState, ElectionState)>,
-    pub(super) leading: Option<Leading>,
+    pub(super) leading: Option<LeaderState>,
     /// For each listener: its next offset, and the epoch of the last snapshot that it loaded.
     pub(super) listeners: [(i64, i32); 3],
     /// The last checked offset of the loader's image.
-    pub(super) image: i64,
+    pub(super) image_offset: i64,
     /// The last checked stable offset of the controller.
-    pub(super) stable: i64,
+    pub(super) stable_offset: i64,
     /// The id of the last snapshot that the controller loaded.
-    pub(super) loaded: Option<OffsetAndEpoch>,
+    pub(super) loaded_snapshot: Option<OffsetAndEpoch>,
 }
 
 /// The last observation of a leader.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Leading {
+pub(super) struct LeaderState {
     pub(super) epoch: i32,
-    /// The offset of its voter set; `None` for static voters.
+    /// The offset of the leader's voter set; `None` for static voters.
     pub(super) voters: Option<i64>,
-    /// The time since which it leads these voters.
+    /// When the node began to lead this voter set.
     pub(super) since: Time,
     pub(super) next_check: Time,
 }
