@@ -229,10 +229,7 @@ fn is_transaction_marker(record: &VersionedRecord) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{
-        BootstrapAsFormatted, ExpectedBootstrap, Observed, ObservedActivation, SourceKind,
-        VersionedRecord,
-    };
+    use super::*;
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
 
     fn activation(
@@ -286,10 +283,7 @@ mod tests {
         );
         let mut default = activation(&formatted, &formatted);
         (default.source, default.epoch) = (SourceKind::Default, 2);
-        assert!(
-            harness.observe(1, Observed::Activated(&default)).is_err(),
-            "another source"
-        );
+        harness.reject(1, Observed::Activated(&default)); // another source
     }
 
     #[test]

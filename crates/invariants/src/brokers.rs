@@ -81,12 +81,8 @@ impl Checker for BrokerFeatures {
                 let version = features
                     .metadata_version()
                     .map(|version| (METADATA_VERSION, version.0));
-                for broker in view
-                    .image
-                    .cluster()
-                    .brokers()
-                    .filter(|broker| !broker.fenced)
-                {
+                let brokers = view.image.cluster().brokers();
+                for broker in brokers.filter(|broker| !broker.fenced) {
                     let Some((release, supported)) = self.processes.get(&broker.incarnation_id)
                     else {
                         continue;

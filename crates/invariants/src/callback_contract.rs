@@ -67,24 +67,9 @@ mod tests {
             end_offset: 9,
         });
         let idle = Observed::Contract(ContractViolation::LeaderWithoutController { epoch: 2 });
-        assert!(
-            Harness::<CallbackContract<1>>::default()
-                .observe(1, gap)
-                .is_err()
-        );
-        assert!(
-            Harness::<CallbackContract<2>>::default()
-                .observe(1, load)
-                .is_err()
-        );
-        assert!(
-            Harness::<CallbackContract<3>>::default()
-                .observe(1, idle)
-                .is_err()
-        );
-        assert_eq!(
-            Harness::<CallbackContract<1>>::default().observe(1, load),
-            Ok(())
-        );
+        Harness::<CallbackContract<1>>::default().reject(1, gap);
+        Harness::<CallbackContract<2>>::default().reject(1, load);
+        Harness::<CallbackContract<3>>::default().reject(1, idle);
+        Harness::<CallbackContract<1>>::default().accept(1, load);
     }
 }

@@ -94,9 +94,7 @@ mod tests {
     use determinism::Time;
     use records::ReplicaKey;
 
-    use super::{
-        AdminChange, Answer, CheckQuorum, Leadership, MAX_OVERDUE_OBSERVATIONS, NodeId, Observed,
-    };
+    use super::*;
     use crate::testing::Harness;
 
     #[test]
@@ -136,21 +134,13 @@ mod tests {
                 is_voter,
             })
         };
-        let change = &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
         let number = 5;
         for _ in 0..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(
-                harness.observe(1, leading(false)),
-                Ok(()),
-                "the removal is not confirmed"
-            );
+            harness.accept(1, leading(false)); // the removal is not confirmed
         }
-        harness.accept(
-            1,
-            Observed::Asked {
-                number,
-                wish: change,
-            },
+        harness.request(
+            number,
+            &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1))),
         );
         let answer = Answer::Confirmed;
         harness.accept(1, Observed::Answered { number, answer });
@@ -158,10 +148,6 @@ mod tests {
             harness.accept(1, leading(false));
         }
         harness.reject(1, leading(false));
-        assert_eq!(
-            harness.observe(1, leading(true)),
-            Ok(()),
-            "the voter was added again"
-        );
+        harness.accept(1, leading(true)); // the voter was added again
     }
 }

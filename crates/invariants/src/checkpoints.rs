@@ -97,20 +97,11 @@ mod tests {
         for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {
             harness.append(1, &batch);
         }
-        assert!(
-            harness.observe(1, snapshot(2, 1, BatchBoundary)).is_err(),
-            "not committed"
-        );
+        harness.reject(1, snapshot(2, 1, BatchBoundary)); // not committed
         harness.accept(1, Observed::HighWatermark(3));
         harness.accept(1, snapshot(2, 1, BatchBoundary));
-        assert!(
-            harness.observe(1, snapshot(2, 2, BatchBoundary)).is_err(),
-            "wrong epoch"
-        );
-        assert!(
-            harness.observe(1, snapshot(1, 1, BatchBoundary)).is_err(),
-            "within a batch"
-        );
+        harness.reject(1, snapshot(2, 2, BatchBoundary)); // wrong epoch
+        harness.reject(1, snapshot(1, 1, BatchBoundary)); // within a batch
         harness.accept(1, snapshot(1, 1, AnyOffset));
     }
 

@@ -183,26 +183,18 @@ mod tests {
 
     #[test]
     fn the_high_watermark_may_decrease_only_after_a_restart() {
-        assert!(
-            two_replicas()
-                .observe(1, Observed::HighWatermark(1))
-                .is_err()
-        );
+        two_replicas().reject(1, Observed::HighWatermark(1));
         let mut restarted = two_replicas();
         restarted.accept(1, Observed::Started);
         let batch = data(0, 1, &[no_op()]);
         restarted.append(1, &batch);
-        assert_eq!(
-            restarted.observe(1, Observed::HighWatermark(1)),
-            Ok(()),
-            "another process"
-        );
+        restarted.accept(1, Observed::HighWatermark(1)); // another process
     }
 
     #[test]
     fn truncation_below_the_high_watermark() {
-        assert_eq!(two_replicas().observe(1, Observed::Truncated(2)), Ok(()));
-        assert!(two_replicas().observe(1, Observed::Truncated(1)).is_err());
+        two_replicas().accept(1, Observed::Truncated(2));
+        two_replicas().reject(1, Observed::Truncated(1));
     }
 
     #[test]
@@ -224,10 +216,6 @@ mod tests {
 
     #[test]
     fn the_high_watermark_must_not_exceed_the_log_end() {
-        assert!(
-            two_replicas()
-                .observe(2, Observed::HighWatermark(9))
-                .is_err()
-        );
+        two_replicas().reject(2, Observed::HighWatermark(9));
     }
 }

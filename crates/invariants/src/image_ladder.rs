@@ -227,11 +227,7 @@ mod tests {
             image: &wrong_image,
             rules: &rules,
         };
-        assert!(
-            harness::<SNAP_3>()
-                .observe(2, Observed::Image(view))
-                .is_err()
-        );
+        harness::<SNAP_3>().reject(2, Observed::Image(view));
     }
 
     #[test]

@@ -185,10 +185,7 @@ pub fn likely_causes(
     let is_match = |row: &&KnownFailure| {
         row.matches(violation.breach.symptom(), exit)
             && (row.finding.is_some() || !row.needs.is_empty())
-            && row
-                .needs
-                .iter()
-                .all(|precondition| circumstances.contains(precondition))
+            && row.needs.iter().all(|need| circumstances.contains(need))
     };
     let names = KNOWN_FAILURES.iter().filter(is_match).flat_map(|row| {
         let finding = row.finding.filter(|_| row.bugs.is_empty());

@@ -220,10 +220,7 @@ mod tests {
         harness.append(1, &later);
         harness.append(2, &later);
         harness.reject(3, Observed::Appended(&theirs));
-        assert!(
-            harness.observe(3, Observed::Appended(&later)).is_err(),
-            "the batch matches, but its prefix differs"
-        );
+        harness.reject(3, Observed::Appended(&later)); // the batch matches, but its prefix differs
     }
 
     #[test]

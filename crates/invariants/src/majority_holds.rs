@@ -103,13 +103,7 @@ mod tests {
         harness.reject(1, commits(1, &ids));
         harness.append(3, &batch);
         harness.accept(1, commits(1, &ids));
-        assert!(
-            harness.observe(1, commits(2, &ids)).is_err(),
-            "no voter has the offset"
-        );
-        assert!(
-            harness.observe(1, commits(1, &ids[..2])).is_err(),
-            "voter 3 has a new directory id"
-        );
+        harness.reject(1, commits(2, &ids)); // no voter has the offset
+        harness.reject(1, commits(1, &ids[..2])); // voter 3 has a new directory id
     }
 }

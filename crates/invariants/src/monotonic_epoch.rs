@@ -59,10 +59,7 @@ mod tests {
         harness.accept(1, on_disk(2));
         harness.reject(1, on_disk(1));
         harness.accept(1, Observed::Started);
-        assert!(
-            harness.observe(1, Observed::Epoch(2)).is_err(),
-            "a restart must not lower the epoch"
-        );
+        harness.reject(1, Observed::Epoch(2)); // a restart must not lower the epoch
         harness.accept(1, Observed::DiskReplaced);
         harness.accept(1, Observed::Epoch(0));
     }

@@ -115,30 +115,17 @@ mod tests {
         harness.accept(1, Observed::Leads(3));
         harness.append(1, &voters(0, 3, &[1, 2]));
         harness.append(2, &voters(0, 3, &[1, 2]));
-        assert_eq!(
-            harness.observe(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
-            Ok(()),
-            "a follower only replicates"
-        );
+        harness.accept(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))); // a follower only replicates
         let mut other = Harness::<OneVoterChange>::default();
         other.accept(1, Observed::Leads(3));
         other.append(1, &voters(0, 3, &[1, 2]));
         other.accept(1, Observed::HighWatermark(1));
         other.append(1, &voters(1, 3, &[1, 2, 3]));
         harness.reject(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])));
-        assert!(
-            other
-                .observe(1, Observed::Appended(&voters(2, 3, &[4])))
-                .is_err(),
-            "three changes at once"
-        );
+        other.reject(1, Observed::Appended(&voters(2, 3, &[4]))); // three changes at once
         let mut same = Harness::<OneVoterChange>::default();
         same.accept(1, Observed::Leads(3));
         same.append(1, &voters(0, 3, &[1]));
-        assert_eq!(
-            same.observe(1, Observed::Appended(&voters(1, 3, &[1]))),
-            Ok(()),
-            "no change"
-        );
+        same.accept(1, Observed::Appended(&voters(1, 3, &[1]))); // no change
     }
 }

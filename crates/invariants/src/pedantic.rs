@@ -51,12 +51,8 @@ impl PedanticChecks {
                     process.check_spin(now, node),
                 );
                 if node.role() != Role::Leader && node.has_waiting_fetch() {
-                    report(
-                        PROMPTNESS.definition(),
-                        Err(Breach::FetchWaits {
-                            epoch: node.epoch(),
-                        }),
-                    );
+                    let epoch = node.epoch();
+                    report(PROMPTNESS.definition(), Err(Breach::FetchWaits { epoch }));
                 }
                 if let Some(breach) = process.find_factor_mismatch(node.image()) {
                     report(StrictProperty::EffectsMatch.definition(), Err(breach));

@@ -92,19 +92,17 @@ fn visit_controller(record: &RegisterControllerRecord, visit: &mut Visitor<'_>) 
         ))
     });
     let sum = listeners.chain(features).fold(0, u64::wrapping_add);
+    let key = Key::Controller(record.controller_id);
     emit(
-        Key::Controller(record.controller_id),
+        key,
         (record.incarnation_id, record.zk_migration_ready, sum),
         visit,
     );
 }
 
 fn visit_broker(record: &RegisterBrokerRecord, visit: &mut Visitor<'_>) {
-    emit(
-        Key::Broker(record.broker_id),
-        (record.incarnation_id, record.broker_epoch),
-        visit,
-    );
+    let key = Key::Broker(record.broker_id);
+    emit(key, (record.incarnation_id, record.broker_epoch), visit);
     emit(Key::Fencing(record.broker_id), record.fenced, visit);
 }
 
@@ -115,24 +113,15 @@ fn visit_credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>)
         &record.server_key,
         record.iterations,
     );
-    emit(
-        Key::Credential(record.mechanism, &record.name),
-        value,
-        visit,
-    );
+    let key = Key::Credential(record.mechanism, &record.name);
+    emit(key, value, visit);
 }
 
 pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
-    let version = image
-        .features()
-        .metadata_version()
-        .map(|version| (METADATA_VERSION, version.0));
-    for (name, level) in image
-        .features()
-        .levels()
-        .filter(|(name, _)| *name != KRAFT_VERSION)
-        .chain(version)
-    {
+    let features = image.features();
+    let levels = features.levels().filter(|(name, _)| *name != KRAFT_VERSION);
+    let version = features.metadata_version();
+    for (name, level) in levels.chain(version.map(|version| (METADATA_VERSION, version.0))) {
         emit(Key::Feature(name), level, visit);
     }
     for record in image.cluster().controllers() {

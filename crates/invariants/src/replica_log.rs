@@ -115,6 +115,11 @@ impl ReplicaLog {
         single.or_else(|| self.range_at(offset)?.batch_at(offset))
     }
 
+    fn index_at(&self, offset: i64) -> usize {
+        self.entries
+            .partition_point(|entry| entry.batch.last_offset() < offset)
+    }
+
     fn range_at(&self, offset: i64) -> Option<&StoredRange> {
         self.ranges.get(
             self.ranges
@@ -193,18 +198,12 @@ impl ReplicaLog {
     }
 
     pub(super) fn truncate(&mut self, end: i64) {
-        let kept_count = self
-            .entries
-            .partition_point(|entry| entry.batch.last_offset() < end);
-        self.entries.truncate(kept_count);
+        self.entries.truncate(self.index_at(end));
         self.narrow_ranges(|batches| batches.prefix(end));
     }
 
     pub(super) fn advance_start(&mut self, start: i64) {
-        let deleted_count = self
-            .entries
-            .partition_point(|entry| entry.batch.last_offset() < start);
-        self.entries.drain(..deleted_count);
+        self.entries.drain(..self.index_at(start));
         self.narrow_ranges(|batches| batches.suffix(start));
         self.start = start;
     }

@@ -47,14 +47,7 @@ mod tests {
         let mut harness = Harness::<ResponsesMatchLog>::default();
         harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         harness.observe(1, Observed::HighWatermark(1))?;
-        let change = &AdminChange::AddVoter(key(3));
-        harness.observe(
-            1,
-            Observed::Asked {
-                number: 7,
-                wish: change,
-            },
-        )?;
+        harness.request(7, &AdminChange::AddVoter(key(3)));
         harness.observe(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
         if committed_before {
             harness.observe(1, Observed::HighWatermark(2))?;
@@ -81,15 +74,8 @@ mod tests {
             harness.append(1, &batch);
         }
         harness.accept(1, Observed::HighWatermark(2));
-        let change = &AdminChange::RemoveVoter(key(2));
         let number = 1;
-        harness.accept(
-            1,
-            Observed::Asked {
-                number,
-                wish: change,
-            },
-        );
+        harness.request(number, &AdminChange::RemoveVoter(key(2)));
         let answer = Answer::Refused;
         harness.accept(1, Observed::Answered { number, answer });
     }

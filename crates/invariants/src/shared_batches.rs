@@ -192,11 +192,7 @@ impl SharedBatches {
     /// A routine batch has only no-op records and partition changes. Apart from the replay into an image, invariants look only at
     /// the epoch, the kind and the version of these. Repetitions are therefore left out, until [`changes_context`].
     pub(super) fn significant(&self) -> Vec<CommittedBatch> {
-        let Summary {
-            significant,
-            decoded,
-            ..
-        } = &*self.summary;
+        let (significant, decoded) = (&self.summary.significant, &self.summary.decoded);
         let decode = |batch: &Batch| CommittedBatch::new(batch.clone(), None);
         let cached = |at: usize| {
             decoded[at]
@@ -204,16 +200,10 @@ impl SharedBatches {
                 .clone()
         };
         let mut batches: Vec<_> = self.positions_in(significant, 0).map(cached).collect();
-        if batches
-            .first()
-            .is_none_or(|first| first.base_offset() != self.first().base_offset())
-        {
+        if batches.first().map(|batch| batch.base_offset()) != Some(self.first().base_offset()) {
             batches.insert(0, decode(self.first()));
         }
-        if batches
-            .last()
-            .is_none_or(|last| last.base_offset() != self.last().base_offset())
-        {
+        if batches.last().map(|batch| batch.base_offset()) != Some(self.last().base_offset()) {
             batches.push(decode(self.last()));
         }
         batches

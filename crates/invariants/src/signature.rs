@@ -13,15 +13,9 @@ const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller co
 /// Returns a key that is equal for all runs with the same failure: the invariant, the symptom and stable details, such as
 /// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. The key needs no quoting in a shell.
 pub fn signature(violation: &Violation) -> String {
-    let mut parts = vec![
-        violation.id.to_owned(),
-        violation.breach.symptom().name().to_owned(),
-    ];
-    parts.extend(
-        details(&violation.breach)
-            .iter()
-            .map(|detail| hyphenate(detail)),
-    );
+    let breach = &violation.breach;
+    let mut parts = vec![violation.id.to_owned(), breach.symptom().name().to_owned()];
+    parts.extend(details(breach).iter().map(|detail| hyphenate(detail)));
     parts.retain(|part| !part.is_empty());
     parts.join("/")
 }
@@ -50,10 +44,7 @@ fn details(breach: &Breach) -> Vec<String> {
         } => response(
             operation(request),
             found.to_string(),
-            expected
-                .first()
-                .map(ToString::to_string)
-                .unwrap_or_default(),
+            expected.first().map_or(String::new(), ToString::to_string),
         ),
         Breach::OtherResponse {
             request,

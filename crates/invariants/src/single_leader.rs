@@ -71,12 +71,8 @@ impl Checker for SingleLeader {
         {
             cx.coverage
                 .mark_if(request.is_granted && request.candidate.is_some());
-            return check_grant(
-                cx.node,
-                request,
-                node.epoch(),
-                node.voted_key().map(|key| key.id),
-            );
+            let vote = node.voted_key().map(|key| key.id);
+            return check_grant(cx.node, request, node.epoch(), vote);
         }
         Ok(())
     }

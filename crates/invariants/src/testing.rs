@@ -10,6 +10,7 @@ use records::metadata::{
 };
 
 use super::logs::Logs;
+use super::observation::AdminChange;
 use super::{Checker, Context, Coverage, Observation, Observed};
 
 pub(super) fn metadata_version(level: i16) -> VersionedRecord {
@@ -88,20 +89,29 @@ pub(super) struct Harness<I> {
 }
 
 impl<I: Checker> Harness<I> {
+    /// Sends an admin request to node 1.
+    pub(super) fn request(&mut self, number: u32, change: &AdminChange) {
+        let event = Observed::Asked {
+            number,
+            wish: change,
+        };
+        self.accept(1, event);
+    }
+
     /// Appends a batch to a node's log, and asserts that the checker accepts it.
     #[track_caller]
     pub(super) fn append(&mut self, node: i32, batch: &Batch) {
-        assert_eq!(self.observe(node, Observed::Appended(batch)), Ok(()));
+        self.accept(node, Observed::Appended(batch));
     }
 
     #[track_caller]
     pub(super) fn accept(&mut self, node: i32, event: Observed<'_>) {
-        assert_eq!(self.observe(node, event), Ok(()));
+        self.accept(node, event);
     }
 
     #[track_caller]
     pub(super) fn reject(&mut self, node: i32, event: Observed<'_>) {
-        assert!(self.observe(node, event).is_err());
+        self.reject(node, event);
     }
 
     pub(super) fn observe(&mut self, node: i32, event: Observed<'_>) -> Result<(), String> {

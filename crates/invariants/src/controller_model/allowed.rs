@@ -17,7 +17,8 @@ use releases::controller::FeatureUpdates;
 use releases::topic_configs::TopicConfig;
 
 use super::metadata::{Broker, Metadata, names_collide};
-use super::response::{ModelError, Outcome, require, single_item};
+use super::response::ModelError::{NotModelled, Refused};
+use super::response::{Outcome, require, single_item};
 use super::state::{State, SupportedFeatures};
 use crate::admin_model::{Request, Server};
 
@@ -97,7 +98,7 @@ fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
         .map(|(key, value)| is_valid_topic_config(release, key, value))
         .collect();
     require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
-    require(!verdicts.contains(&None), ModelError::NotModelled)
+    require(!verdicts.contains(&None), NotModelled)
 }
 
 /// The topic, the key and the value, if the request sets exactly one topic config.
@@ -118,7 +119,7 @@ impl Metadata {
     ) -> Outcome<Configs> {
         let name = &request.topic.name;
         // Only the request handler of a real node refuses this name.
-        require(name != "__cluster_metadata", ModelError::NotModelled)?;
+        require(name != "__cluster_metadata", NotModelled)?;
         require(
             !self.topics.contains_key(name),
             ErrorCode::TopicAlreadyExists,
@@ -164,22 +165,19 @@ impl State {
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
                 let (topic, key, value) = single_setting(request)?;
                 let configs = [(key.clone(), value.clone())].into();
-                Some(
-                    match self
-                        .metadata
-                        .check_configs_of(topic, &configs, server.release)
-                    {
-                        Ok(()) => SUCCESS.to_vec(),
-                        Err(ModelError::Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
-                            vec![Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
-                        }
-                        Err(ModelError::Refused(code)) => vec![code],
-                        Err(_) if self.metadata.topics.contains_key(topic) => {
-                            vec![Errors::NONE, Errors::INVALID_CONFIG]
-                        }
-                        Err(_) => vec![Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::INVALID_CONFIG],
-                    },
-                )
+                let release = server.release;
+                let result = self.metadata.check_configs_of(topic, &configs, release);
+                Some(match result {
+                    Ok(()) => SUCCESS.to_vec(),
+                    Err(Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
+                        vec![Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
+                    }
+                    Err(Refused(code)) => vec![code],
+                    Err(_) if self.metadata.topics.contains_key(topic) => {
+                        vec![Errors::NONE, Errors::INVALID_CONFIG]
+                    }
+                    Err(_) => vec![Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::INVALID_CONFIG],
+                })
             }
             Request::Controller(_) => None,
             _ => Some(self.other_request_codes(request, server).to_vec()),
@@ -326,9 +324,7 @@ impl State {
             .supports(version, Capability::InControlledShutdown);
         let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
             // Releases differ in whether they check the size before the configs.
-            Err(ModelError::Refused(Errors::INVALID_CONFIG))
-                if topic.partitions >= MAX_NEW_PARTITIONS =>
-            {
+            Err(Refused(Errors::INVALID_CONFIG)) if topic.partitions >= MAX_NEW_PARTITIONS => {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
             }
             // The `TopicRecord` also counts toward the limit on records.
@@ -338,7 +334,7 @@ impl State {
                 Errors::TOPIC_ALREADY_EXISTS,
                 Errors::INVALID_TOPIC_EXCEPTION,
             ],
-            Err(ModelError::Refused(code)) => return Some(vec![code]),
+            Err(Refused(code)) => return Some(vec![code]),
             Err(_) => return None,
             _ if !request.assignments.is_empty() => &[
                 Errors::NONE,

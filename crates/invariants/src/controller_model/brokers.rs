@@ -12,7 +12,8 @@ use records::feature::Capability;
 
 use super::metadata::{Broker, Metadata, Partition};
 use super::partition::{Change, NO_LEADER};
-use super::response::{ModelError, Outcome, Response, require};
+use super::response::ModelError::{NotModelled, Refused};
+use super::response::{Outcome, Response, require};
 use super::step::{Session, Step};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
@@ -101,12 +102,12 @@ impl<'a> Step<'a> {
         });
         require(
             !has_directories || !request.log_dirs.is_empty(),
-            ModelError::Refused(invalid_registration),
+            Refused(invalid_registration),
         )?;
         // LIN-2 checks the supported features.
         require(
             *self.actual_response != Err(ErrorCode::UnsupportedVersion.into()),
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         let epoch = if let Some(same_incarnation) = same_incarnation {
             let session = self.sessions.entry(id).or_default();
@@ -257,7 +258,7 @@ impl<'a> Step<'a> {
                 // Two records for one partition would both be computed from its old state.
                 require(
                     next == current && request.offline_log_dirs.len() == 1,
-                    ModelError::NotModelled,
+                    NotModelled,
                 )?;
                 self.update_partitions(leaving, |partition| {
                     partition.directories.get(&id) == Some(offline_dir)
@@ -301,7 +302,7 @@ impl<'a> Step<'a> {
         let first = self.before.next_producer_id;
         self.after.next_producer_id = first
             .checked_add(PRODUCER_IDS_PER_BLOCK.into())
-            .ok_or(ModelError::NotModelled)?;
+            .ok_or(NotModelled)?;
         Ok(Response::ProducerIds {
             first,
             count: PRODUCER_IDS_PER_BLOCK,

@@ -11,7 +11,8 @@ use records::NodeId;
 use releases::SupportedConfigs;
 use releases::replication::ConfigurableNodes;
 
-use super::response::{ModelError, Outcome, Response, require, single_item};
+use super::response::ModelError::NotModelled;
+use super::response::{Outcome, Response, require, single_item};
 use super::step::Step;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -28,22 +29,17 @@ fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<Str
         (_, MIN_ISR | "retention.ms" | "compression.type" | "unclean.leader.election.enable") => {
             return Err(ErrorCode::InvalidConfig.into());
         }
-        _ => return Err(ModelError::NotModelled),
+        _ => return Err(NotModelled),
     };
     let mut items: Vec<&str> = current
         .unwrap_or(default)
         .split(',')
         .filter(|item| !item.is_empty())
         .collect();
-    for item in change
-        .value
-        .as_deref()
-        .ok_or(ModelError::NotModelled)?
-        .split(',')
-    {
+    for item in change.value.as_deref().ok_or(NotModelled)?.split(',') {
         require(
             !item.is_empty() && items.iter().filter(|other| **other == item).count() < 2,
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         if change.operation == ConfigOperation::Subtract {
             items.retain(|other| *other != item);
@@ -79,13 +75,13 @@ impl Step<'_> {
             );
             require(
                 SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
-                ModelError::NotModelled,
+                NotModelled,
             )?;
             // Kafka stores an invalid value, and EXIT-2 reports the resulting controller error (KAFKA-13503).
             let is_count = |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
             require(
                 change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
-                ModelError::NotModelled,
+                NotModelled,
             )?;
             // All brokers must agree on `min.insync.replicas`, so that a replica in the ELR has every committed
             // record.
@@ -95,7 +91,7 @@ impl Step<'_> {
         if name.is_empty() {
             return Ok(());
         }
-        let id = NodeId(name.parse().map_err(|_| ModelError::NotModelled)?);
+        let id = NodeId(name.parse().map_err(|_| NotModelled)?);
         let is_registered = self.rules().replication.configurable_nodes
             == ConfigurableNodes::RegisteredControllersToo
             && self.image().cluster().controller(id).is_some();
@@ -121,7 +117,7 @@ impl Step<'_> {
         require(
             by_key.len() == changes.len()
                 && (*kind == ResourceKind::Broker || (is_topic && !name.is_empty())),
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         if !is_topic {
             self.check_broker_resource(name, changes)?;
@@ -145,7 +141,7 @@ impl Step<'_> {
         }
         require(
             new.values().all(|value| i16::try_from(value.len()).is_ok()),
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         if is_topic {
             self.before

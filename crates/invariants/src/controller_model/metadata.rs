@@ -198,7 +198,7 @@ pub(super) fn names_collide(first: &str, other: &str) -> bool {
 }
 
 /// The first key whose values differ.
-fn first_differing_key<'a, K: Ord, V: PartialEq>(
+fn differing_key<'a, K: Ord, V: PartialEq>(
     first: &'a BTreeMap<K, V>,
     other: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {
@@ -282,12 +282,12 @@ impl Metadata {
 
     /// Describes the first difference from `actual`. Values of configs and credentials are left out, because they may be secrets.
     pub(super) fn difference(&self, actual: &Metadata) -> Option<String> {
-        if let Some(id) = first_differing_key(&self.brokers, &actual.brokers) {
+        if let Some(id) = differing_key(&self.brokers, &actual.brokers) {
             return Some(format!(
                 "the registration of broker {id} differs from the model's"
             ));
         }
-        if let Some(key) = first_differing_key(&self.partitions, &actual.partitions) {
+        if let Some(key) = differing_key(&self.partitions, &actual.partitions) {
             let [actual, expected] = [actual, self].map(|metadata| {
                 metadata
                     .partitions
@@ -299,28 +299,21 @@ impl Metadata {
                 key.0, key.1
             ));
         }
-        let entity = first_differing_key(&self.topics, &actual.topics)
-            .map(|name| format!("topic {name}"))
-            .or_else(|| {
-                first_differing_key(&self.configs, &actual.configs)
-                    .map(|(_, name, key)| format!("{key} of `{name}`"))
-            })
-            .or_else(|| {
-                first_differing_key(&self.acls, &actual.acls)
-                    .map(|(_, [name, principal, _])| format!("an ACL of {principal} for {name}"))
-            })
-            .or_else(|| {
-                first_differing_key(&self.quotas, &actual.quotas)
-                    .map(|(_, key)| format!("a quota {key}"))
-            })
-            .or_else(|| {
-                first_differing_key(&self.credentials, &actual.credentials)
-                    .map(|(user, _)| format!("a credential of {user}"))
-            })
-            .or_else(|| {
-                (self.next_producer_id != actual.next_producer_id)
-                    .then(|| "the next producer id".to_owned())
-            })?;
+        let entity = if let Some(name) = differing_key(&self.topics, &actual.topics) {
+            format!("topic {name}")
+        } else if let Some((_, name, key)) = differing_key(&self.configs, &actual.configs) {
+            format!("{key} of `{name}`")
+        } else if let Some((_, [name, user, _])) = differing_key(&self.acls, &actual.acls) {
+            format!("an ACL of {user} for {name}")
+        } else if let Some((_, key)) = differing_key(&self.quotas, &actual.quotas) {
+            format!("a quota {key}")
+        } else if let Some((user, _)) = differing_key(&self.credentials, &actual.credentials) {
+            format!("a credential of {user}")
+        } else if self.next_producer_id != actual.next_producer_id {
+            "the next producer id".to_owned()
+        } else {
+            return None;
+        };
         Some(format!("{entity} differs from the model's"))
     }
 

@@ -13,7 +13,7 @@ use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::metadata::Partition;
 use super::partition::{Change, NO_LEADER};
-use super::response::{ModelError, Outcome, Response, require, single_item};
+use super::response::{ModelError::NotModelled, Outcome, Response, require, single_item};
 use super::step::Step;
 
 impl<'a> Step<'a> {
@@ -172,10 +172,7 @@ impl<'a> Step<'a> {
     }
 
     pub(super) fn alter_partition(&mut self, request: &AlterPartition) -> Outcome {
-        require(
-            request.form == AlterPartitionForm::ById,
-            ModelError::NotModelled,
-        )?;
+        require(request.form == AlterPartitionForm::ById, NotModelled)?;
         self.registration(request.broker, request.broker_epoch)?;
         let topic = single_item(&request.topics)?;
         let (name, proposal) = (self.topic_name(topic.id)?, single_item(&topic.partitions)?);
@@ -225,7 +222,7 @@ impl<'a> Step<'a> {
             // A second record removes the replica from the ISR. It is also computed from the old state.
             let record_count = new.epoch.wrapping_sub(old.epoch);
             new.epoch = old.epoch;
-            require(new == proposal, ModelError::NotModelled)?;
+            require(new == proposal, NotModelled)?;
             let mut shrunk_partition = old.clone();
             shrunk_partition.isr.retain(|other| *other != id);
             let change = Change {
@@ -233,7 +230,7 @@ impl<'a> Step<'a> {
                 ..self.default_change(name)
             };
             new = self.resolve_change(name, old, shrunk_partition, change)?;
-            require(new.replicas == old.replicas, ModelError::NotModelled)?;
+            require(new.replicas == old.replicas, NotModelled)?;
             (new.directories, new.epoch) =
                 (proposal.directories, new.epoch.wrapping_add(record_count));
         }

@@ -11,7 +11,8 @@ use records::feature::Capability;
 use releases::admin::AdminRules;
 
 use super::metadata::{Acl, Credential};
-use super::response::{ModelError, Outcome, Response, acl_fields, require, single_item};
+use super::response::ModelError::NotModelled;
+use super::response::{Outcome, Response, acl_fields, require, single_item};
 use super::step::Step;
 
 const ANY: i8 = 1;
@@ -52,7 +53,7 @@ impl Step<'_> {
         // Only the request handler of a real node refuses a cluster resource that is not named `kafka-cluster`.
         require(
             acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         require(
             !acl.resource_name.is_empty() && acl.principal.contains(':'),
@@ -70,7 +71,7 @@ impl Step<'_> {
                 require(
                     acl.host.split(['.', '/']).all(is_canonical)
                         && !address.to_lowercase().contains("ffff"),
-                    ModelError::NotModelled,
+                    NotModelled,
                 )?;
                 let max = address
                     .parse()
@@ -93,7 +94,7 @@ impl Step<'_> {
             .filter(|acl| matches_filter(filter, acl))
             .cloned()
             .collect();
-        require(deleted.len() < MAX_RECORDS, ModelError::NotModelled)?;
+        require(deleted.len() < MAX_RECORDS, NotModelled)?;
         self.after.acls.retain(|acl, _| !deleted.contains(acl));
         Ok(Response::DeletedAcls(deleted))
     }
@@ -112,7 +113,7 @@ impl Step<'_> {
             )
             .map(|()| Response::Done);
         }
-        require(request.deletions.is_empty(), ModelError::NotModelled)?;
+        require(request.deletions.is_empty(), NotModelled)?;
         let new = single_item(&request.upsertions)?;
         require(
             !new.user.is_empty() && (4096..=16_384).contains(&new.iterations),

@@ -9,7 +9,8 @@ use records::Uuid;
 
 use super::allowed::MAX_NEW_PARTITIONS;
 use super::metadata::Partition;
-use super::response::{ModelError, Outcome, Response, require};
+use super::response::ModelError::{Forbidden, NotModelled};
+use super::response::{Outcome, Response, require};
 use super::step::Step;
 
 /// Close to the partition limit, the limit on the number of records applies first, and the model does not cover it.
@@ -27,7 +28,7 @@ fn check_placement(
         let distinct: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
         require(
             replicas.len() == factor && distinct.len() == factor,
-            ModelError::Forbidden("the replicas are not enough different usable brokers"),
+            Forbidden("the replicas are not enough different usable brokers"),
         )?;
         let is_unfenced_first = replicas
             .iter()
@@ -35,7 +36,7 @@ fn check_placement(
             .all(|id| unfenced.contains(id));
         require(
             is_unfenced_first,
-            ModelError::Forbidden("a fenced broker is placed before an unfenced one"),
+            Forbidden("a fenced broker is placed before an unfenced one"),
         )?;
     }
     let is_striped = |round: &[Vec<i32>]| {
@@ -44,16 +45,17 @@ fn check_placement(
     };
     require(
         assignments.chunks(unfenced.len()).all(is_striped),
-        ModelError::Forbidden("the leaders do not take turns"),
-    )?;
-    Ok(())
+        Forbidden("the leaders do not take turns"),
+    )
 }
 
 impl Step<'_> {
     fn configured_default(&self, key: &str) -> Outcome<i32> {
-        self.exchange.config.lines.get(key).map_or(Ok(1), |value| {
-            value.trim().parse().map_err(|_| ModelError::NotModelled)
-        })
+        self.exchange
+            .config
+            .lines
+            .get(key)
+            .map_or(Ok(1), |value| value.trim().parse().map_err(|_| NotModelled))
     }
 
     /// Validates and returns the controller's replica placement for the new partitions `indexes`.
@@ -91,7 +93,7 @@ impl Step<'_> {
         // A new controller does not know which brokers are shutting down, so it may choose a broker that cannot lead.
         require(
             !has_racks && unfenced.iter().all(|id| self.before.is_in_service(*id)),
-            ModelError::NotModelled,
+            NotModelled,
         )?;
         if self.is_dry_run() || self.actual_response.is_err() {
             return Ok(indexes
@@ -106,7 +108,7 @@ impl Step<'_> {
         });
         let assignments: Assignments = assignments
             .collect::<Option<_>>()
-            .ok_or(ModelError::Forbidden("a new partition is missing"))?;
+            .ok_or(Forbidden("a new partition is missing"))?;
         check_placement(
             &assignments,
             factor,
@@ -161,7 +163,7 @@ impl Step<'_> {
             } else {
                 factor
             };
-            require(factor > 0, ModelError::NotModelled)?;
+            require(factor > 0, NotModelled)?;
             self.placement(name, 0..count, factor.unsigned_abs() as usize)?
         } else {
             require(
@@ -170,7 +172,7 @@ impl Step<'_> {
             )?;
             let (indexes, assignments): (Vec<i32>, Assignments) =
                 request.assignments.iter().cloned().unzip();
-            require(indexes.into_iter().eq(0..count), ModelError::NotModelled)?;
+            require(indexes.into_iter().eq(0..count), NotModelled)?;
             self.check_assignments(&assignments, assignments[0].len())?;
             assignments
         })
@@ -186,7 +188,7 @@ impl Step<'_> {
             count => count,
         };
         require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
-        require(count <= MAX_MODELLED_PARTITIONS, ModelError::NotModelled)?;
+        require(count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
         let config_overrides = self
             .before
             .check_new_topic(request, self.exchange.config.release)?;
@@ -199,7 +201,7 @@ impl Step<'_> {
         let is_new = !id.is_reserved() && self.before.topics.values().all(|other| *other != id);
         require(
             is_new || self.actual_response.is_err(),
-            ModelError::Forbidden("the id of the topic is reserved or taken"),
+            Forbidden("the id of the topic is reserved or taken"),
         )?;
         let (partitions, replication_factor) = (assignments.len(), assignments[0].len());
         self.after.topics.insert(name.clone(), id);
@@ -218,10 +220,7 @@ impl Step<'_> {
     }
 
     pub(super) fn create_partitions(&mut self, request: &NewPartitions) -> Outcome {
-        require(
-            request.count <= MAX_MODELLED_PARTITIONS,
-            ModelError::NotModelled,
-        )?;
+        require(request.count <= MAX_MODELLED_PARTITIONS, NotModelled)?;
         let factors: Vec<usize> = self
             .before
             .partitions_of(&request.topic)
@@ -238,10 +237,7 @@ impl Step<'_> {
             ErrorCode::InvalidReplicaAssignment,
         )?;
         // Kafka takes the replication factor from an arbitrary partition.
-        require(
-            factors.iter().all(|other| *other == factor),
-            ModelError::NotModelled,
-        )?;
+        require(factors.iter().all(|other| *other == factor), NotModelled)?;
         let assignments = match &request.assignments {
             Some(requested) => self
                 .check_assignments(requested, factor)

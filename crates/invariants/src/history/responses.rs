@@ -31,7 +31,7 @@ pub(super) struct Responses {
     pub(super) coverage: Coverage,
     pending: BTreeMap<u32, PendingRequest>,
     /// All changes that were ever requested.
-    requested_changes: BTreeSet<AdminChange>,
+    changes: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
     registrations: BTreeMap<NodeId, u32>,
     /// The broker of each open request that ends a registration.
@@ -47,10 +47,10 @@ pub(super) struct Responses {
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
     /// The last epoch that each node led.
-    last_leader_epoch: BTreeMap<NodeId, i32>,
+    leader_epoch: BTreeMap<NodeId, i32>,
     /// The epoch of the last committed batch.
     epoch: i32,
-    /// The last committed state of each earlier epoch in `last_leader_epoch`. A deposed controller still responds from that state.
+    /// The last committed state of each earlier epoch in `leader_epoch`. A deposed controller still responds from that state.
     final_states: BTreeMap<i32, State>,
     /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
     needs_no_request: bool,
@@ -72,22 +72,22 @@ struct PendingRequest {
     /// The high watermark and [`Responses::voters_offset`] at the time of the request.
     offsets_at_request: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
-    last_leader_epoch: Option<i32>,
+    leader_epoch: Option<i32>,
 }
 
 impl PendingRequest {
     /// Adds the responses that `state` allows, and records whether it fulfils the request.
     fn add_candidate_state(&mut self, state: &State) {
-        let new_codes = state.allowed_codes(&self.request, &self.server);
-        self.allowed_codes =
-            self.allowed_codes
-                .take()
-                .zip(new_codes)
-                .map(|(mut codes, mut new_codes)| {
-                    new_codes.retain(|code| !codes.contains(code));
-                    codes.append(&mut new_codes);
-                    codes
-                });
+        match (
+            &mut self.allowed_codes,
+            state.allowed_codes(&self.request, &self.server),
+        ) {
+            (Some(codes), Some(mut new_codes)) => {
+                new_codes.retain(|code| !codes.contains(code));
+                codes.extend(new_codes);
+            }
+            _ => self.allowed_codes = None,
+        }
         self.was_fulfilled |= state.reflects(&self.request);
     }
 }
@@ -118,7 +118,7 @@ impl Responses {
             Observed::Asked { wish: change, .. }
                 if !matches!(change, AdminChange::SetFeature(..)) =>
             {
-                self.requested_changes.insert(change.clone());
+                self.changes.insert(change.clone());
             }
             Observed::Responded { number, response } => {
                 return self.on_response(cx.logs, number, response);
@@ -129,7 +129,7 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.last_leader_epoch.insert(cx.node, epoch);
+                self.leader_epoch.insert(cx.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
@@ -197,23 +197,18 @@ impl Responses {
                     self.pending_configs.values().flatten().cloned().collect();
                 self.static_min_isr.insert(server.min_insync_replicas);
                 let entries = levels.into_iter();
-                self.requested_changes
+                self.changes
                     .extend(entries.map(|(name, level)| AdminChange::SetFeature(name, level)));
             }
             Request::UnregisterController(id) | Request::RegisterBroker { id, .. } => {
                 *self.registrations.entry(id).or_default() += 1;
             }
             Request::CreateTopic { name, .. } => {
-                self.requested_changes
-                    .insert(AdminChange::CreateTopic(name));
+                self.changes.insert(AdminChange::CreateTopic(name));
             }
-            Request::DeleteTopic(name) => {
-                _ = self
-                    .requested_changes
-                    .insert(AdminChange::DeleteTopic(name))
-            }
+            Request::DeleteTopic(name) => _ = self.changes.insert(AdminChange::DeleteTopic(name)),
             Request::SetTopicConfig { topic, key, value } => {
-                self.requested_changes
+                self.changes
                     .insert(AdminChange::SetTopicConfig(topic, key, value));
             }
             _ => {}
@@ -224,7 +219,7 @@ impl Responses {
         let server = server.clone();
         let offsets_at_request = (logs.committed_end(), self.voters_offset);
         let mut pending = PendingRequest {
-            last_leader_epoch: self.last_leader_epoch.get(&server.id).copied(),
+            leader_epoch: self.leader_epoch.get(&server.id).copied(),
             request,
             server,
             allowed_codes: Some(Vec::new()),
@@ -233,7 +228,7 @@ impl Responses {
         };
         pending.add_candidate_state(model.stable());
         if let Some(stale) = pending
-            .last_leader_epoch
+            .leader_epoch
             .and_then(|epoch| self.final_states.get(&epoch))
         {
             pending.add_candidate_state(stale);
@@ -243,9 +238,9 @@ impl Responses {
 
     /// Whether a request explains this change. An edit of a list explains any new value, which only the controller computes.
     fn was_requested(&self, change: &AdminChange) -> bool {
-        self.requested_changes.contains(change)
+        self.changes.contains(change)
             || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
-                if self.requested_changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
+                if self.changes.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
     }
 
     fn on_response(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
@@ -308,8 +303,8 @@ impl Responses {
 
     fn is_deposed(&self, pending: &PendingRequest) -> bool {
         pending
-            .last_leader_epoch
-            .is_some_and(|epoch| self.last_leader_epoch.values().any(|other| *other > epoch))
+            .leader_epoch
+            .is_some_and(|epoch| self.leader_epoch.values().any(|other| *other > epoch))
     }
 
     /// Whether `code` can be based on an uncommitted record of another request, because Kafka returns it without waiting.
@@ -334,9 +329,9 @@ impl Responses {
         if before != self.epoch {
             self.final_states.insert(before, model.state.clone());
             self.final_states.retain(|epoch, _| {
-                self.last_leader_epoch
+                self.leader_epoch
                     .values()
-                    .any(|last_leader_epoch| last_leader_epoch == epoch)
+                    .any(|leader_epoch| leader_epoch == epoch)
             });
         }
         if batch.is_control() && voter_set(batch).is_some() {
@@ -418,13 +413,9 @@ impl Responses {
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
         expected.entry(cluster_key).or_insert(written);
         let mut keys = expected.keys().chain(actual.keys());
-        match keys
-            .find(|position| {
-                expected.get(*position) != actual.get(*position)
-                    && !self.concurrent_configs.contains(*position)
-            })
-            .cloned()
-        {
+        let differs = |key| expected.get(key) != actual.get(key);
+        let mismatch = keys.find(|key| differs(*key) && !self.concurrent_configs.contains(*key));
+        match mismatch.cloned() {
             Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),
             None => Ok(()),
         }
