@@ -24,7 +24,7 @@ use crate::invariant_ids::LIVENESS;
 use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 
 /// The maximum drift of a wall clock per second.
-const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
+const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and known bugs. Commands that describe
 /// the world must come before all others. Only commands that take no time can follow `at` and `when`.
@@ -39,22 +39,24 @@ pub fn check(scenario: &Scenario) -> Result<(), Problem> {
 }
 
 /// Checks the number of commands. The commands in a `repeat` count once for each repetition.
-fn commands_within_limit(scenario: &Scenario) -> Checked {
+fn check_command_count(scenario: &Scenario) -> CheckResult {
     let mut count = 0_u64;
     for statement in scenario.statements() {
         count = count.saturating_add(command_count(statement));
         if count > MAX_COMMANDS {
-            let what = format!("a scenario executes at most {MAX_COMMANDS} commands");
+            let message = format!("a scenario executes at most {MAX_COMMANDS} commands");
             let span = statement.command.span.clone();
-            return Err(Problem::new(span, what).suggesting("repeat less, or make two scenarios"));
+            return Err(
+                Problem::new(span, message).suggesting("repeat less, or make two scenarios")
+            );
         }
     }
     Ok(())
 }
 
-fn demand(statement: &Statement) -> Checked {
+fn check_prefix(statement: &Statement) -> CheckResult {
     let (command, demand) = (&statement.command.value, &statement.demand);
-    let what = match demand.value {
+    let message = match demand.value {
         Demand::Any if !command.can_lack_effect() => {
             "`try` is only for commands that change or configure something"
         }
@@ -63,7 +65,7 @@ fn demand(statement: &Statement) -> Checked {
         }
         _ => return Ok(()),
     };
-    Err(Problem::new(demand.span.clone(), what).suggesting("remove this word"))
+    Err(Problem::new(demand.span.clone(), message).suggesting("remove this word"))
 }
 
 fn command_count(statement: &Statement) -> u64 {
@@ -72,7 +74,7 @@ fn command_count(statement: &Statement) -> u64 {
             let body = statements(body)
                 .map(command_count)
                 .fold(0, u64::saturating_add);
-            // An empty `repeat` also takes time.
+            // Each iteration of an empty `repeat` counts as one command.
             let body = body.max(1).saturating_mul(u64::from(*times));
             body.saturating_add(1)
         }
@@ -80,12 +82,12 @@ fn command_count(statement: &Statement) -> u64 {
     }
 }
 
-/// Checks a scenario that arrives in parts.
+/// Validates a scenario incrementally.
 #[derive(Clone, Default)]
 pub struct Checker {
     members: Vec<NodeId>,
     has_controllers: bool,
-    begun: bool,
+    is_header_complete: bool,
     needs_quantifiers: bool,
     copies: Vec<String>,
     backups: Vec<String>,
@@ -93,50 +95,55 @@ pub struct Checker {
     declared: Vec<Discriminant<Declaration>>,
 }
 
-type Checked = Result<(), Problem>;
+type CheckResult = Result<(), Problem>;
+
+fn reject(span: &Span, message: impl Into<String>, hint: &str) -> CheckResult {
+    Err(Problem::new(span.clone(), message).suggesting(hint))
+}
 
 impl Checker {
     /// Checks the next commands of a scenario.
-    pub fn part(&mut self, scenario: &Scenario) -> Checked {
+    #[deprecated = "RENAME check_part"]
+    pub fn part(&mut self, scenario: &Scenario) -> CheckResult {
         self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
         for statement in scenario.all_statements() {
-            self.command(&statement.command.value, &statement.command.span)?;
-            demand(statement)?;
+            self.check_command(&statement.command.value, &statement.command.span)?;
+            check_prefix(statement)?;
         }
-        commands_within_limit(scenario)
+        check_command_count(scenario)
     }
 
-    fn command(&mut self, command: &Command, span: &Span) -> Checked {
-        self.quantifiers(command, span)?;
+    fn check_command(&mut self, command: &Command, span: &Span) -> CheckResult {
+        self.check_quantifiers(command, span)?;
         match command {
-            Command::Declaration(declaration) => self.declaration(declaration, span),
+            Command::Declaration(declaration) => self.check_declaration(declaration, span),
             Command::Action(action) => {
-                self.begin(span)?;
-                self.action(action, span)
+                self.end_header(span)?;
+                self.check_action(action, span)
             }
-            Command::Timing(timing) => self.timing(timing, span),
-            Command::Looking(looking) => {
-                self.begin(span)?;
-                self.looking(looking)
+            Command::Timing(timing) => self.check_timing(timing, span),
+            Command::Looking(inspection) => {
+                self.end_header(span)?;
+                self.check_inspection(inspection)
             }
-            Command::Judging(judging) => {
-                self.begin(span)?;
-                match judging {
+            Command::Judging(assertion) => {
+                self.end_header(span)?;
+                match assertion {
                     Judging::Expect(condition, invariant) => {
-                        self.condition(condition)?;
+                        self.check_condition(condition)?;
                         check_else(invariant)
                     }
-                    Judging::Never(condition) => self.condition(condition),
+                    Judging::Never(condition) => self.check_condition(condition),
                     Judging::Audit => Ok(()),
-                    Judging::Violation(id) => known::violation(id),
+                    Judging::Violation(id) => known::check_violation(id),
                 }
             }
         }
     }
 
-    fn action(&mut self, action: &Action, span: &Span) -> Checked {
+    fn check_action(&mut self, action: &Action, span: &Span) -> CheckResult {
         match action {
-            Action::Disk(disk) => self.disk(disk),
+            Action::Disk(disk) => self.check_disk(disk),
             Action::Process(process) => {
                 if let ProcessAction::Ignore(_, point) = process
                     && !matches!(
@@ -145,15 +152,13 @@ impl Checker {
                     )
                 {
                     let problem = "only a sync can be ignored";
-                    return Err(Problem::new(span.clone(), problem)
-                        .suggesting("write `ignore 1 at sync 2 of quorum-state`"));
+                    return reject(span, problem, "write `ignore 1 at sync 2 of quorum-state`");
                 }
                 if let ProcessAction::Flip { at, .. } = process
                     && !matches!(at.what, Some((Operation::Read, _)))
                 {
                     let problem = "only a read returns a wrong bit";
-                    return Err(Problem::new(span.clone(), problem)
-                        .suggesting("write `flip 1 at read of *.log bit 700`"));
+                    return reject(span, problem, "write `flip 1 at read of *.log bit 700`");
                 }
                 if let ProcessAction::CrashAt(_, point)
                 | ProcessAction::Flip { at: point, .. }
@@ -161,44 +166,42 @@ impl Checker {
                 | ProcessAction::Ignore(_, point) = process
                     && let Some((_, file)) = &point.what
                 {
-                    known::pattern(file, span)?;
+                    known::check_pattern(file, span)?;
                 }
-                self.nodes(process.clone().nodes_mut())
+                self.check_nodes(process.clone().nodes_mut())
             }
-            Action::Network(network) => self.network(network),
+            Action::Network(network) => self.check_network(network),
             Action::Machine(machine) => {
                 if let MachineAction::Clock(_, ClockChange::Gains(by) | ClockChange::Loses(by)) =
                     machine
-                    && *by > MAX_CLOCK_GAIN
+                    && *by > MAX_CLOCK_DRIFT
                 {
-                    let most = duration::print(MAX_CLOCK_GAIN);
-                    let problem = format!("a clock gains or loses at most {most} in a second");
+                    let max_drift = duration::print(MAX_CLOCK_DRIFT);
+                    let problem = format!("a clock gains or loses at most {max_drift} in a second");
                     return Err(Problem::new(span.clone(), problem));
                 }
-                self.nodes(machine.clone().nodes_mut())
+                self.check_nodes(machine.clone().nodes_mut())
             }
-            Action::Client(client) => self.client(client),
+            Action::Client(client) => self.check_client(client),
         }
     }
 
-    /// Marks the first command that changes the world.
-    fn begin(&mut self, span: &Span) -> Checked {
+    /// Marks the end of the cluster declarations. Fails if no nodes were declared.
+    fn end_header(&mut self, span: &Span) -> CheckResult {
         if self.members.is_empty() {
-            return Err(
-                Problem::new(span.clone(), "no controllers are named before this line")
-                    .suggesting("begin with a line such as `controllers 1 2 3`"),
-            );
+            let hint = "begin with a line such as `controllers 1 2 3`";
+            return reject(span, "no controllers are named before this line", hint);
         }
-        self.begun = true;
+        self.is_header_complete = true;
         Ok(())
     }
 
-    fn declaration(&mut self, declaration: &Declaration, span: &Span) -> Checked {
+    fn check_declaration(&mut self, declaration: &Declaration, span: &Span) -> CheckResult {
         match declaration {
             Declaration::Controllers(nodes) => {
                 if self.has_controllers {
-                    let what = "the controllers are named twice";
-                    return Err(Problem::new(span.clone(), what));
+                    let message = "the controllers are named twice";
+                    return Err(Problem::new(span.clone(), message));
                 }
                 self.has_controllers = true;
                 self.add_members(nodes)?;
@@ -211,9 +214,9 @@ impl Checker {
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 if let Some(node) = node {
-                    self.number(node)?;
+                    self.check_node_id(node)?;
                 }
-                known::property(key)?;
+                known::check_property(key)?;
             }
             _ => {}
         }
@@ -235,29 +238,27 @@ impl Checker {
                 | Declaration::Version(_)
         );
         let kind = std::mem::discriminant(declaration);
-        let is_single = is_header_only && !matches!(declaration, Declaration::Observers(_));
-        if (is_single || matches!(declaration, Declaration::Title(_)))
+        let must_be_unique = is_header_only && !matches!(declaration, Declaration::Observers(_));
+        if (must_be_unique || matches!(declaration, Declaration::Title(_)))
             && self.declared.contains(&kind)
         {
-            let what = "an earlier line already sets this";
-            return Err(Problem::new(span.clone(), what).suggesting("keep one of them"));
+            let message = "an earlier line already sets this";
+            return reject(span, message, "keep one of them");
         }
         self.declared.push(kind);
-        if is_header_only && self.begun {
+        if is_header_only && self.is_header_complete {
             let message = "this describes the cluster, which exists already";
             let hint = "move it above the first command that does something";
-            return Err(Problem::new(span.clone(), message).suggesting(hint));
+            return reject(span, message, hint);
         }
         Ok(())
     }
 
     /// Adds the brokers. A node that is also a controller is a combined node, not a duplicate.
-    fn add_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> Checked {
+    fn add_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> CheckResult {
         if !self.has_controllers {
-            return Err(
-                Problem::new(span.clone(), "no controllers are named before this line")
-                    .suggesting("move it below a line such as `controllers 1 2 3`"),
-            );
+            let hint = "move it below a line such as `controllers 1 2 3`";
+            return reject(span, "no controllers are named before this line", hint);
         }
         let controllers = std::mem::take(&mut self.members);
         self.add_members(nodes)?;
@@ -270,25 +271,25 @@ impl Checker {
         self.add_members(&new)
     }
 
-    fn add_members(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
+    fn add_members(&mut self, nodes: &[Spanned<NodeId>]) -> CheckResult {
         let count = self.members.len() + nodes.len();
         if count > MAX_NODES
             && let Some(node) = nodes.first()
         {
-            let what = format!("the scenario has {count} nodes, and the limit is {MAX_NODES}");
-            return Err(Problem::new(node.span.clone(), what));
+            let message = format!("the scenario has {count} nodes, and the limit is {MAX_NODES}");
+            return Err(Problem::new(node.span.clone(), message));
         }
         for node in nodes {
             if self.members.contains(&node.value) {
-                let what = format!("node {node} is named twice");
-                return Err(Problem::new(node.span.clone(), what));
+                let message = format!("node {node} is named twice");
+                return Err(Problem::new(node.span.clone(), message));
             }
             self.members.push(node.value);
         }
         Ok(())
     }
 
-    fn number(&self, node: &Spanned<NodeId>) -> Checked {
+    fn check_node_id(&self, node: &Spanned<NodeId>) -> CheckResult {
         if self.members.contains(&node.value) {
             return Ok(());
         }
@@ -304,99 +305,100 @@ impl Checker {
         }))
     }
 
-    fn node(&self, node: &Spanned<NodeSelector>) -> Checked {
+    fn check_node(&self, node: &Spanned<NodeSelector>) -> CheckResult {
         match node.value {
-            NodeSelector::Number(id) => self.number(&Spanned::new(id, node.span.clone())),
+            NodeSelector::Number(id) => self.check_node_id(&Spanned::new(id, node.span.clone())),
             _ => Ok(()),
         }
     }
 
-    fn nodes(&self, nodes: &Nodes) -> Checked {
-        nodes.0.iter().try_for_each(|node| self.node(node))
+    fn check_nodes(&self, nodes: &Nodes) -> CheckResult {
+        nodes.0.iter().try_for_each(|node| self.check_node(node))
     }
 
-    fn file(&self, file: &Spanned<FileRef>) -> Checked {
-        self.node(&Spanned::new(file.value.node, file.span.clone()))
+    fn check_file(&self, file: &Spanned<FileRef>) -> CheckResult {
+        self.check_node(&Spanned::new(file.value.node, file.span.clone()))
     }
 
-    fn disk(&mut self, disk: &DiskAction) -> Checked {
+    fn check_disk(&mut self, disk: &DiskAction) -> CheckResult {
         match disk {
-            DiskAction::Format(format) => self.nodes(&format.nodes),
-            DiskAction::Load { node, .. } => self.number(node),
+            DiskAction::Format(format) => self.check_nodes(&format.nodes),
+            DiskAction::Load { node, .. } => self.check_node_id(node),
             DiskAction::Copy { file, name } => {
                 self.copies.push(name.value.clone());
-                self.file(file)
+                self.check_file(file)
             }
             DiskAction::Put { name, file } => {
                 check_saved(name, &self.copies, "copy 1:FILE")?;
-                self.file(file)
+                self.check_file(file)
             }
             DiskAction::BackUp { node, name } => {
                 self.backups.push(name.value.clone());
-                self.number(node)
+                self.check_node_id(node)
             }
             DiskAction::Restore { name, node } => {
                 check_saved(name, &self.backups, "back-up 1")?;
-                self.number(node)
+                self.check_node_id(node)
             }
             DiskAction::Remove(file)
             | DiskAction::Truncate { file, .. }
-            | DiskAction::Corrupt { file, .. } => self.file(file),
-            DiskAction::Wipe(nodes) => self.nodes(nodes),
+            | DiskAction::Corrupt { file, .. } => self.check_file(file),
+            DiskAction::Wipe(nodes) => self.check_nodes(nodes),
             DiskAction::Swap(a, b) | DiskAction::Clone { from: a, to: b } => {
-                self.number(a)?;
-                self.number(b)
+                self.check_node_id(a)?;
+                self.check_node_id(b)
             }
         }
     }
 
-    fn timing(&mut self, timing: &Timing, span: &Span) -> Checked {
-        self.begin(span)?;
+    fn check_timing(&mut self, timing: &Timing, span: &Span) -> CheckResult {
+        self.end_header(span)?;
         match timing {
             Timing::RunUntil(condition, _, invariant)
             | Timing::RunWhile(condition, _, invariant) => {
-                self.condition(condition)?;
+                self.check_condition(condition)?;
                 check_else(invariant)
             }
             Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } | Timing::MarkLeader => {
                 Ok(())
             }
-            Timing::RollUntil(nodes, _, until) => self.nodes(nodes).and(self.condition(until)),
+            Timing::RollUntil(nodes, _, until) => {
+                self.check_nodes(nodes).and(self.check_condition(until))
+            }
             Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) | Timing::Roll(nodes, _) => {
-                self.nodes(nodes)
+                self.check_nodes(nodes)
             }
-            Timing::At(_, command) | Timing::After(_, command) => self.deferred(command, span),
+            Timing::At(_, command) | Timing::After(_, command) => {
+                self.check_deferred(command, span)
+            }
             Timing::When(condition, command) => {
-                self.condition(condition)?;
-                self.deferred(command, span)
+                self.check_condition(condition)?;
+                self.check_deferred(command, span)
             }
         }
     }
 
-    fn deferred(&mut self, command: &Command, span: &Span) -> Checked {
-        if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
-            let problem = |what: &str| Problem::new(span.clone(), what);
-            return Err(match command {
-                Command::Timing(
-                    Timing::Restart(..)
-                    | Timing::Upgrade(..)
-                    | Timing::Roll(..)
-                    | Timing::RollUntil(..),
-                ) => problem(
-                    "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
-                )
-                .suggesting("write `stop`, and later `start`"),
-                _ => problem("this command cannot follow `at`, `after`, `when` or `never`"),
-            });
+    fn check_deferred(&mut self, command: &Command, span: &Span) -> CheckResult {
+        use Timing::{Restart, Roll, RollUntil, Upgrade};
+        match command {
+            Command::Timing(Restart(..) | Upgrade(..) | Roll(..) | RollUntil(..)) => reject(
+                span,
+                "`restart`, `upgrade` and `roll` take time, so they cannot be scheduled",
+                "write `stop`, and later `start`",
+            ),
+            Command::Declaration(_) | Command::Timing(_) => {
+                let message = "this command cannot follow `at`, `after`, `when` or `never`";
+                Err(Problem::new(span.clone(), message))
+            }
+            _ => self.check_command(command, span),
         }
-        self.command(command, span)
     }
 
-    fn network(&self, network: &NetworkAction) -> Checked {
+    fn check_network(&self, network: &NetworkAction) -> CheckResult {
         match network {
             NetworkAction::Cut(a, b) | NetworkAction::Break(a, b) | NetworkAction::Mend(a, b) => {
-                self.node(a)?;
-                self.node(b)
+                self.check_node(a)?;
+                self.check_node(b)
             }
             NetworkAction::CutOneWay(link)
             | NetworkAction::MendOneWay(link)
@@ -405,58 +407,60 @@ impl Checker {
             | NetworkAction::Single {
                 link: Some(link), ..
             } => {
-                self.node(&link.from)?;
-                self.node(&link.to)
+                self.check_node(&link.from)?;
+                self.check_node(&link.to)
             }
             NetworkAction::Resolve { name, to, on } => {
-                self.node(name)?;
-                to.iter().try_for_each(|to| self.node(to))?;
-                on.iter().try_for_each(|nodes| self.nodes(nodes))
+                self.check_node(name)?;
+                to.iter().try_for_each(|to| self.check_node(to))?;
+                on.iter().try_for_each(|nodes| self.check_nodes(nodes))
             }
-            NetworkAction::Isolate(nodes) => self.nodes(nodes),
-            NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.nodes(side)),
+            NetworkAction::Isolate(nodes) => self.check_nodes(nodes),
+            NetworkAction::Split(sides) => sides.iter().try_for_each(|side| self.check_nodes(side)),
             NetworkAction::Heal | NetworkAction::Single { link: None, .. } => Ok(()),
         }
     }
 
-    fn client(&self, command: &ClientAction) -> Checked {
+    fn check_client(&self, command: &ClientAction) -> CheckResult {
         match command {
-            ClientAction::AddVoter(node) | ClientAction::DescribeFeatures(node) => self.node(node),
+            ClientAction::AddVoter(node) | ClientAction::DescribeFeatures(node) => {
+                self.check_node(node)
+            }
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // An unknown name is only a warning: a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())
             }
-            // The others may name a controller or a broker that has no node.
+            // Other requests may name a controller or a broker that has no node.
             _ => Ok(()),
         }
     }
 
-    fn looking(&self, looking: &Looking) -> Checked {
-        match looking {
+    fn check_inspection(&self, inspection: &Looking) -> CheckResult {
+        match inspection {
             Looking::Files(nodes)
             | Looking::Log(nodes, _)
             | Looking::Image(nodes)
             | Looking::Registrations(nodes)
             | Looking::Callbacks(nodes)
-            | Looking::Versions(nodes) => self.nodes(nodes),
-            Looking::Diff(a, b) => self.node(a).and(self.node(b)),
+            | Looking::Versions(nodes) => self.check_nodes(nodes),
+            Looking::Diff(a, b) => self.check_node(a).and(self.check_node(b)),
             Looking::Quorum | Looking::Timeline => Ok(()),
         }
     }
 }
 
 /// Checks the name of a file or disk that an earlier command saved.
-fn check_saved(name: &Spanned<String>, kept: &[String], save_command: &str) -> Checked {
-    if kept.contains(&name.value) {
+fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &str) -> CheckResult {
+    if saved_names.contains(&name.value) {
         return Ok(());
     }
     let problem = Problem::new(name.span.clone(), format!("nothing is saved as `{name}`"));
     let problem = problem.suggesting(format!("`{save_command} as {name}` comes first"));
-    Err(problem.suggesting_nearest(&name.value, kept.iter().map(String::as_str)))
+    Err(problem.suggest_nearest(&name.value, saved_names.iter().map(String::as_str)))
 }
 
 /// Checks that the id after `else` is a liveness property.
-fn check_else(invariant: &Else) -> Checked {
+fn check_else(invariant: &Else) -> CheckResult {
     let Some(id) = invariant else { return Ok(()) };
     if LIVENESS.contains(&id.value.as_str()) {
         return Ok(());
@@ -464,5 +468,5 @@ fn check_else(invariant: &Else) -> Checked {
     let problem = format!("`{id}` is not an invariant that `else` accepts");
     let problem = Problem::new(id.span.clone(), problem);
     let problem = problem.suggesting(format!("`else` accepts {}", LIVENESS.join(", ")));
-    Err(problem.suggesting_nearest(&id.value, LIVENESS.iter().copied()))
+    Err(problem.suggest_nearest(&id.value, LIVENESS.iter().copied()))
 }

@@ -1,16 +1,16 @@
-//! [`Command`]: one command of any group.
+//! Parses, prints and classifies a scenario [`Command`].
 
 use std::fmt;
 
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use super::grammar::{Input, Parsed, keyword, refuse};
+use super::grammar::{Input, ParseResult, abort, keyword};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::judging::{Judging, judging};
-use super::verbs::looking::looking;
+use super::verbs::judging::{Judging, assertion};
+use super::verbs::looking::inspection;
 use super::verbs::machine::machine;
 use super::verbs::network::network;
 use super::verbs::process::process;
@@ -65,7 +65,7 @@ impl Command {
         }
     }
 
-    /// Whether it sends a request of an administrator, now or later.
+    /// Whether the command sends an admin request, immediately or deferred.
     pub fn is_request(&self) -> bool {
         matches!(
             self.deferred().unwrap_or(self),
@@ -73,7 +73,7 @@ impl Command {
         ) && self.can_be_refused()
     }
 
-    /// Whether it is a format, a start or a request.
+    /// Whether Kafka can reject the command, which is true of formats, process starts and requests.
     pub(crate) fn can_be_refused(&self) -> bool {
         use ClientAction::{MeetBug, StartBroker, StopBroker};
         match self.deferred().unwrap_or(self) {
@@ -88,7 +88,7 @@ impl Command {
         }
     }
 
-    /// The command that follows `at`, `after` or `when`, or else this one.
+    /// The command that follows `at`, `after` or `when`; `self` for all other commands.
     pub fn inner_mut(&mut self) -> &mut Command {
         match self {
             Command::Timing(
@@ -99,8 +99,8 @@ impl Command {
     }
 }
 
-/// Parses `try` or `refused`, if it is there.
-pub(crate) fn demand(input: &mut Input<'_>) -> Parsed<Option<(Demand, crate::Span)>> {
+/// Parses the optional `try` or `refused` prefix, which sets the command's expected outcome.
+pub(crate) fn demand(input: &mut Input<'_>) -> ParseResult<Option<(Demand, crate::Span)>> {
     let word = |word, demand| keyword(word).map(move |span| (demand, span));
     opt(alt((
         word("try", Demand::Any),
@@ -109,20 +109,18 @@ pub(crate) fn demand(input: &mut Input<'_>) -> Parsed<Option<(Demand, crate::Spa
     .parse_next(input)
 }
 
-pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
+pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
     if let Some((_, span)) = demand(input)? {
         let problem = Problem::new(span, "this word is not allowed here");
-        return refuse(
-            input,
-            problem.suggesting("write one `try` or `refused` at the beginning of the line"),
-        );
+        let hint = "write one `try` or `refused` at the beginning of the line";
+        return abort(input, problem.suggesting(hint));
     }
     alt((
         declaration.map(Command::Declaration),
         action.map(Command::Action),
         |input: &mut Input<'_>| timing(input, command).map(Command::Timing),
-        looking.map(Command::Looking),
-        judging.map(Command::Judging),
+        inspection.map(Command::Looking),
+        assertion.map(Command::Judging),
     ))
     .parse_next(input)
 }
@@ -133,7 +131,7 @@ impl From<Timing> for Command {
     }
 }
 
-fn action(input: &mut Input<'_>) -> Parsed<Action> {
+fn action(input: &mut Input<'_>) -> ParseResult<Action> {
     alt((
         disk.map(Action::Disk),
         process.map(Action::Process),

@@ -7,8 +7,7 @@ use records::NodeId;
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
 
-/// A question about the world, which is true, false or unknown after every event. All its clauses must hold:
-/// `CLAUSE and CLAUSE`.
+/// A conjunction of clauses about the cluster state. After each event, it evaluates to true, false or unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
     /// The clauses; there is at least one.
@@ -44,13 +43,14 @@ impl From<Fact> for Condition {
 
 /// Whether the fact of a clause must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Polarity"]
 pub enum Sense {
     Holds,
     /// `no …`
     HoldsNot,
 }
 
-/// A required number.
+/// A constraint on a number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Count {
     /// `7`
@@ -62,12 +62,13 @@ pub enum Count {
 }
 
 impl Count {
-    /// Whether `found` satisfies the requirement.
-    pub const fn admits(self, found: i64) -> bool {
+    /// Whether `actual` satisfies the requirement.
+    #[deprecated = "RENAME matches"]
+    pub const fn admits(self, actual: i64) -> bool {
         match self {
-            Count::Exactly(wanted) => found == wanted,
-            Count::AtLeast(wanted) => found >= wanted,
-            Count::AtMost(wanted) => found <= wanted,
+            Count::Exactly(bound) => actual == bound,
+            Count::AtLeast(bound) => actual >= bound,
+            Count::AtMost(bound) => actual <= bound,
         }
     }
 }
@@ -76,16 +77,16 @@ impl Count {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PartitionState {
-    /// It has no leader.
+    /// The partition has no leader.
     Offline,
-    /// It has a leader, and its ISR is smaller than `min.insync.replicas`.
+    /// The partition has a leader, and its ISR is smaller than `min.insync.replicas`.
     UnderMinIsr,
-    /// Its ISR lacks a replica.
+    /// The ISR lacks a replica.
     UnderReplicated,
 }
 
 impl PartitionState {
-    /// The words in scenarios.
+    /// The keyword of each state in scenario files.
     pub const NAMES: [(&str, PartitionState); 3] = [
         ("offline", Self::Offline),
         ("under-min-isr", Self::UnderMinIsr),
@@ -97,7 +98,7 @@ impl PartitionState {
     }
 }
 
-/// A fact about the world.
+/// A predicate on the state of the simulated cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Fact {
     /// This controller, or any controller, is active and has completed its activation.
@@ -128,7 +129,7 @@ pub enum Fact {
     Exited(Nodes, Option<String>),
     /// The committed metadata contains the registrations of these nodes.
     Registered(Nodes),
-    /// These nodes run and know the leader. They have loaded all that they know to be committed, and are registered at their addresses.
+    /// The nodes know the leader, have applied the log up to their high watermarks, and are registered at their addresses.
     CaughtUp(Nodes),
     /// These brokers run, and the active controller has committed that their processes are unfenced.
     Unfenced(Nodes),
@@ -138,7 +139,7 @@ pub enum Fact {
     Partitions(PartitionState, Count),
     /// `quiescent`: there is no activity except timers and no-op records.
     Quiet,
-    /// All requests were answered.
+    /// `requests-completed`: every admin request has a response.
     Answered,
     /// The highest epoch of any running node.
     Epoch(Count),
@@ -199,7 +200,7 @@ pub enum Entity {
     Partition {
         topic: String,
         index: i32,
-        /// As in Kafka's records, -1 means that it has no leader.
+        /// As in Kafka's records, -1 means no leader.
         leader: Option<NodeId>,
         /// The whole ISR, in any order.
         isr: Option<Vec<NodeId>>,
@@ -218,5 +219,6 @@ pub enum Entity {
     },
 }
 
-/// `on NODE`. The default depends on the fact.
+/// The optional `on NODE` argument. With `None`, each fact uses its own default node.
+#[deprecated = "RENAME OnNode"]
 pub type On = Option<Spanned<NodeSelector>>;

@@ -9,38 +9,40 @@ use winnow::prelude::*;
 use super::file_ref::file_ref;
 use super::furthest::CONDITION;
 use super::grammar::{
-    Input, Parsed, after, after_either, keyword, known, node_number, number, one_of, quoted_text,
-    record_expected,
+    Input, ParseResult, after, after_either, keyword, known_name, node_number, number, one_of,
+    quoted_text, record_expected,
 };
-use super::known as words;
+use super::known;
 use super::nodes::{node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Condition, Fact, On, PartitionState, Quantifier, Sense};
 use crate::entity::{count, entity};
 
+const VERSION_HINT: &str = "a metadata.version such as 4.4-IV2";
+
 /// Parses a condition: clauses with `and` between them.
-pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {
+pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
     separated(1.., clause, keyword("and"))
         .map(|clauses| Condition { clauses })
         .parse_next(input)
 }
 
-fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
+fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
     let sense = opt(keyword("no")).map(|no| no.map_or(Sense::Holds, |_| Sense::HoldsNot));
     (sense, fact)
         .map(|(sense, fact)| Clause { sense, fact })
         .parse_next(input)
 }
 
-fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
+fn fact(input: &mut Input<'_>) -> ParseResult<Fact> {
     record_expected(input, CONDITION);
-    let group = Group::default();
+    let group = GroupParser::default();
     let fact = alt((
-        |input: &mut Input<'_>| roles(input, &group),
-        |input: &mut Input<'_>| processes(input, &group),
-        |input: &mut Input<'_>| offsets(input, &group),
-        |input: &mut Input<'_>| metadata(input, &group),
+        |input: &mut Input<'_>| role_facts(input, &group),
+        |input: &mut Input<'_>| process_facts(input, &group),
+        |input: &mut Input<'_>| offset_facts(input, &group),
+        |input: &mut Input<'_>| metadata_facts(input, &group),
         |input: &mut Input<'_>| other_facts(input, &group),
         cluster_facts,
     ))
@@ -51,18 +53,20 @@ fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
     })
 }
 
-/// Parses the nodes of one fact, and keeps the quantifier before them.
+/// Parses the nodes of one fact, and records their `any of` or `all of` quantifier.
 #[derive(Default)]
-struct Group {
+struct GroupParser {
     quantifier: Cell<Option<Quantifier>>,
 }
 
-impl Group {
+impl GroupParser {
     /// Parses an optional quantifier. Returns the implied selector, or `None` if the caller must still parse the nodes.
-    fn quantifier(&self, input: &mut Input<'_>) -> Parsed<On> {
-        let any = (keyword("any"), opt(keyword("of"))).map(|(_, of)| (Quantifier::Any, of));
-        let all = (keyword("all"), keyword("of")).map(|(_, of)| (Quantifier::All, Some(of)));
-        let Some((quantifier, of)) = opt(alt((any, all))).parse_next(input)? else {
+    fn quantifier(&self, input: &mut Input<'_>) -> ParseResult<On> {
+        let any = (keyword("any"), opt(keyword("of")))
+            .map(|(_, of_keyword)| (Quantifier::Any, of_keyword));
+        let all = (keyword("all"), keyword("of"))
+            .map(|(_, of_keyword)| (Quantifier::All, Some(of_keyword)));
+        let Some((quantifier, of_keyword)) = opt(alt((any, all))).parse_next(input)? else {
             return Ok(None);
         };
         self.quantifier.set(Some(quantifier));
@@ -70,29 +74,29 @@ impl Group {
             keyword("running").map(|span| Some(Spanned::new(NodeSelector::Running, span))),
             peek(nodes).value(None),
             empty
-                .verify(|(): &()| of.is_none())
+                .verify(|(): &()| of_keyword.is_none())
                 .value(Some(Spanned::made(NodeSelector::All))),
         )))
         .parse_next(input)
     }
 
-    fn nodes(&self) -> impl Fn(&mut Input<'_>) -> Parsed<Nodes> {
+    fn nodes(&self) -> impl Fn(&mut Input<'_>) -> ParseResult<Nodes> {
         |input| match self.quantifier(input)? {
             Some(selector) => Ok(Nodes(vec![selector])),
             None => nodes(input),
         }
     }
 
-    fn node(&self) -> impl Fn(&mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
+    fn node(&self) -> impl Fn(&mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
         |input| self.quantifier(input)?.map_or_else(|| node(input), Ok)
     }
 
-    fn on(&self) -> impl Fn(&mut Input<'_>) -> Parsed<On> {
+    fn on(&self) -> impl Fn(&mut Input<'_>) -> ParseResult<On> {
         |input| opt(preceded(keyword("on"), self.node())).parse_next(input)
     }
 }
 
-fn cluster_facts(input: &mut Input<'_>) -> Parsed<Fact> {
+fn cluster_facts(input: &mut Input<'_>) -> ParseResult<Fact> {
     alt((
         after_either(["ready", "working"], empty).value(Fact::Working),
         after_either(["converged", "in-step"], empty).value(Fact::InStep),
@@ -104,7 +108,7 @@ fn cluster_facts(input: &mut Input<'_>) -> Parsed<Fact> {
     .parse_next(input)
 }
 
-fn roles(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn role_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
     alt((
         after("active", opt(group.node())).map(Fact::Active),
         after("claimed", opt(group.node())).map(Fact::Claimed),
@@ -127,97 +131,79 @@ fn roles(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     .parse_next(input)
 }
 
-fn processes(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn process_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let state = one_of("a state of partitions", &PartitionState::NAMES);
     alt((
         after("running", group.nodes()).map(Fact::Running),
         after("down", group.nodes()).map(Fact::Down),
         after("exited", (group.nodes(), opt(quoted_text)))
-            .map(|(nodes, words)| Fact::Exited(nodes, words)),
+            .map(|(nodes, reason)| Fact::Exited(nodes, reason)),
         after("registered", group.nodes()).map(Fact::Registered),
         after("unfenced", group.nodes()).map(Fact::Unfenced),
         after("in-isr", group.nodes()).map(Fact::InIsr),
         after("fenced", group.nodes()).map(Fact::Fenced),
-        after(
-            "partitions",
-            (
-                one_of("a state of partitions", &PartitionState::NAMES),
-                count,
-            ),
-        )
-        .map(|(state, count)| Fact::Partitions(state, count)),
+        after("partitions", (state, count)).map(|(state, count)| Fact::Partitions(state, count)),
     ))
     .parse_next(input)
 }
 
-fn offsets(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn offset_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let record_type = known_name("a record type", known::records);
     alt((
         after("epoch", count).map(Fact::Epoch),
         after("log-end", (count, group.on())).map(|(count, on)| Fact::LogEnd(count, on)),
         after_either(["committed", "high-watermark"], (count, group.on()))
             .map(|(count, on)| Fact::Committed(count, on)),
         after("bootstrap-records", (count, on)).map(|(n, on)| Fact::BootstrapRecords(n, on)),
-        after(
-            "records",
-            (known("a record type", words::records), count, group.on()),
-        )
-        .map(|(name, count, on)| Fact::Records(name, count, on)),
+        after("records", (record_type, count, group.on()))
+            .map(|(name, count, on)| Fact::Records(name, count, on)),
     ))
     .parse_next(input)
 }
 
-fn metadata(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn metadata_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let source = one_of("a bootstrap source", &SourceKind::NAMES);
     let level = super::grammar::feature_level;
     alt((
         after("metadata-version", (opt(known_version), group.on()))
             .map(|(version, on)| Fact::MetadataVersion(version, on)),
         after("feature", (level, group.on()))
             .map(|((name, level), on)| Fact::Feature(name, level, on)),
-        after(
-            "source",
-            (one_of("a bootstrap source", &SourceKind::NAMES), on),
-        )
-        .map(|(source, on)| Fact::Source(source, on)),
+        after("source", (source, on)).map(|(source, on)| Fact::Source(source, on)),
         (entity, group.on()).map(|(entity, on)| Fact::Exists(Box::new(entity), on)),
     ))
     .parse_next(input)
 }
 
-fn other_facts(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn other_facts(input: &mut Input<'_>, group: &GroupParser) -> ParseResult<Fact> {
+    let error_code = known_name("an error code such as NONE", known::error_codes);
     alt((
         after("file", file_ref).map(Fact::File),
         after("caught-up", group.nodes()).map(Fact::CaughtUp),
         after("same-log", nodes).map(Fact::SameLog),
         after("same-image", nodes).map(Fact::SameImage),
-        after(
-            "response",
-            known("an error code such as NONE", words::error_codes),
-        )
-        .map(Fact::Response),
+        after("response", error_code).map(Fact::Response),
         after("open-transaction", group.on()).map(Fact::OpenTransaction),
         after("fetched-snapshot", opt(group.nodes())).map(Fact::FetchedSnapshot),
     ))
     .parse_next(input)
 }
 
-/// The full name of a level that a release knows. Other words are left to other parsers.
-fn known_version(input: &mut Input<'_>) -> Parsed<String> {
+/// Parses the name of a known metadata.version. Backtracks if the token does not start with a digit.
+fn known_version(input: &mut Input<'_>) -> ParseResult<String> {
     peek(metadata_version).parse_next(input)?;
-    cut_err(known(
-        "a metadata.version such as 4.4-IV2",
-        words::metadata_versions,
-    ))
-    .parse_next(input)
+    cut_err(known_name(VERSION_HINT, known::metadata_versions)).parse_next(input)
 }
 
 /// Parses a word that looks like the name of a metadata.version, such as `4.4-IV2`.
-pub(crate) fn metadata_version(input: &mut Input<'_>) -> Parsed<String> {
-    super::grammar::word_of_kind(input, "a metadata.version such as 4.4-IV2", |word| {
+pub(crate) fn metadata_version(input: &mut Input<'_>) -> ParseResult<String> {
+    super::grammar::word_of_kind(input, VERSION_HINT, |word| {
         word.starts_with(|c: char| c.is_ascii_digit())
             .then(|| word.to_owned())
     })
-    .map(|found| found.value)
+    .map(|version| version.value)
 }
 
-fn on(input: &mut Input<'_>) -> Parsed<On> {
+fn on(input: &mut Input<'_>) -> ParseResult<On> {
     opt(preceded(keyword("on"), node)).parse_next(input)
 }

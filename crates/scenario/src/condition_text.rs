@@ -1,4 +1,5 @@
-//! Prints conditions. `{:#}` uses the standard names. `{}` uses the older ones, because digests and run hashes cover that text.
+//! Prints conditions. `{:#}` uses the standard keywords, such as `ready`. `{}` uses their legacy aliases, such as `working`,
+//! because stored digests are computed from that output.
 
 use std::fmt;
 
@@ -33,7 +34,7 @@ impl fmt::Display for Count {
 }
 
 /// Prints the quantifier and the nodes of a fact.
-fn quantified(fact: &Fact, nodes: &Nodes) -> String {
+fn format_nodes(fact: &Fact, nodes: &Nodes) -> String {
     match fact {
         Fact::Quantified(Quantifier::Any, _) if *nodes == Nodes::all() => "any".to_owned(),
         Fact::Quantified(Quantifier::Any, _) => format!("any of {nodes}"),
@@ -44,7 +45,7 @@ fn quantified(fact: &Fact, nodes: &Nodes) -> String {
 
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let group = |nodes: &Nodes| quantified(self, nodes);
+        let group = |nodes: &Nodes| format_nodes(self, nodes);
         let suffix = |word: &str, on: &On| match on {
             Some(node) => format!("{word}{}", group(&Nodes(vec![node.clone()]))),
             None => String::new(),
@@ -74,8 +75,8 @@ impl fmt::Display for Fact {
             Fact::Down(nodes) => write!(f, "down {}", group(nodes)),
             Fact::Running(nodes) => write!(f, "running {}", group(nodes)),
             Fact::Exited(nodes, None) => write!(f, "exited {}", group(nodes)),
-            Fact::Exited(nodes, Some(words)) => {
-                write!(f, "exited {} {}", group(nodes), quoted(words))
+            Fact::Exited(nodes, Some(reason)) => {
+                write!(f, "exited {} {}", group(nodes), quoted(reason))
             }
             Fact::Registered(nodes) => write!(f, "registered {}", group(nodes)),
             Fact::Unfenced(nodes) => write!(f, "unfenced {}", group(nodes)),

@@ -1,4 +1,4 @@
-//! [`Scenario`]: its lines, and how it is printed and blessed.
+//! A parsed [`Scenario`]. This module prints scenarios, and blesses them: replaces their expected output with the actual output.
 
 use std::fmt;
 
@@ -23,7 +23,8 @@ pub struct Scenario {
 }
 
 impl Statement {
-    /// A command without a position.
+    /// Creates a statement that has no source position.
+    #[deprecated = "RENAME new"]
     pub fn made(command: Command) -> Self {
         Statement {
             command: Spanned::made(command),
@@ -35,8 +36,8 @@ impl Statement {
 }
 
 impl Scenario {
-    /// Makes a scenario from the commands of a run, with a comment at the top. It has version 1, because the commands of a run
-    /// need not have an effect.
+    /// Creates a scenario from commands and a header comment. Uses format version 1, which allows commands to have no effect.
+    #[deprecated = "RENAME from_commands"]
     pub fn made(comment: &str, script: &[Command]) -> Self {
         let comment = comment
             .split('\n')
@@ -57,31 +58,31 @@ impl Scenario {
     /// The same commands with the defaults of another version. No command is required to take effect.
     #[doc(hidden)]
     #[must_use]
-    pub fn in_version(&self, new: u32) -> Self {
+    pub fn in_version(&self, new_version: u32) -> Self {
         let mut scenario = self.without_demands();
         for line in &mut scenario.lines {
             if let ScenarioLine::Statement(statement) = line
                 && let Command::Declaration(Declaration::Version(version)) =
                     &mut statement.command.value
             {
-                *version = new;
+                *version = new_version;
             }
         }
         scenario
     }
 
-    /// The same commands under another schedule: with this seed, and with random delays. Positions in the text stay.
+    /// Returns a copy that runs with `seed` and with random message delays. Source positions are preserved.
     #[must_use]
     pub fn with_schedule(&self, seed: u64) -> Self {
         let is_replaced = |line: &&ScenarioLine| {
             matches!(line, ScenarioLine::Statement(statement)
                 if matches!(statement.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
         };
-        let new = [Declaration::Seed(seed), Declaration::RandomDelays];
-        let new = new.map(Command::Declaration).map(line_for);
+        let header = [Declaration::Seed(seed), Declaration::RandomDelays];
+        let header = header.map(Command::Declaration).map(line_for);
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         Scenario {
-            lines: new.into_iter().chain(rest).collect(),
+            lines: header.into_iter().chain(rest).collect(),
         }
     }
 
@@ -90,13 +91,13 @@ impl Scenario {
     #[must_use]
     pub fn with_jars(&self, jars: &[Release]) -> Self {
         let default = jars.first().map(|_| &Release::V4_4_0);
-        let new = jars
+        let header = jars
             .iter()
             .chain(default)
             .map(|release| Command::Declaration(Declaration::Release(*release)));
-        let new = new.map(line_for);
+        let header = header.map(line_for);
         Scenario {
-            lines: new.chain(self.lines.iter().cloned()).collect(),
+            lines: header.chain(self.lines.iter().cloned()).collect(),
         }
     }
 
@@ -108,19 +109,21 @@ impl Scenario {
             .any(|statement| starts_jars(&statement.command.value))
     }
 
-    /// The same commands, without requiring their effects, which an added fault can prevent.
+    /// Returns a copy with `try` before every command that allows it, because an added fault can make a command ineffective.
     #[must_use]
+    #[deprecated = "RENAME with_outcomes_unchecked"]
     pub fn without_demands(&self) -> Self {
         let mut scenario = self.clone();
-        drop_demands(&mut scenario.lines, |_| true);
+        allow_any_outcome(&mut scenario.lines, |_| true);
         scenario
     }
 
     /// Like [`Self::without_demands`], but admin requests keep their required result.
     #[must_use]
+    #[deprecated = "RENAME with_only_requests_checked"]
     pub fn with_demands_on_requests(&self) -> Self {
         let mut scenario = self.clone();
-        drop_demands(&mut scenario.lines, |command| !command.is_request());
+        allow_any_outcome(&mut scenario.lines, |command| !command.is_request());
         scenario
     }
 
@@ -157,7 +160,7 @@ impl Scenario {
     }
 
     /// The text with a new path in each `load` command. The rest of the text does not change.
-    pub fn with_paths(&self, text: &str, new: impl Fn(&str) -> String) -> String {
+    pub fn with_paths(&self, text: &str, map_path: impl Fn(&str) -> String) -> String {
         let mut out = String::with_capacity(text.len());
         let mut copied = 0;
         for statement in self.all_statements() {
@@ -168,7 +171,7 @@ impl Scenario {
                 continue;
             };
             out.push_str(&text[copied..path.span.start]);
-            out.push_str(&word_or_quoted(&new(&path.value)));
+            out.push_str(&word_or_quoted(&map_path(&path.value)));
             copied = path.span.end;
         }
         out + &text[copied..]
@@ -219,11 +222,11 @@ fn starts_jars(command: &Command) -> bool {
     }
 }
 
-fn drop_demands(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bool) {
+fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bool) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line {
             match &mut statement.command.value {
-                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body, is_selected),
+                Command::Timing(Timing::Repeat(_, body)) => allow_any_outcome(body, is_selected),
                 command if command.can_lack_effect() && is_selected(command) => {
                     statement.demand.value = Demand::Any;
                 }

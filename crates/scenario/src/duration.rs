@@ -12,13 +12,13 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
         .unwrap_or(word.len());
     let (amount, unit) = word.split_at(digits);
     if amount.is_empty() {
-        let what = match word.strip_prefix('-') {
+        let message = match word.strip_prefix('-') {
             Some(rest) if rest.starts_with(|c: char| c.is_ascii_digit()) => {
                 format!("`{word}` is negative")
             }
             _ => format!("`{word}` is not a time"),
         };
-        return Err(error(what).suggesting("write a number and a unit, such as 2s"));
+        return Err(error(message).suggesting("write a number and a unit, such as 2s"));
     }
     if unit.is_empty() {
         return Err(error(format!("`{word}` is a time without a unit"))
@@ -28,12 +28,12 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
         return Err(error(format!("`{unit}` is not a unit of time"))
             .suggesting("units are us, ms, s, min, h"));
     };
-    scaled(amount, *micros)
+    scale_decimal(amount, *micros)
         .map(Time::from_micros)
         .ok_or_else(|| {
             if amount.contains('.') {
-                let what = format!("`{word}` is not a time in whole microseconds");
-                return error(what);
+                let message = format!("`{word}` is not a time in whole microseconds");
+                return error(message);
             }
             let max_hours = u64::MAX / Time::UNITS[0].1;
             error(format!("`{word}` is too long"))
@@ -43,7 +43,7 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
 
 /// Multiplies `amount` (digits, possibly with a decimal point) by `unit`. `None` if the result is not a whole number
 /// or is too large.
-fn scaled(amount: &str, unit: u64) -> Option<u64> {
+fn scale_decimal(amount: &str, unit: u64) -> Option<u64> {
     let (whole, fraction) = amount.split_once('.').unwrap_or((amount, ""));
     let whole: u64 = whole.parse().ok()?;
     let mut total = whole.checked_mul(unit)?;
@@ -125,12 +125,12 @@ mod tests {
     }
 
     #[test]
-    fn prints_what_it_reads() {
+    fn print_and_parse_round_trip() {
         for micros in [0, 1, 999, 1_000, 1_500, 3_200_000, 60_000_000, 90_000_000] {
             let time = Time::from_micros(micros);
             assert_eq!(parse(&print(time)), Ok(time));
         }
-        for (micros, written) in [
+        for (micros, text) in [
             (0, "0s"),
             (999, "999us"),
             (41_234, "41.234ms"),
@@ -140,7 +140,7 @@ mod tests {
             (60_000_000, "1min"),
             (90_000_000, "90s"),
         ] {
-            assert_eq!(print(Time::from_micros(micros)), written);
+            assert_eq!(print(Time::from_micros(micros)), text);
         }
     }
 }

@@ -5,11 +5,11 @@ use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
 use crate::condition::{Count, Entity};
-use crate::grammar::{Input, Parsed, after, keyword, number};
-use crate::metadata_words::{acl, broker, config_resource, mechanism, partition, word};
+use crate::grammar::{Input, ParseResult, after, keyword, number};
+use crate::metadata_syntax::{acl, broker, config_resource, mechanism, partition, word};
 use crate::nodes::node_numbers;
 
-pub(crate) fn entity(input: &mut Input<'_>) -> Parsed<Entity> {
+pub(crate) fn entity(input: &mut Input<'_>) -> ParseResult<Entity> {
     let partitions = opt(after("partitions", count));
     let iterations = opt(after("iterations", number("a number of iterations")));
     alt((
@@ -29,7 +29,7 @@ pub(crate) fn entity(input: &mut Input<'_>) -> Parsed<Entity> {
     .parse_next(input)
 }
 
-fn partition_state(input: &mut Input<'_>) -> Parsed<Entity> {
+fn partition_state(input: &mut Input<'_>) -> ParseResult<Entity> {
     let (topic, index) = partition(input)?;
     let leader = alt((broker, keyword("none").value(NodeId(-1))));
     let members = node_numbers.map(|ids| ids.into_iter().map(|id| id.value).collect());
@@ -42,9 +42,8 @@ fn partition_state(input: &mut Input<'_>) -> Parsed<Entity> {
     })
 }
 
-/// `KEY=VALUE` is one token, because a separate optional value would be ambiguous with the command in `when CONDITION
-/// COMMAND`.
-fn config(input: &mut Input<'_>) -> Parsed<Entity> {
+/// Parses `RESOURCE KEY[=VALUE]`. A value in a separate token would be ambiguous with the command in `when CONDITION COMMAND`.
+fn config(input: &mut Input<'_>) -> ParseResult<Entity> {
     let (resource, entry) = (config_resource, word("KEY or KEY=VALUE")).parse_next(input)?;
     let (key, value) = match entry.split_once('=') {
         Some((key, value)) => (key.to_owned(), Some(value.to_owned())),
@@ -57,7 +56,7 @@ fn config(input: &mut Input<'_>) -> Parsed<Entity> {
     })
 }
 
-pub(crate) fn count(input: &mut Input<'_>) -> Parsed<Count> {
+pub(crate) fn count(input: &mut Input<'_>) -> ParseResult<Count> {
     alt((
         after("at-least", number("a number")).map(Count::AtLeast),
         after("at-most", number("a number")).map(Count::AtMost),

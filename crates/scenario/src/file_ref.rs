@@ -2,7 +2,7 @@ use std::fmt;
 
 use records::NodeId;
 
-use super::grammar::{Input, Parsed, is_digits, text_of_kind};
+use super::grammar::{Input, ParseResult, is_digits, text_of_kind};
 use super::token::word_or_quoted;
 use crate::Spanned;
 use crate::action::{FileRef, NodeSelector};
@@ -14,11 +14,15 @@ impl fmt::Display for FileRef {
 }
 
 /// Parses `NODE:PATH`.
-pub(crate) fn file_ref(input: &mut Input<'_>) -> Parsed<Spanned<FileRef>> {
-    text_of_kind(input, "a file such as 1:bootstrap.checkpoint", read)
+pub(crate) fn file_ref(input: &mut Input<'_>) -> ParseResult<Spanned<FileRef>> {
+    text_of_kind(
+        input,
+        "a file such as 1:bootstrap.checkpoint",
+        parse_file_ref,
+    )
 }
 
-fn read(word: &str) -> Option<FileRef> {
+fn parse_file_ref(word: &str) -> Option<FileRef> {
     let (node, path) = word.split_once(':')?;
     let node = match node {
         "leader" => NodeSelector::Leader,

@@ -19,12 +19,12 @@ const SYNONYMS: &[(&str, &[&str])] = &[
     ("leader-unchanged", &["leader-change", "leader-changed"]),
 ];
 
-/// An accepted word, or a kind of accepted words.
+/// A token that a parser would have accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Expected {
     /// A word that the message lists, and may suggest.
     Word(&'static str),
-    /// A kind of words that the message lists.
+    /// A token category that the message lists, such as "a node number".
     Kind(&'static str),
     /// A word that the message may suggest, but does not list. The message lists its kind.
     Candidate(&'static str),
@@ -38,22 +38,23 @@ pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
 
 /// The furthest position that any parser reached, and the accepted words there.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Furthest {
+pub(crate) struct FurthestFailure {
     /// Number of consumed words.
-    at: usize,
+    position: usize,
     expected: BTreeSet<Expected>,
-    pub(crate) refusal: Option<Problem>,
+    /// A specific error from a parser, which takes precedence over the list of expected words.
+    pub(crate) fatal_error: Option<Problem>,
     /// Number of commands that contain the current one.
     pub(crate) depth: usize,
 }
 
-impl Furthest {
-    pub(crate) fn expect(&mut self, at: usize, expected: Expected) {
-        if at > self.at {
-            self.at = at;
+impl FurthestFailure {
+    pub(crate) fn expect(&mut self, position: usize, expected: Expected) {
+        if position > self.position {
+            self.position = position;
             self.expected.clear();
         }
-        if at == self.at {
+        if position == self.position {
             self.expected.insert(expected);
         }
     }
@@ -67,8 +68,8 @@ impl Furthest {
 
     /// Makes the error message: the word at the furthest position, and the accepted words there.
     pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
-        if let Some(refusal) = self.refusal {
-            return refusal;
+        if let Some(fatal_error) = self.fatal_error {
+            return fatal_error;
         }
         let expected: Vec<String> = self
             .expected
@@ -87,22 +88,22 @@ impl Furthest {
             many if many.len() > MAX_LISTED => "a command".to_owned(),
             many => format!("one of {}", many.join(", ")),
         };
-        let Some(found) = tokens.get(self.at) else {
-            return Problem::new(
-                line_end..line_end,
-                format!("something is missing: {expected}"),
-            );
+        let Some(token) = tokens.get(self.position) else {
+            let message = format!("something is missing: {expected}");
+            return Problem::new(line_end..line_end, message);
         };
-        let word = found.kind.as_written();
+        let word = token.kind.as_written();
         if let Some(Expected::AtMost(max)) = self.expected.last() {
-            let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
+            let problem = Problem::new(token.span.clone(), format!("`{word}` is too large"));
             return problem.suggesting(format!("the largest number here is {max}"));
         }
-        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {expected}"));
-        let synonym = SYNONYMS.iter().find(|(_, others)| others.contains(&word));
+        let problem = Problem::new(token.span.clone(), format!("`{word}` is not {expected}"));
+        let synonym = SYNONYMS
+            .iter()
+            .find(|(_, synonyms)| synonyms.contains(&word));
         let synonym = synonym.and_then(|(keyword, _)| self.words().find(|known| known == keyword));
         match synonym.or_else(|| nearest(word, self.words())) {
-            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+            Some(suggestion) => problem.suggesting(format!("did you mean `{suggestion}`?")),
             None if self.expected.contains(&CONDITION) => {
                 problem.suggesting("`kraftsim explain conditions` lists them")
             }

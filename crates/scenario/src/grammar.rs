@@ -1,6 +1,6 @@
-//! The parts of commands: winnow parsers for the words of one line.
+//! Basic winnow parsers over the tokens of one line.
 //!
-//! When a parser fails, it records the words that it would have accepted at this position ([`Furthest`]). It does
+//! When a parser fails, it records the words that it would have accepted at this position ([`FurthestFailure`]). It does
 //! this even if another alternative or an optional part then continues. The error message lists the accepted words at
 //! the furthest position.
 
@@ -14,17 +14,17 @@ use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
-use super::furthest::{Expected, Furthest};
+use super::furthest::{Expected, FurthestFailure};
 use super::known;
 use super::limits::MAX_DEPTH;
 use super::token::{Token, TokenKind};
 use crate::{Problem, Span, Spanned, duration, nearest};
 
 /// The words of one line, with the accepted words at the furthest position.
-pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, Furthest>;
+pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, FurthestFailure>;
 
 /// The result of a parser.
-pub(crate) type Parsed<T> = Result<T, ErrMode<EmptyError>>;
+pub(crate) type ParseResult<T> = Result<T, ErrMode<EmptyError>>;
 
 impl TokenKind {
     /// The word as it was written, without quotes.
@@ -48,14 +48,14 @@ pub(crate) fn record_expected(input: &mut Input<'_>, expected: Expected) {
     input.state.expect(position, expected);
 }
 
-fn fail<T>(input: &mut Input<'_>, expected: Expected) -> Parsed<T> {
+fn fail<T>(input: &mut Input<'_>, expected: Expected) -> ParseResult<T> {
     record_expected(input, expected);
     Err(ErrMode::Backtrack(EmptyError))
 }
 
-/// Ends the parsing with its own error message.
-pub(crate) fn refuse<T>(input: &mut Input<'_>, problem: Problem) -> Parsed<T> {
-    input.state.refusal.get_or_insert(problem);
+/// Aborts parsing with `problem`, without trying other alternatives.
+pub(crate) fn abort<T>(input: &mut Input<'_>, problem: Problem) -> ParseResult<T> {
+    input.state.fatal_error.get_or_insert(problem);
     Err(ErrMode::Cut(EmptyError))
 }
 
@@ -73,17 +73,17 @@ pub(crate) fn nested<'t, T>(
                 return parsed;
             }
         };
-        refuse(input, too_deep(span))
+        abort(input, nesting_error(span))
     }
 }
 
 /// The error for commands that are nested too deeply.
-pub(crate) fn too_deep(span: Span) -> Problem {
-    let what = format!("commands are nested more than {MAX_DEPTH} levels deep");
-    Problem::new(span, what).suggesting("docs/limits.md lists the limits")
+pub(crate) fn nesting_error(span: Span) -> Problem {
+    let message = format!("commands are nested more than {MAX_DEPTH} levels deep");
+    Problem::new(span, message).suggesting("docs/limits.md lists the limits")
 }
 
-/// Parses this word of the language.
+/// Parses the keyword `word`, and returns its span.
 pub(crate) fn keyword<'t>(
     word: &'static str,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
@@ -95,7 +95,7 @@ fn keyword_expecting<'t>(
     expected: Expected,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
     move |input: &mut Input<'t>| match peek_word(input) {
-        Some((found, span)) if found == word => {
+        Some((token, span)) if token == word => {
             input.next_token();
             Ok(span.clone())
         }
@@ -123,14 +123,14 @@ pub(crate) fn after_either<'t, T>(
     winnow::combinator::preceded(name, winnow::combinator::cut_err(parser))
 }
 
-/// Parses a word that `read` accepts. `kind` describes it in errors.
+/// Parses a word that `convert` accepts. `kind` describes it in errors.
 pub(crate) fn word_of_kind<'t, T>(
     input: &mut Input<'t>,
     kind: &'static str,
-    read: impl FnOnce(&'t str) -> Option<T>,
-) -> Parsed<Spanned<T>> {
+    convert: impl FnOnce(&'t str) -> Option<T>,
+) -> ParseResult<Spanned<T>> {
     if let Some((word, span)) = peek_word(input)
-        && let Some(value) = read(word)
+        && let Some(value) = convert(word)
     {
         input.next_token();
         return Ok(Spanned::new(value, span.clone()));
@@ -156,34 +156,34 @@ pub(crate) fn one_of<'t, T: Copy + 't>(
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
         let find = |word: &str| list.iter().find(|(name, _)| *name == word);
-        let found = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
-        if found.is_err() {
+        let token = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
+        if token.is_err() {
             for (word, _) in list {
                 record_expected(input, Expected::Candidate(word));
             }
         }
-        found.map(|found| found.value)
+        token.map(|token| token.value)
     }
 }
 
 /// Parses a word or a quoted text that is in the list of known words. `kind` describes it in errors.
-pub(crate) fn known<'t, I: Iterator<Item = &'static str>>(
+pub(crate) fn known_name<'t, I: Iterator<Item = &'static str>>(
     kind: &'static str,
     words: fn() -> I,
 ) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
-        let found = text_of_kind(input, kind, |text| words().find(|word| *word == text));
-        if found.is_err() {
+        let token = text_of_kind(input, kind, |text| words().find(|word| *word == text));
+        if token.is_err() {
             for word in words() {
                 record_expected(input, Expected::Candidate(word));
             }
         }
-        found.map(|found| found.value.to_owned())
+        token.map(|token| token.value.to_owned())
     }
 }
 
 /// Parses `|` between the sides of a split.
-pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
+pub(crate) fn bar(input: &mut Input<'_>) -> ParseResult<()> {
     match input.peek_token().map(|token| &token.kind) {
         Some(TokenKind::Bar) => {
             input.next_token();
@@ -194,7 +194,7 @@ pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
 }
 
 /// Parses the end of the line.
-pub(crate) fn end_of_line(input: &mut Input<'_>) -> Parsed<()> {
+pub(crate) fn end_of_line(input: &mut Input<'_>) -> ParseResult<()> {
     if input.is_empty() {
         Ok(())
     } else {
@@ -213,13 +213,13 @@ pub(crate) fn text<'t>(
 pub(crate) fn text_of_kind<'t, T>(
     input: &mut Input<'t>,
     kind: &'static str,
-    read: impl FnOnce(&'t str) -> Option<T>,
-) -> Parsed<Spanned<T>> {
+    convert: impl FnOnce(&'t str) -> Option<T>,
+) -> ParseResult<Spanned<T>> {
     if let Some(Token {
         kind: TokenKind::Word(text) | TokenKind::Text(text),
         span,
     }) = input.peek_token()
-        && let Some(value) = read(text)
+        && let Some(value) = convert(text)
     {
         input.next_token();
         return Ok(Spanned::new(value, span.clone()));
@@ -228,7 +228,7 @@ pub(crate) fn text_of_kind<'t, T>(
 }
 
 /// Parses text in double quotes on one line.
-pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
+pub(crate) fn quoted_text(input: &mut Input<'_>) -> ParseResult<String> {
     match input.peek_token().map(|token| &token.kind) {
         Some(TokenKind::Text(text)) => {
             input.next_token();
@@ -238,7 +238,7 @@ pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
     }
 }
 
-/// A type of the numbers in scenarios.
+/// An integer type with a maximum value for error messages.
 pub(crate) trait Number: FromStr {
     const LARGEST: u64;
 }
@@ -262,26 +262,26 @@ pub(crate) fn number<'t, N: Number>(
     kind: &'static str,
 ) -> impl Parser<Input<'t>, N, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
-        let found = word_of_kind(input, kind, |word| word.parse().ok());
-        found
-            .map(|found| found.value)
+        let token = word_of_kind(input, kind, |word| word.parse().ok());
+        token
+            .map(|token| token.value)
             .inspect_err(|_| expect_at_most(input, N::LARGEST))
     }
 }
 
 /// Parses an ordinal, counted from 1.
-pub(crate) fn ordinal(input: &mut Input<'_>) -> Parsed<u32> {
+pub(crate) fn ordinal(input: &mut Input<'_>) -> ParseResult<u32> {
     number("a number from 1")
         .map(NonZeroU32::get)
         .parse_next(input)
 }
 
 /// Parses the number of a node.
-pub(crate) fn node_number(input: &mut Input<'_>) -> Parsed<Spanned<NodeId>> {
-    let found = word_of_kind(input, "a node number", |word| {
+pub(crate) fn node_number(input: &mut Input<'_>) -> ParseResult<Spanned<NodeId>> {
+    let token = word_of_kind(input, "a node number", |word| {
         is_digits(word).then(|| word.parse().ok().map(NodeId))?
     });
-    found.inspect_err(|_| expect_at_most(input, i32::LARGEST))
+    token.inspect_err(|_| expect_at_most(input, i32::LARGEST))
 }
 
 pub(crate) fn is_digits(word: &str) -> bool {
@@ -299,7 +299,7 @@ fn expect_at_most(input: &mut Input<'_>, max: u64) {
 }
 
 /// Parses a duration with its unit.
-pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
+pub(crate) fn time(input: &mut Input<'_>) -> ParseResult<Time> {
     let next = peek_word(input).filter(|(word, _)| word.starts_with(|c: char| c.is_ascii_digit()));
     let Some((word, span)) = next else {
         return fail(input, Expected::Kind("a time such as 300ms"));
@@ -311,44 +311,44 @@ pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
         }
         Err(mut problem) => {
             problem.span = span.clone();
-            refuse(input, problem)
+            abort(input, problem)
         }
     }
 }
 
 /// Parses the name of a release.
-pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
+pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
     let Some((word, span)) = peek_word(input) else {
         return fail(input, Expected::Kind("a release such as 4.4.0"));
     };
-    let unknown = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {
+    let parse_error = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {
         Ok(release) => {
             input.next_token();
             return Ok(release);
         }
-        Err(unknown) => unknown,
+        Err(parse_error) => parse_error,
     };
-    if let Some(error) = unknown.of_rules() {
-        return refuse(input, Problem::new(span.clone(), error.to_string()));
+    if let Some(error) = parse_error.of_rules() {
+        return abort(input, Problem::new(span.clone(), error.to_string()));
     }
     if crate::rule_file::is_rule_file(word) {
         let message = "only a scenario file can name a rule-set file";
         let hint = "write its rules here, as in 4.4.0+both_files=LegacyFile";
-        return refuse(input, Problem::new(span.clone(), message).suggesting(hint));
+        return abort(input, Problem::new(span.clone(), message).suggesting(hint));
     }
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
     let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
-    let near = nearest(word, names.iter().map(String::as_str));
-    let suggestion = match (unknown.not_modelled(), near) {
-        (Some(why), _) => format!("{why}. There are {}", names.join(", ")),
-        (None, Some(near)) => format!("did you mean {near}? There are {}", names.join(", ")),
+    let closest = nearest(word, names.iter().map(String::as_str));
+    let suggestion = match (parse_error.not_modelled(), closest) {
+        (Some(reason), _) => format!("{reason}. There are {}", names.join(", ")),
+        (None, Some(closest)) => format!("did you mean {closest}? There are {}", names.join(", ")),
         (None, None) => format!("there are {}", names.join(", ")),
     };
-    refuse(input, problem.suggesting(suggestion))
+    abort(input, problem.suggesting(suggestion))
 }
 
 /// Parses the `NAME=LEVEL` of a feature.
-pub(crate) fn feature_level(input: &mut Input<'_>) -> Parsed<(String, i16)> {
+pub(crate) fn feature_level(input: &mut Input<'_>) -> ParseResult<(String, i16)> {
     let Spanned { value, span } =
         word_of_kind(input, "a feature such as group.version=1", |word| {
             let (name, level) = word.split_once('=')?;
@@ -356,6 +356,6 @@ pub(crate) fn feature_level(input: &mut Input<'_>) -> Parsed<(String, i16)> {
         })?;
     match known::feature(&value.0, &(span.start..span.start + value.0.len())) {
         Ok(()) => Ok(value),
-        Err(problem) => refuse(input, problem),
+        Err(problem) => abort(input, problem),
     }
 }

@@ -1,4 +1,4 @@
-//! Facts about a group of nodes, and their quantifiers.
+//! Handles the `any of` and `all of` quantifiers of a [`Fact`], a predicate on the cluster state.
 
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Fact, On, Quantifier, Sense};
@@ -6,12 +6,12 @@ use crate::verbs::judging::Judging;
 use crate::{Command, Problem, Span, Spanned};
 
 /// The field of a fact that selects the nodes on which it is evaluated.
-enum Subject<'a> {
+enum NodeField<'a> {
     Nodes(&'a mut Nodes),
     On(&'a mut On),
 }
 
-fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
+fn node_field(fact: &mut Fact) -> Option<NodeField<'_>> {
     match fact {
         Fact::Running(nodes)
         | Fact::Down(nodes)
@@ -21,7 +21,7 @@ fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
         | Fact::Unfenced(nodes)
         | Fact::Fenced(nodes)
         | Fact::InIsr(nodes)
-        | Fact::FetchedSnapshot(Some(nodes)) => Some(Subject::Nodes(nodes)),
+        | Fact::FetchedSnapshot(Some(nodes)) => Some(NodeField::Nodes(nodes)),
         Fact::Active(on)
         | Fact::Claimed(on)
         | Fact::Leader(on)
@@ -31,7 +31,7 @@ fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
         | Fact::Feature(_, _, on)
         | Fact::Records(_, _, on)
         | Fact::OpenTransaction(on)
-        | Fact::Exists(_, on) => Some(Subject::On(on)),
+        | Fact::Exists(_, on) => Some(NodeField::On(on)),
         _ => None,
     }
 }
@@ -41,24 +41,26 @@ pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
     if let Fact::MetadataVersion(_, None) | Fact::Feature(_, _, None) = fact {
         return Some(Nodes(vec![Spanned::made(NodeSelector::Running)]));
     }
-    Some(match subject(&mut fact.clone())? {
-        Subject::Nodes(nodes) => nodes.clone(),
-        Subject::On(on) => Nodes(vec![on.take()?]),
+    Some(match node_field(&mut fact.clone())? {
+        NodeField::Nodes(nodes) => nodes.clone(),
+        NodeField::On(on) => Nodes(vec![on.take()?]),
     })
 }
 
-/// The same fact about other nodes. A fact that takes a single selector gets the first.
+/// Returns a copy of `fact` that applies to `nodes`. If the fact takes a single selector, the first one is used.
+#[deprecated = "RENAME with_nodes"]
 pub fn about(fact: &Fact, nodes: Nodes) -> Fact {
     let mut fact = fact.clone();
-    match subject(&mut fact) {
-        Some(Subject::Nodes(own)) => *own = nodes,
-        Some(Subject::On(own)) => *own = nodes.0.into_iter().next(),
+    match node_field(&mut fact) {
+        Some(NodeField::Nodes(field)) => *field = nodes,
+        Some(NodeField::On(field)) => *field = nodes.0.into_iter().next(),
         None => {}
     }
     fact
 }
 
 /// The fact with a quantifier before its nodes; unchanged if it cannot have one.
+#[deprecated = "RENAME with_quantifier"]
 pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
     match nodes_of(fact) {
         Some(nodes) => Fact::Quantified(quantifier, Box::new(about(fact, nodes))),
@@ -66,10 +68,10 @@ pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
     }
 }
 
-/// Whether a clause could mean either `any of` or `all of` its nodes. `is_forbidden` is true if it follows `never`.
-pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
+/// Whether a clause could mean either `any of` or `all of` its nodes. `follows_never` is true if it follows `never`.
+pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
-    let is_negated = is_forbidden || clause.sense == Sense::HoldsNot;
+    let is_negated = follows_never || clause.sense == Sense::HoldsNot;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
         [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
@@ -81,10 +83,10 @@ pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
 /// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
 /// clause.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
-    let is_forbidden = matches!(command, Command::Judging(Judging::Never(_)));
+    let follows_never = matches!(command, Command::Judging(Judging::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
     let fact = clauses
-        .find(|clause| is_ambiguous(clause, is_forbidden))?
+        .find(|clause| is_ambiguous(clause, follows_never))?
         .fact;
     let mut nodes = nodes_of(&fact)?;
     if nodes.0.first()?.value == NodeSelector::All {
@@ -92,9 +94,9 @@ pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     }
     let intended = about(&fact, nodes);
     let [any, all] = [Quantifier::Any, Quantifier::All].map(|word| quantified(word, &intended));
-    let what = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
+    let message = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
     let advice = format!("write `{any}` for at least one of them, or `{all}` for all at once");
-    Some(Problem::new(span.clone(), what).suggesting(advice))
+    Some(Problem::new(span.clone(), message).suggesting(advice))
 }
 
 impl Fact {

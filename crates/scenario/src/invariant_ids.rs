@@ -1,5 +1,4 @@
-//! The ids that a scenario can name. They are listed here, so that the language does not depend on the checkers and on the model
-//! below them. A test compares the lists with the checkers.
+//! The invariant and bug ids that a scenario can name. The lists duplicate the `invariants` crate to avoid a dependency on it.
 
 pub(crate) const INVARIANTS: &[&str] = &[
     "BOOT-1", "BOOT-2", "BOOT-3", "BRK-1", "BRK-2", "BRK-3", "CB-1", "CB-2", "CB-3", "DUR-1",
@@ -22,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_ids_are_those_of_the_checkers() {
+    fn ids_match_the_invariant_catalogue() {
         let catalogue = Invariants::catalogue();
         let ids: Vec<&str> = catalogue.iter().map(|(id, ..)| *id).collect();
         assert_eq!(INVARIANTS, ids);

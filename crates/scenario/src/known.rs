@@ -1,5 +1,5 @@
-//! Known words: records, features, metadata versions, properties, files of a controller, and invariants. An unknown
-//! word is probably a typing error, and would make a condition that never holds.
+//! Validates the names of records, features, metadata versions, properties, files and invariants. A misspelled name would
+//! otherwise produce a condition that never holds.
 
 use disk::NamePattern;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -13,13 +13,13 @@ use crate::invariant_ids::{BUGS, INVARIANTS};
 use crate::nearest::{nearest, nearest_key};
 use crate::{Problem, Span, Spanned};
 
-/// Names of the records of the metadata log, in both forms that Kafka uses.
+/// Names of the records of the metadata log, both as class names and as `MetadataRecordType` constants.
 pub(super) fn records() -> impl Iterator<Item = &'static str> {
     let kinds = RecordKind::ALL.iter();
-    let new = Build::all().flat_map(|build| &build.records);
+    let jar_records = Build::all().flat_map(|build| &build.records);
     kinds
         .flat_map(|kind| [kind.name(), kind.type_name()])
-        .chain(new.map(|record| record.type_name.as_str()))
+        .chain(jar_records.map(|record| record.type_name.as_str()))
 }
 
 /// The feature tables of all release lines and of the loaded jars.
@@ -37,8 +37,11 @@ pub(super) fn metadata_versions() -> impl Iterator<Item = &'static str> {
 
 /// Names of the features in all releases.
 pub(super) fn features() -> impl Iterator<Item = &'static str> {
-    let others = tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
-    [METADATA_VERSION, KRAFT_VERSION].into_iter().chain(others)
+    let table_features =
+        tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
+    [METADATA_VERSION, KRAFT_VERSION]
+        .into_iter()
+        .chain(table_features)
 }
 
 /// Checks the name of a feature.
@@ -47,20 +50,19 @@ pub fn feature(name: &str, span: &Span) -> Result<(), Problem> {
         return Ok(());
     }
     let problem = Problem::new(span.clone(), format!("there is no feature `{name}`"));
-    Err(problem.suggesting_nearest(name, features()))
+    Err(problem.suggest_nearest(name, features()))
 }
 
-/// Checks the name of a property of `server.properties`. It can belong to any release, even if no node runs this
-/// release.
-pub(super) fn property(key: &Spanned<String>) -> Result<(), Problem> {
+/// Checks that a `server.properties` key exists in at least one Kafka release.
+pub(super) fn check_property(key: &Spanned<String>) -> Result<(), Problem> {
     let name = key.value.as_str();
     if is_known_key(name) {
         return Ok(());
     }
-    let what = format!("no release has a property `{name}`");
-    let problem = Problem::new(key.span.clone(), what);
+    let message = format!("no release has a property `{name}`");
+    let problem = Problem::new(key.span.clone(), message);
     Err(match nearest_key(name) {
-        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+        Some(suggestion) => problem.suggesting(format!("did you mean `{suggestion}`?")),
         None => problem,
     })
 }
@@ -72,16 +74,14 @@ pub(super) fn error_codes() -> impl Iterator<Item = &'static str> {
 }
 
 /// Checks the id of an invariant, or of a bug that violates an invariant.
-pub(super) fn violation(id: &Spanned<String>) -> Result<(), Problem> {
+pub(super) fn check_violation(id: &Spanned<String>) -> Result<(), Problem> {
     let ids = INVARIANTS.iter().chain(BUGS).copied();
     if ids.clone().any(|known| known == id.value) {
         return Ok(());
     }
-    let what = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
-    Err(Problem::new(id.span.clone(), what).suggesting_nearest(&id.value, ids))
+    let message = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
+    Err(Problem::new(id.span.clone(), message).suggest_nearest(&id.value, ids))
 }
-
-// ── Files ───────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 /// File names of a controller, in which 0 stands for any digit.
 const FILES: [&str; 18] = [
@@ -110,7 +110,7 @@ const SUFFIXES: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
 /// because it may come from `load` or `put`.
-pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
+pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
     let name = path.strip_prefix(METADATA_LOG_DIR_NAME);
     let name = zero_digits(name.map_or(path, |rest| rest.trim_start_matches('/')));
     let is_known = |file: &str| {
@@ -126,20 +126,22 @@ pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
     if name.is_empty() || is_replica_file || FILES.into_iter().any(is_known) {
         return Ok(());
     }
-    let inside = FILES.map(|file| format!("{METADATA_LOG_DIR_NAME}/{file}"));
-    let known = FILES.into_iter().chain(inside.iter().map(String::as_str));
+    let partition_files = FILES.map(|file| format!("{METADATA_LOG_DIR_NAME}/{file}"));
+    let known = FILES
+        .into_iter()
+        .chain(partition_files.iter().map(String::as_str));
     match nearest(path, known) {
         None => Ok(()),
-        Some(near) => Err(Problem::new(
+        Some(suggestion) => Err(Problem::new(
             span.clone(),
             format!("no file of a controller is called `{path}`"),
         )
-        .suggesting(format!("did you mean `{near}`?"))),
+        .suggesting(format!("did you mean `{suggestion}`?"))),
     }
 }
 
 /// Checks that a pattern can match the name of a file that a controller writes.
-pub(super) fn pattern(text: &str, span: &Span) -> Result<(), Problem> {
+pub(super) fn check_pattern(text: &str, span: &Span) -> Result<(), Problem> {
     let pattern = NamePattern::new(&zero_digits(text));
     let mut names = FILES
         .into_iter()
@@ -148,10 +150,10 @@ pub(super) fn pattern(text: &str, span: &Span) -> Result<(), Problem> {
     if names.any(|name| pattern.matches(&zero_digits(&name))) {
         return Ok(());
     }
-    let what = format!("`{text}` matches no file of a controller");
-    let shown = ["*.log", "*.checkpoint", "*.index", "*.timeindex"];
-    let known = shown.into_iter().chain(FILES);
-    Err(Problem::new(span.clone(), what).suggesting_nearest(text, known))
+    let message = format!("`{text}` matches no file of a controller");
+    let common_patterns = ["*.log", "*.checkpoint", "*.index", "*.timeindex"];
+    let known = common_patterns.into_iter().chain(FILES);
+    Err(Problem::new(span.clone(), message).suggest_nearest(text, known))
 }
 
 fn zero_digits(name: &str) -> String {
@@ -165,11 +167,13 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
     if let Ok(number) = level.value.parse() {
         return Ok(number);
     }
-    let names_version = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
+    let accepts_version_name = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
     let known = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
     let in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
-    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(in_jars) {
+    if accepts_version_name
+        && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(in_jars)
+    {
         return Ok(info.version.0);
     }
     let (problem, suggestion) = match feature {

@@ -4,7 +4,7 @@
 //! text is [parsed](parse()) into a [`Scenario`] and [checked](check()) for errors; the crate `engine` executes it.
 //! Every error is a [`Problem`] with a position, a description and, if possible, the nearest correct word.
 //!
-//! Reading order: [`action`] and [`condition`] (the vocabulary, which random runs and rehearsals use too), [`document`] (a
+//! Reading order: [`action`] and [`condition`] (the syntax tree types, which generated runs also use), [`document`] (a
 //! scenario), [`command`] (its commands; [`verbs`] parses and prints each group), `grammar`, [`parse`](mod@parse),
 //! [`check`](mod@check), [`limits`].
 //!
@@ -35,13 +35,13 @@ pub mod group;
 mod invariant_ids;
 mod known;
 pub mod limits;
-mod metadata_words;
+mod metadata_syntax;
+mod modernize;
 pub mod moment;
 mod nearest;
 mod nodes;
 pub mod parse;
 mod problem;
-mod respell;
 pub mod rule_file;
 pub mod secrets;
 mod span;
@@ -61,10 +61,10 @@ pub use document::{Demand, Scenario, ScenarioLine, Statement};
 pub use known::feature as known_feature;
 pub use known::feature_level;
 pub use limits::VERSION;
+pub use modernize::respelled;
 pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};
 pub use problem::Problem;
-pub use respell::respelled;
 pub use secrets::without_secrets;
 pub use span::{Place, Span, Spanned};
 pub use url::{is_secret, mask_urls};

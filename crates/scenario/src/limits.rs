@@ -2,7 +2,7 @@
 
 use determinism::Time;
 
-/// Controllers and observers of one world.
+/// Maximum number of nodes in a cluster.
 pub const MAX_NODES: usize = 64;
 /// Maximum length of a line in bytes.
 pub const MAX_LINE_BYTES: usize = 64 << 10;
@@ -14,18 +14,18 @@ pub const MAX_COMMANDS: u64 = 100_000;
 pub const MAX_WAITING: usize = 10_000;
 /// Maximum simulated time: 14 days, twice the time for which Kafka keeps the metadata log.
 pub const MAX_TIME: Time = Time::from_secs(14 * 24 * 3600);
-/// Maximum number of events in one scenario. Three controllers at rest have about 50 million in 14 days.
+/// Maximum number of events in one scenario. Three idle controllers produce about 50 million in 14 days.
 pub const MAX_EVENTS: u64 = 60_000_000;
 /// Maximum number of messages and disk operations in a trace.
 pub const MAX_TRACE_EVENTS: u64 = 2_000_000;
 /// Maximum output of all commands together, in bytes: 64 MiB.
 pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 
-/// The version that this build writes. A file without a `version` line has version 1.
+/// The scenario format version that this build writes. A file without a `version` line has version 1.
 pub const VERSION: u32 = 3;
 
 #[doc(hidden)]
-#[allow(deprecated, reason = "these paths are released")]
+#[allow(deprecated, reason = "kept for backward compatibility")]
 pub use crate::compat::{
     MOST_COMMANDS, MOST_DEPTH, MOST_EVENTS, MOST_LINE_BYTES, MOST_NODES, MOST_PRINTED_BYTES,
     MOST_SIGHTS, MOST_TIME, MOST_WAITING,

@@ -5,13 +5,14 @@ use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
 /// Description of the accepted form, for error messages. The upper limit is that of `jiff`.
+#[deprecated = "RENAME FORMAT_HINT"]
 pub const FORM: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
 
 /// Reads a time and returns it in ms since 1970.
 ///
 /// ```
-/// use scenario::moment::{parse, shown};
+/// use scenario::timestamp::{parse, shown};
 ///
 /// assert_eq!(parse("2026-12-17"), Some(1_797_465_600_000));
 /// assert_eq!(parse("2026-12-17T01:00:00+01:00"), parse("2026-12-17"));
@@ -22,13 +23,15 @@ pub const FORM: &str =
 pub fn parse(word: &str) -> Option<i64> {
     let midnight = |date: Date| date.to_zoned_datetime(TimeZone::UTC).ok();
     let exact = word.parse::<Timestamp>().ok();
-    let moment = exact.or_else(|| Some(midnight(word.parse().ok()?)?.timestamp()));
-    moment
+    let timestamp = exact.or_else(|| Some(midnight(word.parse().ok()?)?.timestamp()));
+    timestamp
         .map(Timestamp::as_millisecond)
         .filter(|millis| *millis >= 0)
 }
 
-/// The text for a time. If no calendar date exists for it, the result is the number.
+/// Formats a Unix time in milliseconds as RFC 3339, or as a plain number if it is out of range.
+#[deprecated = "RENAME format"]
 pub fn shown(millis: i64) -> String {
-    Timestamp::from_millisecond(millis).map_or_else(|_| millis.to_string(), |at| at.to_string())
+    Timestamp::from_millisecond(millis)
+        .map_or_else(|_| millis.to_string(), |timestamp| timestamp.to_string())
 }

@@ -9,13 +9,14 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
     known
         .into_iter()
         .filter_map(|candidate| {
-            let other = candidate.chars().count();
-            let longest = length.max(other);
+            let candidate_length = candidate.chars().count();
+            let longest = length.max(candidate_length);
             let near_enough = |distance| distance <= longest.div_ceil(3) && distance < longest;
             // The distance is at least the difference of the lengths, so very different lengths need no comparison of
             // letters.
-            let found = near_enough(length.abs_diff(other)).then(|| distance(word, candidate))?;
-            near_enough(found).then_some((found, candidate))
+            let edits = near_enough(length.abs_diff(candidate_length))
+                .then(|| distance(word, candidate))?;
+            near_enough(edits).then_some((edits, candidate))
         })
         .min_by_key(|(distance, _)| *distance)
         .map(|(_, candidate)| candidate)
@@ -23,8 +24,8 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
 
 /// The property of `server.properties` that the user probably meant with `key`, with the same listener prefix.
 pub fn nearest_key(key: &str) -> Option<String> {
-    let (prefix, bare) = of_listener(key);
-    nearest(bare, known_keys()).map(|near| format!("{prefix}{near}"))
+    let (prefix, base_key) = of_listener(key);
+    nearest(base_key, known_keys()).map(|suggestion| format!("{prefix}{suggestion}"))
 }
 
 /// The Damerau-Levenshtein distance (optimal string alignment), which ignores upper and lower case.

@@ -4,7 +4,7 @@ use records::NodeId;
 use winnow::combinator::{alt, repeat};
 use winnow::prelude::*;
 
-use super::grammar::{Input, Parsed, keyword, node_number, word_of_kind};
+use super::grammar::{Input, ParseResult, keyword, node_number, word_of_kind};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 
@@ -33,7 +33,7 @@ impl fmt::Display for Nodes {
 }
 
 /// Parses the number of a node, or a role: `leader`, `followers`, `all`.
-pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
+pub(crate) fn node(input: &mut Input<'_>) -> ParseResult<Spanned<NodeSelector>> {
     let role = |word, selector| keyword(word).map(move |span| Spanned::new(selector, span));
     alt((
         node_number.map(|n| Spanned::new(NodeSelector::Number(n.value), n.span)),
@@ -50,7 +50,7 @@ pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
 }
 
 /// Parses one or more selectors.
-pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
+pub(crate) fn nodes(input: &mut Input<'_>) -> ParseResult<Nodes> {
     let numbers = comma_list.map(|ids| {
         ids.into_iter()
             .map(|id| Spanned::new(NodeSelector::Number(id.value), id.span))
@@ -62,14 +62,14 @@ pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
 }
 
 /// Parses one or more node numbers.
-pub(crate) fn node_numbers(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
+pub(crate) fn node_numbers(input: &mut Input<'_>) -> ParseResult<Vec<Spanned<NodeId>>> {
     let parts: Vec<Vec<_>> =
         repeat(1.., alt((node_number.map(|id| vec![id]), comma_list))).parse_next(input)?;
     Ok(parts.concat())
 }
 
 /// Parses `1,2,3`, or the `1,` of `1, 2, 3`.
-fn comma_list(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
+fn comma_list(input: &mut Input<'_>) -> ParseResult<Vec<Spanned<NodeId>>> {
     let ids = word_of_kind(input, "a node number", |word| {
         let numbers = word.strip_suffix(',').unwrap_or(word).split(',');
         let id = |number: &str| crate::grammar::is_digits(number).then(|| number.parse().ok())?;

@@ -9,8 +9,8 @@ use winnow::stream::{Stateful, Stream, TokenSlice};
 
 use super::command::{Command, command, demand};
 use super::document::{Demand, Scenario, ScenarioLine, Statement};
-use super::furthest::Furthest;
-use super::grammar::{end_of_line, too_deep};
+use super::furthest::FurthestFailure;
+use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};
@@ -20,18 +20,18 @@ use crate::{Problem, Span, Spanned};
 pub fn parse(text: &str) -> Result<Scenario, Problem> {
     check_version(text)?;
     let mut lines = source_lines(text).into_iter().peekable();
-    let body = body(&mut lines, &[])?;
+    let body = parse_body(&mut lines, &[])?;
     Ok(Scenario { lines: body.lines })
 }
 
 /// Parses one command, as written on a line of a scenario.
 pub fn parse_command(text: &str) -> Result<Command, Problem> {
-    let only = SourceLine {
+    let line = SourceLine {
         text,
         start: 0,
         end: text.len(),
     };
-    match statement(&only)? {
+    match parse_line(&line)? {
         ParsedLine::Statement(statement) if statement.demand.value == Demand::Effect => {
             Ok(statement.command.value)
         }
@@ -39,7 +39,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
     }
 }
 
-/// A line of the text without its line end, with the positions of the line and of its end.
+/// A line without its terminator. `start..end` is its byte range in the file, including the terminator.
 #[derive(Clone)]
 struct SourceLine<'a> {
     text: &'a str,
@@ -76,22 +76,22 @@ struct Body {
 }
 
 /// Parses lines up to the end of the text, or up to the `end` of the innermost `repeat`.
-fn body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> {
+fn parse_body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> {
     let repeat = repeats.last();
     let mut body = Vec::new();
     let mut end = 0;
     while let Some(line) = lines.next() {
         end = line.end;
         let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
-        match statement(&line)? {
+        match parse_line(&line)? {
             ParsedLine::Blank => body.push(ScenarioLine::Blank),
             ParsedLine::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
             ParsedLine::Output(_) => return Err(error("there is no command above this output")),
             ParsedLine::End if repeat.is_some() => return Ok(Body { lines: body, end }),
             ParsedLine::End => return Err(error("this `end` has no `repeat`")),
-            ParsedLine::Statement(read) => {
-                body.push(ScenarioLine::Statement(complete(
-                    read, lines, &line, repeats,
+            ParsedLine::Statement(statement) => {
+                body.push(ScenarioLine::Statement(finish_statement(
+                    statement, lines, &line, repeats,
                 )?));
             }
         }
@@ -103,7 +103,7 @@ fn body(lines: &mut Lines<'_>, repeats: &[Span]) -> Result<Body, Problem> {
 }
 
 /// Adds the following lines to a statement: the body of a `repeat`, and the output.
-fn complete(
+fn finish_statement(
     mut statement: Statement,
     lines: &mut Lines<'_>,
     line: &SourceLine<'_>,
@@ -113,13 +113,13 @@ fn complete(
     if let Command::Timing(Timing::Repeat(_, inner)) = &mut statement.command.value {
         let span = statement.command.span.clone();
         if repeats.len() >= MAX_DEPTH {
-            return Err(too_deep(span));
+            return Err(nesting_error(span));
         }
-        let body = body(lines, &[repeats, &[span]].concat())?;
+        let body = parse_body(lines, &[repeats, &[span]].concat())?;
         *inner = body.lines;
         end = body.end;
     }
-    let (expected, last) = output(lines)?;
+    let (expected, last) = parse_output(lines)?;
     if !repeats.is_empty() && !expected.is_empty() {
         return Err(Problem::new(
             last.clone().unwrap_or_default(),
@@ -133,11 +133,11 @@ fn complete(
 }
 
 /// Consumes the following `|` lines. Returns their text, and the span of the last line if there is one.
-fn output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem> {
+fn parse_output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem> {
     let mut output = Vec::new();
     let mut last = None;
     while let Some(line) = lines.next_if(|line| line.text.trim_start().starts_with('|')) {
-        if let ParsedLine::Output(text) = statement(&line)? {
+        if let ParsedLine::Output(text) = parse_line(&line)? {
             output.push(text);
         }
         last = Some(line.start..line.end);
@@ -145,16 +145,17 @@ fn output(lines: &mut Lines<'_>) -> Result<(Vec<String>, Option<Span>), Problem>
     Ok((output, last))
 }
 
-fn statement(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
+fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
     let text = line.text.trim_start();
     if let Some(output) = text.strip_prefix('|') {
         let output = output.strip_prefix(' ').unwrap_or(output).trim_end();
         return Ok(ParsedLine::Output(output.to_owned()));
     }
     if line.text.len() > MAX_LINE_BYTES {
-        let found = line.text.len();
-        let what = format!("this line has {found} bytes, and at most {MAX_LINE_BYTES} are read");
-        return Err(Problem::new(line.start..line.start, what));
+        let length = line.text.len();
+        let message =
+            format!("this line has {length} bytes, and at most {MAX_LINE_BYTES} are read");
+        return Err(Problem::new(line.start..line.start, message));
     }
     let lexed = tokenize(line.text, line.start)?;
     let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
@@ -162,12 +163,12 @@ fn statement(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
     };
     let mut input = Stateful {
         input: TokenSlice::new(&lexed.tokens),
-        state: Furthest::default(),
+        state: FurthestFailure::default(),
     };
-    let demanded = demand(&mut input).ok().flatten().map(|(demand, _)| demand);
+    let prefix = demand(&mut input).ok().flatten().map(|(demand, _)| demand);
     let start = input.peek_token().unwrap_or(last).span.start;
     let span = start..last.span.end;
-    let parsed = match demanded {
+    let parsed = match prefix {
         Some(_) => command.map(Some).parse_next(&mut input),
         None => alt((end.map(|()| None), command.map(Some))).parse_next(&mut input),
     };
@@ -178,7 +179,7 @@ fn statement(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
             command: Spanned::new(command, span),
             comment: lexed.comment,
             expected: Spanned::made(Vec::new()),
-            demand: Spanned::new(demanded.unwrap_or(Demand::Effect), first.span.start..start),
+            demand: Spanned::new(prefix.unwrap_or(Demand::Effect), first.span.start..start),
         })),
         Err(_) => Err(input.state.into_problem(&lexed.tokens, span.end)),
     }
@@ -190,13 +191,13 @@ fn check_version(text: &str) -> Result<(), Problem> {
         let command = text.split('#').next().unwrap_or_default();
         let mut words = command.split_whitespace();
         if words.next() == Some("version")
-            && let Some(found) = words.next().and_then(|word| word.parse::<u128>().ok())
-            && found > u128::from(VERSION)
+            && let Some(version) = words.next().and_then(|word| word.parse::<u128>().ok())
+            && version > u128::from(VERSION)
         {
-            let what = format!(
-                "this scenario has version {found}, and this kraftsim reads up to version {VERSION}"
+            let message = format!(
+                "this scenario has version {version}, and this kraftsim reads up to version {VERSION}"
             );
-            return Err(Problem::new(start..start + text.trim_end().len(), what)
+            return Err(Problem::new(start..start + text.trim_end().len(), message)
                 .suggesting("use a newer kraftsim"));
         }
     }

@@ -5,7 +5,7 @@ use super::span::{Place, Span};
 /// An error in the text of a scenario, with its position. It means bad input, not a failed expectation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// Position of the wrong bytes; empty if something is missing.
+    /// Position of the invalid input; empty if something is missing.
     pub span: Span,
     /// Description of the error, without a full stop at the end.
     pub message: String,
@@ -28,42 +28,51 @@ impl Problem {
 
     /// Adds a suggestion to the error.
     #[must_use]
+    #[deprecated = "RENAME with_suggestion"]
     pub fn suggesting(mut self, suggestion: impl Into<String>) -> Self {
         self.suggestion = Some(suggestion.into());
         self
     }
 
     /// Suggests the most similar of the `known` words, if one is close enough to `word`.
-    pub(crate) fn suggesting_nearest<'a>(
+    pub(crate) fn suggest_nearest<'a>(
         self,
         word: &str,
         known: impl IntoIterator<Item = &'a str>,
     ) -> Self {
         match crate::nearest::nearest(word, known) {
-            Some(near) => self.suggesting(format!("did you mean `{near}`?")),
+            Some(suggestion) => self.suggesting(format!("did you mean `{suggestion}`?")),
             None => self,
         }
     }
 
     /// Adds the line number in the parsed text, for callers that do not [render](Self::render) it.
     #[must_use]
+    #[deprecated = "RENAME with_line"]
     pub fn located(mut self, text: &str) -> Self {
         self.line = (self.span.end > 0).then(|| self.place(text).line);
         self
     }
 
     /// Line and column in the parsed text.
+    #[deprecated = "RENAME position"]
     pub fn place(&self, text: &str) -> Place {
         Place::of(text, self.span.start)
     }
 
-    /// Formats the error: `name:line:column: message`, then the line with a mark below the position, and the
+    /// Formats the error: `name:line:column: message`, then the line with carets below the position, and the
     /// suggestion.
     pub fn render(&self, name: &str, text: &str) -> String {
         let Place { line, column } = self.place(text);
         let source = text.lines().nth(line - 1).unwrap_or("");
-        let marked = text.get(self.span.clone()).unwrap_or("");
-        let width = marked.lines().next().unwrap_or("").chars().count().max(1);
+        let span_text = text.get(self.span.clone()).unwrap_or("");
+        let width = span_text
+            .lines()
+            .next()
+            .unwrap_or("")
+            .chars()
+            .count()
+            .max(1);
         let carets = " ".repeat(column - 1) + &"^".repeat(width);
         let message = &self.message;
         let rendered = format!("{name}:{line}:{column}: {message}\n  {source}\n  {carets}");

@@ -1,4 +1,4 @@
-//! Rule-set files: a base release and the rules that differ, in TOML.
+//! Parses rule-set files. A rule is a Kafka behaviour that varies by release; a rule set names a base release and overrides rules.
 
 use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
@@ -64,13 +64,13 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
         .map_err(|error| Problem::new(rules.span(), error.to_string()))
 }
 
-/// TOML reads `bootstrap.both_files` as a key of the table `bootstrap`.
+/// Collects the rule overrides under `name`. Recurses, because TOML parses a dotted key as nested tables.
 fn read_changes(
     name: &str,
     value: &toml::Spanned<DeValue<'_>>,
     changes: &mut Vec<RuleChange>,
 ) -> Result<(), Problem> {
-    let invalid = |what: String| Problem::new(value.span(), what);
+    let invalid = |message: String| Problem::new(value.span(), message);
     match value.get_ref() {
         DeValue::Table(table) => table.iter().try_for_each(|(key, value)| {
             let dot = if name.is_empty() { "" } else { "." };
@@ -93,9 +93,9 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
         let tokens = tokenize(line.trim_end_matches(['\n', '\r']), start)
             .map_or(Vec::new(), |line| line.tokens);
         start += line.len();
-        let is_word = |kind: &TokenKind, among: &[&str]| {
+        let is_word = |kind: &TokenKind, keywords: &[&str]| {
             matches!(kind, TokenKind::Word(word)
-            if among.contains(&word.as_str()))
+            if keywords.contains(&word.as_str()))
         };
         let is_text =
             |kind: &TokenKind| *kind == TokenKind::Bar || is_word(kind, &["title", "shows", "set"]);
@@ -131,7 +131,7 @@ pub fn rule_changes(text: &str) -> Vec<RuleChange> {
 mod tests {
     use super::*;
 
-    const HEAD: &str = "version = 1\nbase = \"4.4.0\"\n";
+    const HEADER: &str = "version = 1\nbase = \"4.4.0\"\n";
 
     #[test]
     fn all_spellings_give_the_same_release() {
@@ -142,30 +142,24 @@ mod tests {
             "[rules]\n\"bootstrap.both_files\" = \"LegacyFile\"\r\n",
             "[rules.bootstrap]\nboth_files = \"LegacyFile\"",
         ] {
-            assert_eq!(
-                rule_set(&format!("{HEAD}{rules}")).ok(),
-                expected,
-                "{rules}"
-            );
+            let release = rule_set(&format!("{HEADER}{rules}"));
+            assert_eq!(release.ok(), expected, "{rules}");
         }
     }
 
     #[test]
-    fn a_mistake_is_located() {
+    fn errors_report_their_line() {
         for (text, line) in [
-            (format!("{HEAD}both_files = \"LegacyFile\""), 3),
-            (format!("{HEAD}[rules]"), 3),
-            (format!("{HEAD}[rules]\nboth_files = LegacyFile"), 4),
-            (format!("{HEAD}[rules]\nboth_files = true"), 4),
-            (format!("{HEAD}[rules]\n\nboth_files = \"Newer\""), 5),
-            (HEAD.replace('1', "2"), 1),
-            (HEAD.replace("4.4.0", "4.9") + "[rules]", 2),
+            (format!("{HEADER}both_files = \"LegacyFile\""), 3),
+            (format!("{HEADER}[rules]"), 3),
+            (format!("{HEADER}[rules]\nboth_files = LegacyFile"), 4),
+            (format!("{HEADER}[rules]\nboth_files = true"), 4),
+            (format!("{HEADER}[rules]\n\nboth_files = \"Newer\""), 5),
+            (HEADER.replace('1', "2"), 1),
+            (HEADER.replace("4.4.0", "4.9") + "[rules]", 2),
         ] {
-            assert_eq!(
-                rule_set(&text).unwrap_err().place(&text).line,
-                line,
-                "{text}"
-            );
+            let problem = rule_set(&text).unwrap_err();
+            assert_eq!(problem.place(&text).line, line, "{text}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Masks passwords in commands, and in the text of a scenario. Everything that prints a command of the user goes through here.
+//! Masks passwords in commands, and in the text of a scenario. All code that prints user commands must use this module.
 //!
 //! A mask replaces each byte by `*`, so all positions in the text stay the same.
 
@@ -16,42 +16,45 @@ use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
 pub fn without_secrets(text: &str) -> String {
     let mut follows_secret = false;
     let lines = text.split_inclusive('\n').map(|line| {
-        let shown = if follows_secret && continues_value(line) {
-            stars(line)
+        let redacted = if follows_secret && continues_value(line) {
+            asterisks(line)
         } else {
-            masked_line(line)
+            mask_line(line)
         };
-        follows_secret = shown != line;
-        shown
+        follows_secret = redacted != line;
+        redacted
     });
     lines.collect()
 }
 
 /// [`without_secrets`] for a line that a run has printed, or is expected to print.
 pub fn output_without_secrets(line: &str) -> String {
-    masked_echo(line).unwrap_or_else(|| mask_heuristically(line, Kind::Prose))
+    mask_quoted_command(line).unwrap_or_else(|| mask_heuristically(line, TextKind::Prose))
 }
 
-/// Whether two lines of output differ only in the secrets of a command that they repeat. Transcripts of earlier releases and of
-/// `--show-secrets` contain them.
+/// Whether two output lines are equal after masking the commands that they quote. Transcripts from earlier releases or from
+/// `--show-secrets` are unmasked.
 pub fn is_same_output(line: &str, other: &str) -> bool {
-    line == other || masked_echo(line).is_some_and(|masked| Some(masked) == masked_echo(other))
+    line == other
+        || mask_quoted_command(line)
+            .is_some_and(|masked| Some(masked) == mask_quoted_command(other))
 }
 
 impl Problem {
     /// Masks any part of a secret that the message quotes from `text`.
     #[must_use]
     pub fn without_secrets(mut self, text: &str) -> Self {
-        let masked = without_secrets(text);
-        if let (Some(word), Some(shown)) =
-            (text.get(self.span.clone()), masked.get(self.span.clone()))
-            && word != shown
+        let masked_text = without_secrets(text);
+        if let (Some(word), Some(redacted)) = (
+            text.get(self.span.clone()),
+            masked_text.get(self.span.clone()),
+        ) && word != redacted
         {
-            self.message = self.message.replace(word, shown);
+            self.message = self.message.replace(word, redacted);
             for token in tokenize(word, 0).unwrap_or_default().tokens {
                 let quoted = format!("`{}`", token.kind.as_written());
-                let shown = format!("`{}`", shown.get(token.span).unwrap_or_default());
-                self.message = self.message.replace(&quoted, &shown);
+                let redacted = format!("`{}`", redacted.get(token.span).unwrap_or_default());
+                self.message = self.message.replace(&quoted, &redacted);
             }
         }
         self
@@ -62,11 +65,11 @@ impl Condition {
     /// The condition for a message, in which each config value that may be a secret is masked.
     #[must_use]
     pub fn without_secrets(&self) -> Self {
-        let mut shown = self.clone();
-        for clause in &mut shown.clauses {
+        let mut redacted = self.clone();
+        for clause in &mut redacted.clauses {
             mask_fact(&mut clause.fact);
         }
-        shown
+        redacted
     }
 }
 
@@ -81,7 +84,7 @@ fn mask_fact(fact: &mut Fact) {
         } = &mut **entity
     {
         *value = if may_be_secret(key) {
-            stars(value)
+            asterisks(value)
         } else {
             mask_urls(value)
         };
@@ -95,16 +98,16 @@ fn compares_secret(command: &Command) -> bool {
         || command.deferred().is_some_and(compares_secret)
 }
 
-fn masked_line(line: &str) -> String {
+fn mask_line(line: &str) -> String {
     let (indent, rest) = line.split_at(line.len() - line.trim_start().len());
     if let Some(output) = rest.strip_prefix('|') {
         format!("{indent}|{}", output_without_secrets(output))
     } else if let Some(comment) = rest.strip_prefix('#') {
-        let shown = masked_command(comment).filter(|shown| shown != comment);
-        let shown = shown.unwrap_or_else(|| mask_heuristically(comment, Kind::Prose));
-        format!("{indent}#{shown}")
+        let redacted = mask_command(comment).filter(|redacted| redacted != comment);
+        let redacted = redacted.unwrap_or_else(|| mask_heuristically(comment, TextKind::Prose));
+        format!("{indent}#{redacted}")
     } else {
-        masked_command(line).unwrap_or_else(|| mask_heuristically(line, Kind::Command))
+        mask_command(line).unwrap_or_else(|| mask_heuristically(line, TextKind::Command))
     }
 }
 
@@ -123,26 +126,28 @@ fn continues_value(line: &str) -> bool {
 }
 
 /// Masks a command; `None` if the line does not parse. Lines that cannot contain a secret are not parsed.
-fn masked_command(line: &str) -> Option<String> {
+fn mask_command(line: &str) -> Option<String> {
     if !line.contains("set")
         && !line.contains("config")
-        && mask_heuristically(line, Kind::Command) == line
+        && mask_heuristically(line, TextKind::Command) == line
     {
         return None;
     }
     let command = parse_command(line).ok()?;
     let properties = properties(&command);
     let tokens = tokenize(line, 0).ok()?.tokens;
-    let mut shown = mask_urls(line);
-    let mut mask = |span: Span| shown.replace_range(span.clone(), &"*".repeat(span.len()));
-    let is_compared = compares_secret(&command);
+    let mut redacted = mask_urls(line);
+    let mut mask = |span: Span| redacted.replace_range(span.clone(), &"*".repeat(span.len()));
+    let has_secret_condition = compares_secret(&command);
     let secret_start = |word: &str| match word.split_once('=') {
-        Some((key, _)) if is_compared && crate::known::features().all(|name| name != key) => {
+        Some((key, _))
+            if has_secret_condition && crate::known::features().all(|name| name != key) =>
+        {
             Some(key.len() + 1)
         }
-        _ => value_start(word, Kind::Word),
+        _ => value_start(word, TextKind::Word),
     };
-    let mut has_secret = is_compared;
+    let mut has_secret = has_secret_condition;
     for (key, value) in tokens.iter().zip(&tokens[1..]) {
         let pair = (key.kind.as_written(), value.kind.as_written());
         if properties.contains(&pair) && may_be_secret(pair.0) {
@@ -153,11 +158,13 @@ fn masked_command(line: &str) -> Option<String> {
             mask(value.span.start + start..value.span.end - closing);
         }
     }
-    let (command, rest) = shown.split_at(tokens.last()?.span.end);
+    let (command, rest) = redacted.split_at(tokens.last()?.span.end);
     Some(match rest.split_once('#') {
         // A password without quotes can contain ` #`.
-        Some((blanks, comment)) if has_secret => format!("{command}{blanks}#{}", stars(comment)),
-        _ => command.to_owned() + &mask_heuristically(rest, Kind::Prose),
+        Some((blanks, comment)) if has_secret => {
+            format!("{command}{blanks}#{}", asterisks(comment))
+        }
+        _ => command.to_owned() + &mask_heuristically(rest, TextKind::Prose),
     })
 }
 
@@ -185,9 +192,9 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
 const MAX_CLOSING_BACKTICKS: usize = 16;
 
 /// Masks a command that a line of output quotes in backticks or after `when:`. `None` if no such command was parsed.
-fn masked_echo(line: &str) -> Option<String> {
+fn mask_quoted_command(line: &str) -> Option<String> {
     let masked = |span: Span| {
-        let command = masked_command(&line[span.clone()])?;
+        let command = mask_command(&line[span.clone()])?;
         Some([&line[..span.start], &command, &line[span.end..]].concat())
     };
     if let Some(command) = line.trim_start().strip_prefix("when: ") {
@@ -203,8 +210,8 @@ fn masked_echo(line: &str) -> Option<String> {
 
 /// The kind of a text that could not be parsed.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
-    /// A command with a mistake.
+enum TextKind {
+    /// A command with a syntax error.
     Command,
     /// A comment or output, in which `set` and `password` are ordinary words.
     Prose,
@@ -213,22 +220,23 @@ enum Kind {
 }
 
 /// Masks everything after the first word that may name a secret.
-fn mask_heuristically(text: &str, kind: Kind) -> String {
+fn mask_heuristically(text: &str, kind: TextKind) -> String {
     match value_start(text, kind).map(|start| text.split_at(start)) {
         Some((before, value)) if value.trim() != "= (redacted)" => {
-            mask_urls(before) + &stars(value)
+            mask_urls(before) + &asterisks(value)
         }
         _ => mask_urls(text),
     }
 }
 
-fn value_start(text: &str, kind: Kind) -> Option<usize> {
+/// The byte offset after the first key that may name a secret; `None` if there is no such key.
+fn value_start(text: &str, kind: TextKind) -> Option<usize> {
     const SETTERS: [&str; 4] = ["set", "append", "subtract", "config"];
     const HINTS: [&str; 4] = ["passw", "passphrase", "secret", "jaas"];
-    let ends_word = |letter: char| !letter.is_alphanumeric() && !"._-".contains(letter);
-    let (mut at, mut follows_setter, mut has_setter) = (0, false, false);
+    let ends_word = |c: char| !c.is_alphanumeric() && !"._-".contains(c);
+    let (mut offset, mut follows_setter, mut has_setter) = (0, false, false);
     for piece in text.split_inclusive(ends_word) {
-        at += piece.len();
+        offset += piece.len();
         let word = piece.trim_end_matches(ends_word);
         if word.bytes().all(|byte| byte.is_ascii_digit()) {
             continue;
@@ -240,15 +248,15 @@ fn value_start(text: &str, kind: Kind) -> Option<usize> {
             HINTS.iter().any(|hint| word.contains(hint))
         };
         let is_key = match kind {
-            Kind::Command => follows_setter || has_setter && is_dotted || has_hint(),
-            Kind::Prose => follows_setter && is_dotted || is_assigned && has_hint(),
-            Kind::Word => has_hint(),
+            TextKind::Command => follows_setter || has_setter && is_dotted || has_hint(),
+            TextKind::Prose => follows_setter && is_dotted || is_assigned && has_hint(),
+            TextKind::Word => has_hint(),
         };
         if (is_key || is_known_key(word))
             && may_be_secret(word)
-            && (is_assigned || kind != Kind::Word || is_known_key(word) && piece.ends_with(' '))
+            && (is_assigned || kind != TextKind::Word || is_known_key(word) && piece.ends_with(' '))
         {
-            return Some(at);
+            return Some(offset);
         }
         follows_setter = SETTERS.contains(&word);
         has_setter |= follows_setter || word == "set-topic-config";
@@ -257,13 +265,13 @@ fn value_start(text: &str, kind: Kind) -> Option<usize> {
 }
 
 /// Replaces each byte with `*`, except whitespace, so that an error can still point to a word.
-fn stars(value: &str) -> String {
-    let hidden = |letter: char| {
-        if letter.is_whitespace() {
-            letter.to_string()
+fn asterisks(value: &str) -> String {
+    let mask_char = |c: char| {
+        if c.is_whitespace() {
+            c.to_string()
         } else {
-            "*".repeat(letter.len_utf8())
+            "*".repeat(c.len_utf8())
         }
     };
-    value.chars().map(hidden).collect()
+    value.chars().map(mask_char).collect()
 }

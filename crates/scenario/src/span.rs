@@ -18,6 +18,7 @@ impl<T> Spanned<T> {
     }
 
     /// A value without a position.
+    #[deprecated = "RENAME unspanned"]
     pub const fn made(value: T) -> Self {
         Spanned { value, span: 0..0 }
     }
@@ -45,15 +46,17 @@ impl<T: fmt::Display> fmt::Display for Spanned<T> {
 
 /// Line and column, both counted from 1, as an editor shows them. The column counts characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME LineColumn"]
 pub struct Place {
     pub line: usize,
     pub column: usize,
 }
 
 impl Place {
-    /// The line and column of byte `at` in `text`. If `at` is beyond the end, the result is the end.
-    pub fn of(text: &str, at: usize) -> Place {
-        let before = text.get(..at).unwrap_or(text);
+    /// The line and column of byte `offset` in `text`. If `offset` is beyond the end, the result is the end.
+    #[deprecated = "RENAME from_offset"]
+    pub fn of(text: &str, offset: usize) -> Place {
+        let before = text.get(..offset).unwrap_or(text);
         let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
         Place {
             line: before.matches('\n').count() + 1,
@@ -67,7 +70,7 @@ mod tests {
     use super::Place;
 
     #[test]
-    fn places_count_characters() {
+    fn columns_count_characters() {
         let text = "title\nsé x\n";
         assert_eq!(Place::of(text, 0), Place { line: 1, column: 1 });
         assert_eq!(Place::of(text, 10), Place { line: 2, column: 4 });

@@ -23,7 +23,7 @@ pub(crate) enum TokenKind {
     Word(String),
     /// Text in double quotes, without the quotes.
     Text(String),
-    /// `|`, which separates the sides of a split.
+    /// `|`, which separates the node groups of the `split` command.
     Bar,
 }
 
@@ -31,7 +31,7 @@ pub(crate) enum TokenKind {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LineTokens {
     pub tokens: Vec<Token>,
-    /// The text after `#`, without blanks at the end.
+    /// The text after `#`, without trailing whitespace.
     pub comment: Option<String>,
 }
 
@@ -40,8 +40,8 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
     let mut input = LocatingSlice::new(line);
     let mut lexed = LineTokens::default();
     loop {
-        blanks(&mut input).expect("blanks may be none");
-        let here = start + line.len() - input.len();
+        whitespace(&mut input).expect("whitespace is optional");
+        let token_start = start + line.len() - input.len();
         if input.is_empty() {
             return Ok(lexed);
         }
@@ -54,11 +54,13 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
             .parse_next(&mut input)
         else {
             let end = start + line.trim_end().len();
-            if line[here - start..].starts_with('$') {
+            if line[token_start - start..].starts_with('$') {
                 let escapes = r#"close it with " on the same line; its escapes are \n, \r, \t, \", \\ and \u{2028}"#;
-                return Err(Problem::new(here..end, "this text cannot be read").suggesting(escapes));
+                return Err(
+                    Problem::new(token_start..end, "this text cannot be read").suggesting(escapes)
+                );
             }
-            return Err(Problem::new(here..end, "this text is not closed")
+            return Err(Problem::new(token_start..end, "this text is not closed")
                 .suggesting("close it with \" on the same line"));
         };
         lexed.tokens.push(Token {
@@ -71,18 +73,18 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
 type Input<'a> = LocatingSlice<&'a str>;
 type LexResult<T> = Result<T, ErrMode<ContextError>>;
 
-fn blanks(input: &mut Input<'_>) -> LexResult<()> {
+fn whitespace(input: &mut Input<'_>) -> LexResult<()> {
     take_while(0.., char::is_whitespace)
         .void()
         .parse_next(input)
 }
 
 fn text(input: &mut Input<'_>) -> LexResult<TokenKind> {
-    let letter = alt((
+    let character = alt((
         ('\\', any).map(|(_, escaped)| escaped),
         none_of(['"', '\\']),
     ));
-    delimited('"', repeat(0.., letter), cut_err('"'))
+    delimited('"', repeat(0.., character), cut_err('"'))
         .map(TokenKind::Text)
         .parse_next(input)
 }
@@ -104,8 +106,8 @@ fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
         '\\',
         code,
     ));
-    let letter = alt((preceded('\\', escape), none_of(['"', '\\'])));
-    delimited("$\"", repeat(0.., letter), cut_err('"'))
+    let character = alt((preceded('\\', escape), none_of(['"', '\\'])));
+    delimited("$\"", repeat(0.., character), cut_err('"'))
         .map(TokenKind::Text)
         .parse_next(input)
 }
@@ -176,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn words_texts_bars_and_comments() {
+    fn tokenizes_words_strings_bars_and_comments() {
         assert_eq!(words(" cut 1\t2  # why"), ["cut", "1", "2"]);
         assert_eq!(
             words(r#"title "a \"b\" # c" x#y"#),
@@ -184,14 +186,14 @@ mod tests {
         );
         assert_eq!(words("split 1|2 3"), ["split", "1", "BAR", "2", "3"]);
         assert_eq!(
-            tokenize("x # y ", 0).expect("cut").comment.as_deref(),
+            tokenize("x # y ", 0).unwrap().comment.as_deref(),
             Some(" y")
         );
     }
 
     #[test]
     fn an_unterminated_string_is_located() {
-        let problem = tokenize(r#"title "a"#, 100).expect_err("open");
+        let problem = tokenize(r#"title "a"#, 100).unwrap_err();
         assert_eq!(problem.span, 106..108);
     }
 }

@@ -7,19 +7,19 @@ const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];
 pub fn mask_urls(text: &str) -> String {
     let mut masked = text.to_owned();
     let mut scanned = 0;
-    for (at, separator) in text.match_indices("://") {
-        let before = text[..at].trim_end_matches(|letter: char| letter.is_ascii_alphabetic());
-        let scheme = text[before.len()..at].to_ascii_lowercase();
-        if at < scanned || before.ends_with('@') || !SCHEMES.contains(&scheme.as_str()) {
+    for (scheme_end, separator) in text.match_indices("://") {
+        let before = text[..scheme_end].trim_end_matches(|c: char| c.is_ascii_alphabetic());
+        let scheme = text[before.len()..scheme_end].to_ascii_lowercase();
+        if scheme_end < scanned || before.ends_with('@') || !SCHEMES.contains(&scheme.as_str()) {
             continue;
         }
-        let start = at + separator.len();
+        let start = scheme_end + separator.len();
         let rest = text[start..].split(char::is_whitespace).next();
         let rest = rest.unwrap_or_default().trim_end_matches('"');
         scanned = start + rest.len();
         // Passwords are often not percent-encoded, so the last `@` counts, even after a `/`.
         let user = rest.rfind('@').map(|end| start..start + end);
-        let query = rest.find('?').map(|mark| start + mark + 1..scanned);
+        let query = rest.find('?').map(|index| start + index + 1..scanned);
         for range in user.into_iter().chain(query) {
             masked.replace_range(range.clone(), &"*".repeat(range.len()));
         }
@@ -40,12 +40,12 @@ mod tests {
     fn only_credentials_are_masked() {
         assert_eq!(mask_urls("HTTPS://u:ä/@@h/p"), "HTTPS://******@h/p");
         assert_eq!(mask_urls("\"http://h?k=v\" a@b"), "\"http://h?***\" a@b");
-        for public in [
+        for url in [
             "https://h/p",
             "1@C://a:1,2@C://b:1",
             "1@HTTP://a:1,2@HTTP://b:1",
         ] {
-            assert_eq!(mask_urls(public), public);
+            assert_eq!(mask_urls(url), url);
         }
     }
 }

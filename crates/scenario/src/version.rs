@@ -4,7 +4,7 @@ use super::command::Command;
 use super::document::Scenario;
 use crate::action::Declaration;
 
-/// A default of the language that a later version introduced. All versions share one parser.
+/// A default behaviour that depends on the format version. The syntax is the same in all versions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum VersionDefault {
@@ -12,7 +12,7 @@ pub enum VersionDefault {
     Effects,
     /// The strict properties are checked without a `strict` line.
     Strict,
-    /// An exit that no line injects or expects fails.
+    /// A process exit that the scenario neither injects nor expects fails the run.
     ExitsFail,
     /// A setting that the model ignores fails.
     IgnoredSettingsFail,
@@ -40,12 +40,12 @@ impl VersionDefault {
 }
 
 impl Scenario {
-    /// Whether its version has this default.
+    /// Whether `default` applies to the scenario's format version.
     pub fn has_default(&self, default: VersionDefault) -> bool {
         self.version() >= Some(default.since())
     }
 
-    /// The number in its `version` line.
+    /// The declared format version; `None` if there is no `version` line.
     pub fn version(&self) -> Option<u32> {
         self.statements()
             .find_map(|statement| match statement.command.value {
@@ -54,7 +54,8 @@ impl Scenario {
             })
     }
 
-    /// Whether it has version 2 or later, in which every command must have its effect.
+    /// Whether every command must take effect, which is the case from version 2.
+    #[deprecated = "RENAME requires_effects"]
     pub fn demands_effects(&self) -> bool {
         self.has_default(VersionDefault::Effects)
     }
@@ -62,12 +63,12 @@ impl Scenario {
     /// Adds a declaration to the scenario's `text`. It replaces a declaration of the same kind, or else goes above the
     /// first command.
     pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
-        let same = self.statements().find(|statement| {
+        let existing = self.statements().find(|statement| {
             matches!(&statement.command.value, Command::Declaration(old)
                 if std::mem::discriminant(old) == std::mem::discriminant(new))
         });
         let mut text = text.to_owned();
-        if let Some(old) = same {
+        if let Some(old) = existing {
             text.replace_range(old.command.span.clone(), &new.to_string());
         } else {
             let first = self
@@ -83,6 +84,7 @@ impl Scenario {
 }
 
 /// The text with a `version` line, which is 1 unless it declares a later version. Invalid text is returned unchanged.
+#[deprecated = "RENAME with_version_line"]
 pub fn versioned(text: &str) -> String {
     match super::parse(text) {
         Ok(scenario) if !scenario.demands_effects() => {

@@ -9,13 +9,13 @@ pub const ADMINISTRATOR: NodeId = NodeId(-1);
 /// A request of an administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminRequest {
-    /// A request that raft answers, such as adding or removing a voter.
+    /// A request that raft handles, such as adding or removing a voter.
     Raft(Request),
     /// A request to change finalized features.
     UpdateFeatures(UpdateFeatures),
-    /// A request for the finalized features, which any node answers.
+    /// A request for the finalized features, which any node handles.
     Features,
-    /// Any other request that the controller answers.
+    /// Any other request that the controller handles.
     Controller(ControllerRequest),
 }
 
@@ -25,22 +25,23 @@ pub enum AdminResponse {
     Raft(Response),
     /// The controller's reply to a feature change.
     Features(Result<ControllerResponse, RequestError>),
-    /// The finalized features that a node knows.
+    /// The response to [`AdminRequest::Features`]: the finalized features on the node.
     Told(FinalizedFeatures),
     /// The controller's reply to any other request.
     Controller(Result<ControllerResponse, RequestError>),
-    /// The process that received the request has ended.
+    /// The process that received the request has exited.
     Disconnected,
 }
 
-/// The administrator of the cluster, with the open requests.
+/// The request counters of the admin client, and its unread responses by request number.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Administrator {
-    pub(super) asked: u32,
-    pub(super) answered: u32,
-    /// The requests of brokers without a machine. They are numbered from [`FIRST_BROKER_REQUEST`], and do not count as outstanding.
+    pub(super) request_count: u32,
+    pub(super) response_count: u32,
+    /// The number of requests sent on behalf of brokers that have no simulated machine. See [`FIRST_BROKER_REQUEST`].
     pub(super) broker_requests: u32,
-    pub(super) answers: Vec<(u32, AdminResponse)>,
+    pub(super) responses: Vec<(u32, AdminResponse)>,
 }
 
+/// The base of the numbers of broker requests, which distinguishes them from admin requests.
 pub(super) const FIRST_BROKER_REQUEST: u32 = 1 << 30;

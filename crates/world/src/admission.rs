@@ -1,4 +1,4 @@
-//! Requests that fail because of the configurations of their sender and their receiver.
+//! Rejects requests between nodes whose listener, authentication or authorization settings do not match.
 
 use std::collections::BTreeSet;
 
@@ -20,18 +20,17 @@ const ALLOW: i8 = 3;
 const CLUSTER_NAME: &str = "kafka-cluster";
 
 impl World {
-    /// The problems of the machines' configurations on their releases. Once a node has loaded the metadata, they
-    /// include missing ACLs and SCRAM credentials.
+    /// Validates the configurations of all machines. Missing ACLs and SCRAM credentials are reported once a node has loaded metadata.
     pub fn configuration_problems(&self) -> Vec<Problem> {
         let nodes = self
             .machines()
             .map(|machine| (machine.config().server(), machine.rules()));
-        let loaded = self
+        let image = self
             .machines()
-            .find_map(|machine| LoadedImage::of(machine.process()?));
+            .find_map(|machine| LoadedImage::from_node(machine.process()?));
         let mut problems = preflight::problems_with(
             &nodes.collect::<Vec<_>>(),
-            loaded.as_ref().map(LoadedImage::as_dyn),
+            image.as_ref().map(LoadedImage::as_dyn),
         );
         problems.retain(|problem| {
             !matches!(problem.cause, Cause::VoterSetsDiffer { .. }) || self.static_voters_differ()
@@ -39,19 +38,19 @@ impl World {
         problems
     }
 
-    /// A stopped node's voter list has no effect, and from kraft.version 1 the static list is ignored.
+    /// Whether nodes disagree on `controller.quorum.voters`. Ignores nodes that never started or that use kraft.version 1.
     fn static_voters_differ(&self) -> bool {
-        let started = self.machines().filter(|machine| {
+        let static_nodes = self.machines().filter(|machine| {
             machine.starts() > 0
                 && machine
                     .last_process()
                     .is_none_or(|node| node.log_kraft_version() == 0)
         });
-        let lists = started.map(|machine| {
+        let voter_sets = static_nodes.map(|machine| {
             let voters = machine.config().server().quorum_voters.iter();
             voters.map(|(id, _)| *id).collect::<BTreeSet<_>>()
         });
-        lists.collect::<BTreeSet<_>>().len() > 1
+        voter_sets.collect::<BTreeSet<_>>().len() > 1
     }
 
     /// The error with which a request fails, if the receiver does not admit its sender.
@@ -69,8 +68,8 @@ impl World {
             Destination::Address { address, .. } => Some(address.port),
             _ => sender.quorum_voter(direction.to).map(|voter| voter.port),
         };
-        let loaded = LoadedImage::of(receiver);
-        let metadata = loaded.as_ref().map(LoadedImage::as_dyn);
+        let image = LoadedImage::from_node(receiver);
+        let metadata = image.as_ref().map(LoadedImage::as_dyn);
         // Raft treats a denial as fatal, and retries after all other errors in the same way
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
@@ -86,7 +85,7 @@ impl World {
 struct LoadedImage<'a>(&'a MetadataImage);
 
 impl<'a> LoadedImage<'a> {
-    fn of(node: NodeView<'a>) -> Option<Self> {
+    fn from_node(node: NodeView<'a>) -> Option<Self> {
         let loader = node.loader().filter(|loader| !loader.is_catching_up)?;
         Some(LoadedImage(loader.image))
     }
@@ -106,7 +105,8 @@ impl LoadedMetadata for LoadedImage<'_> {
     }
 }
 
-/// Simulated machines have no IP addresses, so an ACL for one host counts if it allows, and not if it denies.
+/// Evaluates the ACLs for `CLUSTER_ACTION` by `principal`. Simulated machines have no IP addresses, so a host-specific ALLOW
+/// always matches, and a host-specific DENY never does.
 fn cluster_action<'a>(
     acls: impl Iterator<Item = &'a AccessControlEntryRecord>,
     principal: &str,
@@ -137,6 +137,7 @@ fn is_cluster_acl(acl: &AccessControlEntryRecord) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use super::AclMatch::{Allowed, Denied, NoAcls};
     use super::*;
 
     const TOPIC: i8 = 2;
@@ -161,14 +162,7 @@ mod tests {
             acl(CLUSTER, "User:*", ALLOW),
             acl(CLUSTER, "User:a", DENY),
         ];
-        assert_eq!(
-            [1, 2, 3, 4].map(|count| cluster_action(acls[..count].iter(), "User:a")),
-            [
-                AclMatch::NoAcls,
-                AclMatch::Denied,
-                AclMatch::Allowed,
-                AclMatch::Denied
-            ]
-        );
+        let results = [1, 2, 3, 4].map(|count| cluster_action(acls[..count].iter(), "User:a"));
+        assert_eq!(results, [NoAcls, Denied, Allowed, Denied]);
     }
 }

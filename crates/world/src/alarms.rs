@@ -3,14 +3,12 @@ use node::Thread;
 
 const THREADS: usize = Thread::ALL.len();
 
-/// The times at which the threads of all processes have work.
-///
-/// Threads change these times after almost every event. A search of this short list takes less time than a new event in the queue for
-/// each change.
+/// The next wake-up time of every simulated thread. These times change after almost every event, so scanning this short list
+/// is faster than updating the event queue.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Alarms {
     /// For each machine, the alarm of each thread.
-    all: Vec<Alarm>,
+    slots: Vec<Alarm>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -18,26 +16,26 @@ struct Alarm {
     /// `Time::MAX` if the thread has no work.
     at: Time,
     /// A random number that decides which of two events at the same time is first.
-    tie: u32,
+    rank: u32,
     /// The thread is busy with an event until this time.
     busy_until: Time,
 }
 
-const NEVER: Alarm = Alarm {
+const UNSET: Alarm = Alarm {
     at: Time::MAX,
-    tie: 0,
+    rank: 0,
     busy_until: Time::ZERO,
 };
 
-/// The next thread that has work.
+/// A pending wake-up of one thread.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Due {
+pub(super) struct Wakeup {
     pub(super) at: Time,
-    pub(super) tie: u32,
+    pub(super) rank: u32,
     slot: usize,
 }
 
-impl Due {
+impl Wakeup {
     pub(super) fn machine(self) -> u16 {
         u16::try_from(self.slot / THREADS).expect("a world has fewer than 2^16 machines")
     }
@@ -49,56 +47,56 @@ impl Due {
 
 impl Alarms {
     pub(super) fn add_machine(&mut self) {
-        self.all.extend([NEVER; THREADS]);
+        self.slots.extend([UNSET; THREADS]);
     }
 
-    /// Removes the alarms of an ended process, because they do not apply to the next one.
+    /// Cancels the alarms of a machine's threads when its process exits or starts.
     pub(super) fn clear(&mut self, machine: u16) {
         let first = usize::from(machine) * THREADS;
-        self.all[first..first + THREADS].fill(NEVER);
+        self.slots[first..first + THREADS].fill(UNSET);
     }
 
-    pub(super) fn next(&self) -> Option<Due> {
-        let mut next = Due {
+    pub(super) fn next(&self) -> Option<Wakeup> {
+        let mut next = Wakeup {
             at: Time::MAX,
-            tie: 0,
+            rank: 0,
             slot: 0,
         };
-        for (slot, alarm) in self.all.iter().enumerate() {
-            if alarm.at < next.at || alarm.at == next.at && alarm.tie < next.tie {
-                let Alarm { at, tie, .. } = *alarm;
-                next = Due { at, tie, slot };
+        for (slot, alarm) in self.slots.iter().enumerate() {
+            if alarm.at < next.at || alarm.at == next.at && alarm.rank < next.rank {
+                let Alarm { at, rank, .. } = *alarm;
+                next = Wakeup { at, rank, slot };
             }
         }
         (next.at < Time::MAX).then_some(next)
     }
 
     /// Every thread that has work.
-    pub(super) fn due(&self) -> impl Iterator<Item = Due> {
+    pub(super) fn pending(&self) -> impl Iterator<Item = Wakeup> {
         let alarms = self
-            .all
+            .slots
             .iter()
             .enumerate()
             .filter(|(_, alarm)| alarm.at < Time::MAX);
-        alarms.map(|(slot, &Alarm { at, tie, .. })| Due { at, tie, slot })
+        alarms.map(|(slot, &Alarm { at, rank, .. })| Wakeup { at, rank, slot })
     }
 
-    pub(super) fn take(&mut self, due: Due) {
-        self.all[due.slot].at = Time::MAX;
+    pub(super) fn take(&mut self, wakeup: Wakeup) {
+        self.slots[wakeup.slot].at = Time::MAX;
     }
 
-    /// Sets a thread's alarm to `at`, or to the end of its busy period if that is later. Calls `tie` only if the alarm changes.
+    /// Sets a thread's alarm to `at`, or to the end of its busy period if later. Calls `rank` only if the alarm changes.
     pub(super) fn set(
         &mut self,
         machine: u16,
         thread: Thread,
         at: Time,
-        tie: impl FnOnce() -> u32,
+        rank: impl FnOnce() -> u32,
     ) {
         let alarm = self.alarm_mut(machine, thread);
         let at = at.max(alarm.busy_until);
         if alarm.at != at {
-            (alarm.at, alarm.tie) = (at, tie());
+            (alarm.at, alarm.rank) = (at, rank());
         }
     }
 
@@ -107,7 +105,7 @@ impl Alarms {
     }
 
     pub(super) fn is_busy(&self, machine: u16, thread: Thread, now: Time) -> bool {
-        self.all[slot(machine, thread)].busy_until > now
+        self.slots[slot(machine, thread)].busy_until > now
     }
 
     /// Extends the thread's busy period.
@@ -116,7 +114,7 @@ impl Alarms {
     }
 
     fn alarm_mut(&mut self, machine: u16, thread: Thread) -> &mut Alarm {
-        &mut self.all[slot(machine, thread)]
+        &mut self.slots[slot(machine, thread)]
     }
 }
 

@@ -4,7 +4,7 @@ use determinism::Time;
 use node::Thread;
 use records::NodeId;
 
-use crate::event::{Event, Scheduled};
+use crate::event::{Event, ScheduledEvent};
 use crate::scheduler::Scheduler;
 use crate::{ADMINISTRATOR, World};
 
@@ -14,9 +14,9 @@ use crate::{ADMINISTRATOR, World};
 pub struct EnabledEvent {
     /// The argument for [`World::apply`].
     pub choice: Choice,
-    /// When it is due.
+    /// The scheduled time of the event.
     pub at: Time,
-    /// The node on which it happens, or [`ADMINISTRATOR`].
+    /// The node on which the event happens, or [`ADMINISTRATOR`].
     pub node: NodeId,
 }
 
@@ -33,10 +33,10 @@ pub enum Choice {
 }
 
 impl Choice {
-    fn of(scheduled: &Scheduled) -> Self {
+    fn for_event(scheduled: &ScheduledEvent) -> Self {
         match scheduled.event {
-            Event::Arrive { .. } | Event::Answer { .. } => Choice::Deliver(scheduled.number),
-            Event::Halt(..) | Event::StopLimit(..) | Event::Resume(..) => {
+            Event::Arrive { .. } | Event::AdminResponse { .. } => Choice::Deliver(scheduled.number),
+            Event::Halt(..) | Event::StopTimeout(..) | Event::Resume(..) => {
                 Choice::Timer(scheduled.number)
             }
         }
@@ -53,14 +53,14 @@ impl World {
     /// All events that can happen next, the earliest first. In a seeded world, [`Self::step`] applies the first one.
     pub fn enabled(&self) -> Vec<EnabledEvent> {
         let id = |machine: u16| self.machines[usize::from(machine)].id;
-        let mut all: Vec<(u32, EnabledEvent)> = match &self.scheduler {
+        let mut events: Vec<(u32, EnabledEvent)> = match &self.scheduler {
             Scheduler::Seeded(seeded) => {
                 let mut events: Vec<_> = seeded.events().collect();
                 events.sort_by_key(|scheduled| scheduled.number);
                 let events = events.into_iter().map(|scheduled| {
-                    let (choice, at) = (Choice::of(scheduled), scheduled.at);
+                    let (choice, at) = (Choice::for_event(scheduled), scheduled.at);
                     let node = scheduled.event.machine().map_or(ADMINISTRATOR, id);
-                    (scheduled.tie, EnabledEvent { choice, at, node })
+                    (scheduled.rank, EnabledEvent { choice, at, node })
                 });
                 events.collect()
             }
@@ -72,45 +72,46 @@ impl World {
                 messages.collect()
             }
         };
-        all.extend(self.alarms.due().map(|due| {
-            let node = id(due.machine());
-            let (choice, at) = (Choice::Run(node, due.thread()), due.at);
-            (due.tie, EnabledEvent { choice, at, node })
+        events.extend(self.alarms.pending().map(|wakeup| {
+            let node = id(wakeup.machine());
+            let (choice, at) = (Choice::Run(node, wakeup.thread()), wakeup.at);
+            (wakeup.rank, EnabledEvent { choice, at, node })
         }));
-        all.sort_by_key(|(tie, event)| (event.at, *tie));
-        all.into_iter().map(|(_, event)| event).collect()
+        events.sort_by_key(|(rank, event)| (event.at, *rank));
+        events.into_iter().map(|(_, event)| event).collect()
     }
 
-    /// Lets one of the [enabled](Self::enabled) events happen, and returns the new time. The clock advances to the event, and
-    /// never goes back: the events that it has overtaken happen late.
+    /// Runs one of the [enabled](Self::enabled) events, and returns the new time. The clock never moves backward, so events
+    /// that were scheduled before the chosen one run late.
     pub fn apply(&mut self, choice: Choice) -> Result<Time, NotEnabled> {
         let not_enabled = NotEnabled(choice);
         match (choice, &mut self.scheduler) {
             (Choice::Run(node, thread), _) => {
                 let machine = self.by_id.get(&node).copied();
-                let due = self
+                let wakeup = self
                     .alarms
-                    .due()
-                    .find(|due| Some(due.machine()) == machine && due.thread() == thread);
-                self.run_due(due.ok_or(not_enabled)?);
+                    .pending()
+                    .find(|wakeup| Some(wakeup.machine()) == machine && wakeup.thread() == thread);
+                self.run_wakeup(wakeup.ok_or(not_enabled)?);
             }
             (Choice::Deliver(number) | Choice::Timer(number), Scheduler::Seeded(seeded)) => {
-                if !seeded.events().any(|event| Choice::of(event) == choice) {
+                if !seeded
+                    .events()
+                    .any(|event| Choice::for_event(event) == choice)
+                {
                     return Err(not_enabled);
                 }
                 let event = seeded.take(number).ok_or(not_enabled)?;
                 self.run_scheduled(event);
             }
             (Choice::Deliver(number), Scheduler::Manual(manual)) => {
-                let at = manual
+                let index = manual
                     .pending
                     .iter()
                     .position(|(pending, _)| *pending == number);
-                let (_, message) = manual.pending.remove(at.ok_or(not_enabled)?);
-                self.begin(
-                    self.now,
-                    message.to.and_then(|to| self.by_id.get(&to).copied()),
-                );
+                let (_, message) = manual.pending.remove(index.ok_or(not_enabled)?);
+                let receiver = message.to.and_then(|to| self.by_id.get(&to).copied());
+                self.begin_event(self.now, receiver);
                 self.deliver(message);
             }
             (Choice::Timer(_), Scheduler::Manual(_)) => return Err(not_enabled),

@@ -16,8 +16,9 @@ impl World {
     }
 
     /// Sets the drift of the wall clock in microseconds per second. A negative drift makes it run slow.
-    pub fn set_clock_gain(&mut self, id: NodeId, gain: i32) {
-        self.change_clock(id, |clock, now| clock.gaining(gain, now));
+    #[deprecated = "RENAME set_clock_drift"]
+    pub fn set_clock_gain(&mut self, id: NodeId, drift: i32) {
+        self.change_clock(id, |clock, now| clock.gaining(drift, now));
     }
 
     fn change_clock(&mut self, id: NodeId, change: impl FnOnce(WallClock, Time) -> WallClock) {
@@ -29,8 +30,9 @@ impl World {
         machine.wall_clock = change(before, now);
         let jump_back_ms = before.millis(now) - machine.wall_clock.millis(now);
         if jump_back_ms > 0 {
-            let behind = machine.clock_behind_until.max(now);
-            machine.clock_behind_until = behind + Time::from_millis(jump_back_ms.unsigned_abs());
+            let catch_up_start = machine.clock_behind_until.max(now);
+            machine.clock_behind_until =
+                catch_up_start + Time::from_millis(jump_back_ms.unsigned_abs());
         }
         if let ProcessState::Up(node) | ProcessState::Paused(node) = &mut machine.process {
             node.set_clock(now, machine.wall_clock);

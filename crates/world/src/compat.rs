@@ -1,4 +1,4 @@
-//! Names that only earlier releases need.
+//! Deprecated aliases, kept for compatibility with earlier releases.
 
 use determinism::Time;
 use node::{NodeRng, Parts};

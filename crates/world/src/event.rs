@@ -11,11 +11,11 @@ pub(super) enum Event {
     /// A message reaches a machine.
     Arrive { machine: MachineIndex, message: u32 },
     /// A message reaches the admin client.
-    Answer { message: u32 },
+    AdminResponse { message: u32 },
     /// A process with a fatal fault exits. Ignored unless the generation still equals `Machine::starts`.
     Halt(MachineIndex, Generation),
     /// A clean shutdown times out. Ignored unless the generation still equals `Machine::starts`.
-    StopLimit(MachineIndex, Generation),
+    StopTimeout(MachineIndex, Generation),
     /// A paused process resumes. Ignored unless the generation still equals `Machine::pause_generation`.
     Resume(MachineIndex, Generation),
 }
@@ -26,30 +26,30 @@ impl Event {
         match self {
             Event::Arrive { machine, .. }
             | Event::Halt(machine, _)
-            | Event::StopLimit(machine, _)
+            | Event::StopTimeout(machine, _)
             | Event::Resume(machine, _) => Some(machine),
-            Event::Answer { .. } => None,
+            Event::AdminResponse { .. } => None,
         }
     }
 }
 
-/// An event in the queue. Events are sorted by time, then by a random tie-breaker, and then by sequence number.
+/// An event in the queue. Events are sorted by time, then by `rank` (a random tie-breaker), and then by sequence number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Scheduled {
+pub(super) struct ScheduledEvent {
     pub(super) at: Time,
-    pub(super) tie: u32,
+    pub(super) rank: u32,
     pub(super) number: u64,
     pub(super) event: Event,
 }
 
-impl Ord for Scheduled {
+impl Ord for ScheduledEvent {
     /// The order is reversed, because the heap returns its greatest element first.
     fn cmp(&self, other: &Self) -> Ordering {
-        (other.at, other.tie, other.number).cmp(&(self.at, self.tie, self.number))
+        (other.at, other.rank, other.number).cmp(&(self.at, self.rank, self.number))
     }
 }
 
-impl PartialOrd for Scheduled {
+impl PartialOrd for ScheduledEvent {
     fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
         Some(self.cmp(other))
     }

@@ -1,4 +1,4 @@
-//! Identifies the state of a world. The patterns name every field, so a new field does not compile until it is listed here.
+//! Hashes the simulation state. The structs are destructured exhaustively, so a new field does not compile until it is listed here.
 
 use determinism::Fingerprint;
 
@@ -17,14 +17,14 @@ impl World {
             messages,
             in_flight,
             clients,
-            root,
+            root_rng,
             administrator,
             wire,
             wire_faults,
             may_reject,
             parts,
-            // They describe the past, or are set by the next event before it reads them.
-            handled: _,
+            // History, and scratch state that each event resets.
+            event_count: _,
             sent: _,
             digest: _,
             trace: _,
@@ -35,7 +35,14 @@ impl World {
         into.add(&(
             now, by_id, network, scheduler, alarms, messages, in_flight, clients,
         ));
-        into.add(&(root, administrator, wire, wire_faults, may_reject, parts));
+        into.add(&(
+            root_rng,
+            administrator,
+            wire,
+            wire_faults,
+            may_reject,
+            parts,
+        ));
         for machine in machines {
             machine.fingerprint(into);
         }
@@ -54,9 +61,9 @@ impl Machine {
             stopped_threads,
             pause_generation,
             starts,
-            found_unsynced_log,
+            started_unsynced,
             lost_unsynced_log,
-            parked,
+            buffered_messages,
             wall_clock,
             correct_start_ms,
             clock_behind_until,
@@ -69,8 +76,8 @@ impl Machine {
             started: _,
             // For an exited process, only the exit reason matters.
             refusal: _,
-            last: _,
-            // Only the explanation of an exit reads them.
+            exited_process: _,
+            // Used only in diagnostics.
             epoch_responses: _,
         } = self;
         disk.fingerprint(into);
@@ -86,9 +93,9 @@ impl Machine {
             starts,
         ));
         into.add(&(
-            found_unsynced_log,
+            started_unsynced,
             lost_unsynced_log,
-            parked,
+            buffered_messages,
             wall_clock,
             correct_start_ms,
             clock_behind_until,

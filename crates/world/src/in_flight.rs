@@ -7,27 +7,27 @@ use crate::Direction;
 
 /// A request that waits for its response.
 #[derive(Clone, Copy, Debug)]
-struct Waiting {
+struct PendingRequest {
     direction: Direction,
     request: RequestId,
 }
 
 /// Requests without a response, with the senders that must be notified if their connection is lost.
 ///
-/// Each request has its own connection. A response to an ended process can therefore never reach the next process.
+/// Each request has its own connection. A response to an exited process can therefore never reach its successor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InFlight {
-    waiting: BTreeMap<Connection, Waiting>,
-    opened: u64,
+    waiting: BTreeMap<Connection, PendingRequest>,
+    connection_count: u64,
 }
 
 impl InFlight {
     /// Opens a connection for a request.
     pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
-        self.opened += 1;
-        let connection = Connection(self.opened);
+        self.connection_count += 1;
+        let connection = Connection(self.connection_count);
         self.waiting
-            .insert(connection, Waiting { direction, request });
+            .insert(connection, PendingRequest { direction, request });
         connection
     }
 
@@ -47,7 +47,7 @@ impl InFlight {
             .any(|waiting| waiting.direction == direction)
     }
 
-    /// The connections on which requests of raft wait in this direction.
+    /// The connections with pending Raft requests in this direction.
     pub(super) fn raft_connections(
         &self,
         direction: Direction,
@@ -68,8 +68,7 @@ impl InFlight {
             .collect()
     }
 
-    /// The process of `node` has ended. Its own requests are removed. Returns the requests that it had received, with
-    /// their senders.
+    /// Drops the requests that `node` sent. Returns the sender, id and connection of each pending request to `node`.
     pub(super) fn on_process_exit(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
         self.waiting
             .retain(|_, waiting| waiting.direction.from != node);

@@ -2,13 +2,13 @@
 //!
 //! Reading order: [`World`], [`Machine`], [`SimDisk`] (written data, durable data and faults), [`Network`] (delays, cuts, lost
 //! messages), `process` (starts and exits), `scheduler` (seeded or manual), `schedule` (handles an event), [`Choice`] (events in
-//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `asking` (requests of an
-//! administrator), [`TraceEvent`] (recorded messages and disk operations), [`load()`] (copies a real node's directories onto a disk).
+//! the caller's order), `sending` and `admission` (finds the receiver, which may reject the sender), `admin_client` (admin
+//! requests), [`TraceEvent`] (recorded messages and disk operations), [`load()`] (copies a real node's directories onto a disk).
 
+mod admin_client;
 mod administrator;
 mod admission;
 mod alarms;
-mod asking;
 mod choice;
 mod clock;
 mod compat;

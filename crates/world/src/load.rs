@@ -18,7 +18,7 @@ const MAX_UNRELATED_FILE_BYTES: u64 = 1 << 20;
 pub struct LoadedNode {
     /// The parsed `server.properties`.
     pub config: NodeConfig,
-    /// Its directories, under the paths of the configuration.
+    /// The directories, under the paths of the configuration.
     pub disk: SimDisk,
     /// Directories of the configuration that do not exist.
     pub missing: Vec<String>,
@@ -31,8 +31,9 @@ pub struct LoadedNode {
 
 /// A directory of a configuration, as it was read.
 #[derive(Debug)]
+#[deprecated = "RENAME ScannedDirectory"]
 pub struct FoundDirectory {
-    /// Its path in the configuration.
+    /// The path in the configuration.
     pub dir: String,
     /// The location from which it was read, for messages.
     pub place: String,
@@ -40,64 +41,65 @@ pub struct FoundDirectory {
 }
 
 /// Decides whether to read an entry, given the configured path of its directory.
+#[deprecated = "RENAME EntryFilter"]
 pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
 
 /// Copies the files that a controller reads from the configured directories. `read` receives their paths and a filter for their entries.
 ///
 /// Of every other folder, such as a topic's partition, only the name, `partition.metadata` and the leader epochs are kept.
-/// Index files stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
+/// Index files are skipped, because Kafka rebuilds them at startup. `read` may return more directories than it was asked for.
 pub fn load(
     config: ServerConfig,
     read: impl FnOnce(&[String], &mut WantIn) -> Vec<FoundDirectory>,
 ) -> LoadedNode {
-    let mut loaded = LoadedNode {
+    let mut node = LoadedNode {
         config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
         disk: SimDisk::new(),
         missing: Vec::new(),
         not_read: Vec::new(),
         notes: Vec::new(),
     };
-    let dirs = loaded.config.server().all_directories();
-    let notes = &mut loaded.notes;
+    let dirs = node.config.server().all_directories();
+    let notes = &mut node.notes;
     // An archive need not list a folder itself, and a folder may be unreadable, so the names are collected here.
     let mut folders = BTreeSet::new();
-    let directories = read(&dirs, &mut |dir, found| match other_folder(found) {
+    let directories = read(&dirs, &mut |dir, entry| match unrelated_folder(entry) {
         Some(folder) => {
             folders.insert(path::join(dir, folder));
-            want_of_other_folder(found)
+            filter_unrelated_entry(entry)
         }
-        None => want(dir, found, notes),
+        None => filter_entry(dir, entry, notes),
     });
-    for found in directories {
-        match found.reading {
-            Ok(reading) => loaded.copy(&found.dir, &found.place, reading, &folders),
-            Err(error) => loaded.record_error(found.place, error),
+    for directory in directories {
+        match directory.reading {
+            Ok(contents) => node.copy(&directory.dir, &directory.place, contents, &folders),
+            Err(error) => node.record_error(directory.place, error),
         }
     }
     for folder in folders {
-        if let Err(error) = loaded.disk.create_dir_all(&folder) {
-            loaded.record_error(folder, error);
+        if let Err(error) = node.disk.create_dir_all(&folder) {
+            node.record_error(folder, error);
         }
     }
-    loaded.disk.settle();
-    loaded
+    node.disk.settle();
+    node
 }
 
 impl LoadedNode {
-    fn copy(&mut self, dir: &str, place: &str, reading: Reading, folders: &BTreeSet<String>) {
-        let below = reading.directories().iter();
-        let subdirectories = below.map(|below| path::join(dir, below));
+    fn copy(&mut self, dir: &str, source: &str, contents: Reading, folders: &BTreeSet<String>) {
+        let relative = contents.directories().iter();
+        let subdirectories = relative.map(|relative| path::join(dir, relative));
         for dir in std::iter::once(dir.to_owned()).chain(subdirectories) {
             if let Err(error) = self.disk.create_dir_all(&dir) {
-                return self.record_error(place.to_owned(), error);
+                return self.record_error(source.to_owned(), error);
             }
         }
-        let (files, not_read) = reading.parts();
+        let (files, not_read) = contents.parts();
         for file in files {
             if file.grew_by > 0 {
                 self.notes.push(format!(
                     "{} grew by {} bytes while it was read, which are left out",
-                    path::join(place, &file.path),
+                    path::join(source, &file.path),
                     file.grew_by
                 ));
             }
@@ -105,7 +107,7 @@ impl LoadedNode {
                 let unsupported =
                     first_unsupported(FileKind::of_name(path::file_name(&file.path)), &content);
                 self.not_read.extend(unsupported.map(|batch| NotRead {
-                    path: path::join(place, &file.path),
+                    path: path::join(source, &file.path),
                     why: batch.to_string(),
                 }));
                 self.disk.put(&path::join(dir, &file.path), content);
@@ -118,24 +120,24 @@ impl LoadedNode {
         });
         if let Some(first) = in_folders.first() {
             self.notes.push(format!(
-                "{place}: the topic id of {} of its folders is unknown; {first}",
+                "{source}: the topic id of {} of its folders is unknown; {first}",
                 in_folders.len()
             ));
         }
         self.not_read
             .extend(not_read.into_iter().map(|file| NotRead {
-                path: path::join(place, &file.path),
+                path: path::join(source, &file.path),
                 why: file.why,
             }));
     }
 
-    fn record_error(&mut self, place: String, error: DiskError) {
+    fn record_error(&mut self, source: String, error: DiskError) {
         let why = match error {
-            DiskError::NotFound { .. } => return self.missing.push(place),
+            DiskError::NotFound { .. } => return self.missing.push(source),
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
             DiskError::Crash => error.to_string(),
         };
-        self.not_read.push(NotRead { path: place, why });
+        self.not_read.push(NotRead { path: source, why });
     }
 }
 
@@ -145,18 +147,18 @@ pub fn is_metadata_log(folder: &str) -> bool {
 }
 
 /// The top-level folder of an entry; `None` if a controller uses that name.
-fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
-    let folder = match found.path.split_once('/') {
+fn unrelated_folder<'a>(entry: &Candidate<'a>) -> Option<&'a str> {
+    let folder = match entry.path.split_once('/') {
         Some((folder, _)) => folder,
-        None if found.kind == EntryKind::Directory => found.path,
+        None if entry.kind == EntryKind::Directory => entry.path,
         None => return None,
     };
-    let is_other = !is_metadata_log(folder) && FileKind::of_name(folder) == FileKind::Unknown;
-    is_other.then_some(folder)
+    let is_unrelated = !is_metadata_log(folder) && FileKind::of_name(folder) == FileKind::Unknown;
+    is_unrelated.then_some(folder)
 }
 
-fn want_of_other_folder(found: &Candidate) -> Want {
-    match (found.path.split_once('/'), found.kind) {
+fn filter_unrelated_entry(entry: &Candidate) -> Want {
+    match (entry.path.split_once('/'), entry.kind) {
         (None, _) => Want::Whole,
         (Some((_, "partition.metadata" | "leader-epoch-checkpoint")), EntryKind::File { size })
             if size <= MAX_UNRELATED_FILE_BYTES =>
@@ -168,25 +170,25 @@ fn want_of_other_folder(found: &Candidate) -> Want {
 }
 
 /// Decides whether to read an entry of a log directory.
-fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
-    let name = found.name();
-    let in_partition = match found.path.split_once('/') {
+fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> Want {
+    let name = entry.name();
+    let in_partition = match entry.path.split_once('/') {
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // An archive offers all its entries, whereas a directory walk offers only those of the directories that were accepted.
         Some(_) => return Want::Nothing,
     };
-    let mut left_out = |why: String| {
-        notes.push(format!("{}: {why}", path::join(dir, found.path)));
+    let mut skip = |why: String| {
+        notes.push(format!("{}: {why}", path::join(dir, entry.path)));
         Want::Nothing
     };
-    match (FileKind::of_name(name), found.kind) {
-        _ if found.path == METADATA_LOG_DIR_NAME => Want::Whole,
+    match (FileKind::of_name(name), entry.kind) {
+        _ if entry.path == METADATA_LOG_DIR_NAME => Want::Whole,
         (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => Want::Whole,
         (FileKind::Lock, EntryKind::File { .. }) => {
             notes.push(format!(
                 "{} exists: a process uses {dir}, or was killed in it",
-                path::join(dir, found.path)
+                path::join(dir, entry.path)
             ));
             Want::Openable
         }
@@ -199,10 +201,10 @@ fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
             Want::Whole
         }
         (FileKind::Unknown, EntryKind::File { .. }) => {
-            left_out("left out, since no controller reads it".to_owned())
+            skip("left out, since no controller reads it".to_owned())
         }
         (FileKind::Unknown, EntryKind::Special(special)) => {
-            left_out(format!("{special}; no controller reads it"))
+            skip(format!("{special}; no controller reads it"))
         }
         _ => Want::File,
     }

@@ -1,4 +1,4 @@
-//! Gives the sender of a lost request the error of its network client.
+//! Simulates the error that Kafka's network client reports for a lost request.
 
 use node::{Payload, RequestId};
 use raft::message::Errors;
@@ -16,7 +16,7 @@ impl World {
     }
 
     /// Schedules the error that the sender of a lost request gets from its own network client.
-    pub(super) fn request_lost(
+    pub(super) fn on_request_lost(
         &mut self,
         direction: Direction,
         payload: &Payload,
@@ -24,13 +24,13 @@ impl World {
     ) {
         let Some(machine) = self
             .machine(direction.from)
-            .filter(|_| self.clients.covers(payload))
+            .filter(|_| self.clients.reports_loss_of(payload))
         else {
             return;
         };
         let timeouts = Timeouts::from_config(machine.started_config().server());
         let sender = machine.rules.clone();
-        let mut rng = self.root.fork(&format!("network client {}", self.sent));
+        let mut rng = self.root_rng.fork(&format!("network client {}", self.sent));
         let at = self
             .clients
             .fails_at(direction, self.now, timeouts, &mut rng);

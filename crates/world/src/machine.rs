@@ -18,6 +18,7 @@ pub const EPOCH_MS: i64 = 1_735_689_600_000;
 
 /// Why a machine has no running process.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME DownReason"]
 pub enum Down {
     NeverStarted,
     /// The last process refused to start.
@@ -28,7 +29,8 @@ pub enum Down {
 }
 
 impl Down {
-    /// Whether the process ended by its own decision or could not start. In Kafka, the exit status would not be zero.
+    /// Whether the process failed to start or exited on a fatal fault. In Kafka, the exit status would be nonzero.
+    #[deprecated = "RENAME is_error_exit"]
     pub fn by_itself(&self) -> bool {
         matches!(self, Down::Refused(_) | Down::Ended(Ended::Fault { .. }))
     }
@@ -38,7 +40,7 @@ impl Down {
         matches!(self, Down::Killed | Down::Ended(Ended::CrashedAtDisk))
     }
 
-    /// Whether the process died at a disk operation that was chosen for this.
+    /// Whether an injected fault crashed the process during a disk operation.
     pub fn crashed_at_disk(&self) -> bool {
         matches!(self, Down::Ended(Ended::CrashedAtDisk))
     }
@@ -85,15 +87,15 @@ pub struct Machine {
     pub(super) config: Arc<NodeConfig>,
     /// `config`, parsed again for the release in `rules`.
     pub(super) reparsed_config: Option<Arc<NodeConfig>>,
-    /// What the last process was started with. A scenario can change `config` and `rules` while it runs.
+    /// The configuration and release rules of the last start. A scenario can change `config` and `rules` while the process runs.
     pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
     pub(super) partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
     pub(super) process: ProcessState,
     /// The last process, if it has ended. Its final state can still be inspected.
-    pub(super) last: Option<AnyNode>,
-    /// The reason and the exception with which an external process has refused to start.
+    pub(super) exited_process: Option<AnyNode>,
+    /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
     /// Why the process will halt.
     pub(super) halting: Option<Ended>,
@@ -103,11 +105,11 @@ pub struct Machine {
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
     /// Whether the last process found a segment that was not durable.
-    pub(super) found_unsynced_log: bool,
-    /// Whether the power ever failed after that.
+    pub(super) started_unsynced: bool,
+    /// Whether the machine ever lost power while `started_unsynced` was set.
     pub(super) lost_unsynced_log: bool,
     /// Messages that arrived during a pause.
-    pub(super) parked: Vec<u32>,
+    pub(super) buffered_messages: Vec<u32>,
     pub(super) wall_clock: WallClock,
     /// The correct wall-clock time at the start of the run.
     pub(super) correct_start_ms: i64,
@@ -156,16 +158,17 @@ impl Machine {
         }
     }
 
-    /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
+    /// The configuration for the next process, reparsed and cached if the release has changed. If reparsing fails, returns the
+    /// original configuration, so that startup reports the error.
     pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
         let matches_release =
             |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
-        if let Some(read) = [&self.config]
+        if let Some(config) = [&self.config]
             .into_iter()
             .chain(&self.reparsed_config)
             .find(matches_release)
         {
-            return read.clone();
+            return config.clone();
         }
         self.reparsed_config = self.config.read_by(&self.rules).ok().map(Arc::new);
         self.reparsed_config
@@ -184,15 +187,15 @@ impl Machine {
             rules,
             disk: SimDisk::new(),
             process: ProcessState::Down(Down::NeverStarted),
-            last: None,
+            exited_process: None,
             refusal: None,
-            found_unsynced_log: false,
+            started_unsynced: false,
             lost_unsynced_log: false,
             halting: None,
             stopped_threads: [false; Thread::ALL.len()],
             pause_generation: 0,
             starts: 0,
-            parked: Vec::new(),
+            buffered_messages: Vec::new(),
             wall_clock: WallClock::starting_at(EPOCH_MS),
             correct_start_ms: EPOCH_MS,
             clock_behind_until: Time::ZERO,
@@ -242,7 +245,7 @@ impl Machine {
         self.config.server().has_role(role)
     }
 
-    /// The rules of the running process, or, if there is none, of the next one.
+    /// The release-specific behaviour of the running process, or, if there is none, of the next one.
     pub fn rules(&self) -> &Rules {
         &self.rules
     }
@@ -264,7 +267,7 @@ impl Machine {
     #[inline]
     pub fn last_process(&self) -> Option<NodeView<'_>> {
         self.process()
-            .or_else(|| self.last.as_ref().map(AnyNode::view))
+            .or_else(|| self.exited_process.as_ref().map(AnyNode::view))
     }
 
     /// The internals of the running process; `None` also if it runs real Kafka classes. Prefer [`Self::process`], which is
@@ -298,9 +301,10 @@ impl Machine {
     }
 
     /// Why there is no running process; `None` if there is one.
+    #[deprecated = "RENAME down_reason"]
     pub fn down(&self) -> Option<&Down> {
         match &self.process {
-            ProcessState::Down(why) => Some(why),
+            ProcessState::Down(reason) => Some(reason),
             ProcessState::Up(_) | ProcessState::Paused(_) => None,
         }
     }
@@ -318,8 +322,8 @@ impl Machine {
     /// The time of the last fetch of a replica from this machine, successful or not.
     pub fn last_fetch_of(&self, replica: NodeId) -> Option<Time> {
         let mut fetches = self.fetches.iter();
-        let found = fetches.find(|(known, _)| *known == replica);
-        found.map(|(_, at)| *at)
+        let entry = fetches.find(|(id, _)| *id == replica);
+        entry.map(|(_, at)| *at)
     }
 
     /// When the last response of each replica to `BeginQuorumEpoch` has arrived.
@@ -329,11 +333,11 @@ impl Machine {
     }
 
     pub(super) fn record_epoch_response(&mut self, replica: NodeId, now: Time) {
-        self.epoch_responses.retain(|(known, _)| *known != replica);
+        self.epoch_responses.retain(|(id, _)| *id != replica);
         self.epoch_responses.push((replica, now));
     }
 
-    /// Whether it ever lost power after a process had started on a log that was not durable.
+    /// Whether the machine ever lost power after a process had started on a log that was not durable.
     #[doc(hidden)]
     pub fn has_lost_unsynced_tail(&self) -> bool {
         self.lost_unsynced_log
@@ -341,7 +345,7 @@ impl Machine {
 
     pub(super) fn record_fetch(&mut self, replica: NodeId, now: Time) {
         let mut fetches = self.fetches.iter_mut();
-        match fetches.find(|(known, _)| *known == replica) {
+        match fetches.find(|(id, _)| *id == replica) {
             Some((_, at)) => *at = now,
             None => self.fetches.push((replica, now)),
         }

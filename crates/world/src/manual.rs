@@ -1,4 +1,4 @@
-//! A world that its caller schedules. No thread runs and no message arrives by itself.
+//! Manual scheduling, in which threads run and messages arrive only when the caller requests it.
 
 use std::sync::Arc;
 
@@ -11,22 +11,19 @@ use releases::Rules;
 use super::World;
 use super::machine::ProcessState;
 use super::pending_message::{Delivery, Envelope, PendingMessage};
-use super::scheduler::{Manual, Scheduler};
+use super::scheduler::{ManualScheduler, Scheduler};
 use crate::{Direction, SimDisk};
 
-/// Manual scheduling: the caller starts processes, runs their threads, and receives every message that they send.
-///
-/// Disks, processes, connections and addresses are the same as in any other world. [`World::step`] finds no events.
 impl World {
-    /// An empty world for manual scheduling.
+    /// Creates an empty world for manual scheduling. [`World::step`] does nothing in such a world.
     pub fn manual(seed: u64) -> Self {
         World {
-            scheduler: Scheduler::Manual(Manual::default()),
+            scheduler: Scheduler::Manual(ManualScheduler::default()),
             ..World::new(seed)
         }
     }
 
-    /// Starts a process with these parts.
+    /// Starts a process that runs the components selected by `parts`.
     pub fn start_manually(&mut self, id: NodeId, parts: Parts, rng: NodeRng) {
         self.start_with(id, |_| (parts, rng));
     }
@@ -47,11 +44,11 @@ impl World {
         thread: Thread,
         observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return Ok(());
         };
-        let _scope = self.scope(at);
-        self.run(at, thread, observer)
+        let _span = self.enter_span(index);
+        self.run(index, thread, observer)
     }
 
     /// Calls a function with a running process and its disk. `None` if there is no running process.
@@ -59,20 +56,20 @@ impl World {
     pub fn with_node<T>(
         &mut self,
         id: NodeId,
-        act: impl FnOnce(&mut Node, Time, &mut SimDisk) -> T,
+        f: impl FnOnce(&mut Node, Time, &mut SimDisk) -> T,
     ) -> Option<T> {
-        let at = *self.by_id.get(&id)?;
-        let _scope = self.scope(at);
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let index = *self.by_id.get(&id)?;
+        let _span = self.enter_span(index);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let ProcessState::Up(node) = &mut machine.process else {
             return None;
         };
-        let result = act(node.model_mut()?, self.now, &mut machine.disk);
-        self.flush_machine(at);
+        let result = f(node.model_mut()?, self.now, &mut machine.disk);
+        self.flush_machine(index);
         Some(result)
     }
 
-    /// Takes the messages that wait, in order. They are no longer among the [enabled](Self::enabled) events.
+    /// Takes the pending messages, in order. They are no longer among the [enabled](Self::enabled) events.
     pub fn take_pending(&mut self) -> Vec<PendingMessage> {
         match &mut self.scheduler {
             Scheduler::Manual(manual) => manual
@@ -91,7 +88,7 @@ impl World {
 
     /// Delivers a message. Returns whether a process received it.
     pub fn deliver(&mut self, pending: PendingMessage) -> bool {
-        let Some((to, at)) = self.receiver(pending.to) else {
+        let Some((to, index)) = self.receiver(pending.to) else {
             return false;
         };
         if pending.payload.answers().is_some() && !self.is_awaited(&pending) {
@@ -105,13 +102,12 @@ impl World {
             version: pending.version,
             content: Delivery::Message(pending.payload),
         };
-        self.enqueue_message(at, envelope);
-        self.flush_machine(at);
+        self.enqueue_message(index, envelope);
+        self.flush_machine(index);
         true
     }
 
-    /// The connection of a request or of its response was lost. The network channel of the sender responds with
-    /// `error`. Returns whether that process is still running.
+    /// Fails the request that `pending` carries or responds to with `error`. Returns whether the requester was notified.
     pub fn fail(&mut self, pending: &PendingMessage, error: Errors) -> bool {
         let (requester, request) = match (pending.payload.request_id(), pending.payload.answers()) {
             (Some(request), _) => (Some(pending.from), request),
@@ -129,9 +125,9 @@ impl World {
 
     fn receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
         let to = to?;
-        let at = *self.by_id.get(&to)?;
-        self.machines[usize::from(at)].process()?.model()?;
-        Some((to, at))
+        let index = *self.by_id.get(&to)?;
+        self.machines[usize::from(index)].process()?.model()?;
+        Some((to, index))
     }
 
     /// Passes a message to the caller instead of sending it.
@@ -146,7 +142,7 @@ impl World {
         let connection = match (&destination, payload.request_id()) {
             (Destination::Answer { connection, .. }, _) => *connection,
             (_, Some(request)) => {
-                // The caller may know the node at an address. If it does not, no process is notified when the receiver exits.
+                // If the address does not resolve, the sender is recorded as a placeholder for the receiver.
                 let to = to.unwrap_or(from);
                 self.in_flight.open(Direction { from, to }, request)
             }

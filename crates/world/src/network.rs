@@ -4,9 +4,8 @@ use determinism::{Rng, Time};
 use protocol::delivery::MessageFate;
 use records::NodeId;
 
-/// A late message holds up those behind it for at most this time. Then its request has timed out, with Kafka's default settings, and the
-/// sender opens a new connection.
-const MAX_HOLD: Time = Time::from_secs(2);
+/// The limit on head-of-line blocking. After Kafka's default request timeout, the sender opens a new connection.
+const MAX_BLOCKING_TIME: Time = Time::from_secs(2);
 
 /// The direction from one machine to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -50,8 +49,8 @@ pub struct MessageRule {
 impl MessageRule {
     fn matches(&self, direction: Direction, kinds: &[&str]) -> bool {
         self.count > 0
-            && self.direction.is_none_or(|wanted| wanted == direction)
-            && self.kind.is_none_or(|wanted| kinds.contains(&wanted))
+            && self.direction.is_none_or(|filter| filter == direction)
+            && self.kind.is_none_or(|filter| kinds.contains(&filter))
     }
 
     /// Counts this message, and returns whether the rule applies to it.
@@ -117,11 +116,12 @@ impl Link {
 
 /// The result of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME SendOutcome"]
 pub enum Fate {
     /// The message arrives at this time.
     Arrives(Time),
     Lost,
-    /// The connection breaks. A request arrives at this time nevertheless.
+    /// The connection breaks, but a request is still delivered at this time.
     Stranded(Time),
 }
 
@@ -143,6 +143,7 @@ pub struct Network {
 
 /// What the name of a machine resolves to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME DnsResult"]
 pub enum Resolved {
     /// To nothing, or to an address where no process listens: no connection is possible.
     Nothing,
@@ -165,6 +166,7 @@ impl Network {
     }
 
     /// Adds a random delay of at most `max_jitter` to every message from now on.
+    #[deprecated = "RENAME set_jitter"]
     pub fn spread_delays(&mut self, rng: Rng, max_jitter: Time) {
         self.jitter = Some((rng, max_jitter));
     }
@@ -205,6 +207,7 @@ impl Network {
     }
 
     /// Overrides how `from` resolves the host name of `to`. `None` removes the override.
+    #[deprecated = "RENAME override_dns"]
     pub fn resolve(&mut self, direction: Direction, to: Option<Resolved>) {
         match to {
             Some(overridden) => self.dns_overrides.insert(direction, overridden),
@@ -212,13 +215,15 @@ impl Network {
         };
     }
 
-    /// Where a request in this direction goes.
+    /// The result when `direction.from` looks up the host name of `direction.to`.
+    #[deprecated = "RENAME dns_result"]
     pub fn resolved(&self, direction: Direction) -> Resolved {
         let overridden = self.dns_overrides.get(&direction).copied();
         overridden.unwrap_or(Resolved::Machine(direction.to))
     }
 
     /// Opens one direction of a link, and resets its delay and its limit.
+    #[deprecated = "RENAME repair"]
     pub fn mend(&mut self, direction: Direction) {
         let delay = self.default_delay;
         let link = self.link(direction);
@@ -232,16 +237,18 @@ impl Network {
     }
 
     /// Sets how many bytes one direction of a link transports in a second.
+    #[deprecated = "RENAME set_bandwidth"]
     pub fn limit(&mut self, direction: Direction, bytes_per_second: u64) {
         self.link(direction).bytes_per_second = Some(bytes_per_second);
     }
 
-    /// Whether the size of a message in this direction matters.
+    /// Whether the direction has a bandwidth limit.
     pub fn is_limited(&self, direction: Direction) -> bool {
         self.limit_of(direction).is_some()
     }
 
     /// The bytes per second of a direction, if it is limited.
+    #[deprecated = "RENAME bandwidth"]
     pub fn limit_of(&self, direction: Direction) -> Option<u64> {
         self.links.get(&direction)?.bytes_per_second
     }
@@ -278,6 +285,7 @@ impl Network {
     }
 
     /// Whether [`Self::heal`] would change nothing.
+    #[deprecated = "RENAME is_healthy"]
     pub fn is_whole(&self) -> bool {
         self.rules.is_empty()
             && self.dns_overrides.is_empty()
@@ -287,7 +295,7 @@ impl Network {
                 .any(|direction| self.is_impaired(*direction))
     }
 
-    /// Like [`Self::resolved`], for a request that is sent.
+    /// Resolves the receiver's host name, and counts the request as misdirected if a DNS override applies.
     pub(crate) fn look_up(&mut self, direction: Direction) -> Resolved {
         if self.dns_overrides.contains_key(&direction) {
             self.link(direction).traffic.0.misdirected += 1;
@@ -309,14 +317,14 @@ impl Network {
             None => Time::ZERO,
         };
         // Every rule counts every matching message, even if another rule loses it.
-        let (mut dropped, mut late, mut stranded) = (false, Time::ZERO, None);
-        for (rule, number) in &mut self.rules {
+        let (mut dropped, mut extra_delay, mut stranded) = (false, Time::ZERO, None);
+        for (rule, index) in &mut self.rules {
             if rule.count_and_apply(direction, kinds) {
-                self.has_applied.0[number.0] = true;
+                self.has_applied.0[index.0] = true;
                 match rule.fate {
                     MessageFate::Dropped => dropped = true,
-                    MessageFate::Delayed(by) => late += by,
-                    MessageFate::Stranded(by) => stranded = Some(by),
+                    MessageFate::Delayed(delay) => extra_delay += delay,
+                    MessageFate::Stranded(delay) => stranded = Some(delay),
                 }
             }
         }
@@ -331,16 +339,16 @@ impl Network {
         }
         let link = self.link(direction);
         link.traffic.0.passed += 1;
-        if let Some(by) = stranded {
-            return Fate::Stranded(now + link.delay + by);
+        if let Some(delay) = stranded {
+            return Fate::Stranded(now + link.delay + delay);
         }
-        let arrival = link.sent_at(now, size) + link.delay + jitter + late;
+        let arrival = link.sent_at(now, size) + link.delay + jitter + extra_delay;
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
-        link.last_arrival = arrival.min(now + MAX_HOLD);
+        link.last_arrival = arrival.min(now + MAX_BLOCKING_TIME);
         Fate::Arrives(arrival)
     }
 
-    /// How long the next such message would take; `None` if it would be lost, or its connection would break.
+    /// Predicts the latency of a message without sending it; `None` if it would be lost or its connection would break.
     pub(crate) fn latency(
         &self,
         now: Time,
@@ -354,7 +362,7 @@ impl Network {
         let rules = self.rules.iter().map(|(rule, _)| rule);
         for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
             match rule.fate {
-                MessageFate::Delayed(by) => latency += by,
+                MessageFate::Delayed(delay) => latency += delay,
                 MessageFate::Dropped | MessageFate::Stranded(_) => return None,
             }
         }
@@ -397,12 +405,12 @@ mod tests {
     }
 
     #[test]
-    fn cuts_are_one_way_and_drops_count() {
+    fn cuts_are_directional_and_drop_rules_count_messages() {
         let mut network = Network::new(Time::from_millis(1));
-        let back = ONE_TO_TWO.reversed();
+        let reverse = ONE_TO_TWO.reversed();
         network.set_state(ONE_TO_TWO, LinkState::Cut);
         assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
-        assert_ne!(network.send(Time::ZERO, back, &["a"], 1), Fate::Lost);
+        assert_ne!(network.send(Time::ZERO, reverse, &["a"], 1), Fate::Lost);
         network.heal();
         let rule = |direction, kind, after, count| MessageRule {
             direction,
@@ -419,10 +427,10 @@ mod tests {
             .collect();
         assert_eq!(lost, [true, false, true, false, true, false]);
         network.add_rule(rule(None, None, 0, u64::MAX));
-        assert_eq!(network.send(Time::ZERO, back, &["c"], 1), Fate::Lost);
+        assert_eq!(network.send(Time::ZERO, reverse, &["c"], 1), Fate::Lost);
         assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
         network.heal();
-        assert_ne!(network.send(Time::ZERO, back, &["c"], 1), Fate::Lost);
+        assert_ne!(network.send(Time::ZERO, reverse, &["c"], 1), Fate::Lost);
     }
 
     #[test]
@@ -457,12 +465,12 @@ mod tests {
         assert_eq!(arrivals[2], Fate::Arrives(Time::from_micros(601_001)));
         network.mend(ONE_TO_TWO);
         let now = Time::from_secs(5);
-        let free = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
-        assert_eq!(free, at(5_001));
+        let unthrottled = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
+        assert_eq!(unthrottled, at(5_001));
     }
 
     #[test]
-    fn spread_delays_stay_within_their_bound() {
+    fn jitter_is_bounded() {
         let mut network = Network::new(Time::from_millis(1));
         network.spread_delays(Rng::from_seed(1), Time::from_millis(2));
         for second in 0..50 {

@@ -1,7 +1,7 @@
-//! When Kafka's network client fails a request to a peer that does not respond.
+//! Models when Kafka's network client fails a request to a peer that does not respond.
 //!
-//! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Then they
-//! wait for a new connection until they or its setup time out. Raft sees each failure as `BROKER_NOT_AVAILABLE`.
+//! The request in flight times out and closes the connection. During the reconnect backoff, requests fail at once. Later requests
+//! wait until the request or the connection setup times out. Raft sees each failure as `BROKER_NOT_AVAILABLE`.
 //!
 //! Sources: `4.4:server-common/…/util/InterBrokerSendThread.java`, `clients/…/ClusterConnectionStates.java`,
 //! `core/…/raft/KafkaRaftManager.scala`, `raft/…/KafkaNetworkChannel.java`.
@@ -23,9 +23,9 @@ const CLIENT_LAG: Time = Time::from_millis(1);
 /// The reconnect state of each raft connection that has lost a message since its last successful delivery.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NetworkClients {
-    /// Whether all requests of raft are covered, and not only those of auto-join.
+    /// Whether every lost Raft request fails with an error. Otherwise only `AddRaftVoter` and `RemoveRaftVoter` do.
     pub(super) fails_all_requests: bool,
-    broken: BTreeMap<Direction, Attempt>,
+    attempts: BTreeMap<Direction, Attempt>,
 }
 
 /// A request in flight, or an attempt to connect.
@@ -34,7 +34,7 @@ struct Attempt {
     fails_at: Time,
     retry_at: Time,
     /// Attempts to connect so far.
-    connects: u32,
+    connect_count: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -45,13 +45,13 @@ pub(super) struct Timeouts {
 }
 
 impl Timeouts {
-    pub(super) fn of(config: &ServerConfig) -> Self {
+    pub(super) fn from_config(config: &ServerConfig) -> Self {
         let millis = |key: &str, default| {
-            let given = config
+            let configured = config
                 .lines
                 .get(key)
                 .and_then(|value| value.trim().parse::<u32>().ok());
-            given.map_or(default, u64::from)
+            configured.map_or(default, u64::from)
         };
         Timeouts {
             request: Time::from_millis(config.quorum.request_timeout_ms.unsigned_abs().into()),
@@ -63,14 +63,14 @@ impl Timeouts {
     }
 }
 
-/// Doubles with each attempt, with a jitter of 20 %.
-fn exponential((first, max): (u64, u64), attempts: u32, rng: &mut Rng) -> Time {
+/// Returns a delay that doubles with each attempt, with a jitter of 20 %.
+fn exponential_backoff((first, max): (u64, u64), attempts: u32, rng: &mut Rng) -> Time {
     let millis = (first << attempts.min(16)).min(max.max(first));
     Time::from_micros(millis * rng.range(800, 1_200))
 }
 
 impl NetworkClients {
-    pub(super) fn covers(&self, payload: &Payload) -> bool {
+    pub(super) fn reports_loss_of(&self, payload: &Payload) -> bool {
         let Payload::RaftRequest { request, .. } = payload else {
             return false;
         };
@@ -81,7 +81,7 @@ impl NetworkClients {
             )
     }
 
-    /// When a request fails that is made at `now` and never arrives.
+    /// The time at which the client fails a lost request that was sent at `now`.
     pub(super) fn fails_at(
         &mut self,
         direction: Direction,
@@ -90,32 +90,30 @@ impl NetworkClients {
         rng: &mut Rng,
     ) -> Time {
         let expires = now + timeouts.request + CLIENT_LAG;
-        let (fails_at, connects) = match self.broken.get(&direction) {
+        let (fails_at, connect_count) = match self.attempts.get(&direction) {
             None => (expires, 0),
             Some(attempt) if now < attempt.retry_at => return attempt.fails_at.clamp(now, expires),
             Some(attempt) => (
-                now + exponential(timeouts.setup_ms, attempt.connects, rng),
-                attempt.connects + 1,
+                now + exponential_backoff(timeouts.setup_ms, attempt.connect_count, rng),
+                attempt.connect_count + 1,
             ),
         };
-        let retry_at = fails_at + exponential(RECONNECT_BACKOFF_MS, connects, rng);
-        self.broken.insert(
-            direction,
-            Attempt {
-                fails_at,
-                retry_at,
-                connects,
-            },
-        );
+        let retry_at = fails_at + exponential_backoff(RECONNECT_BACKOFF_MS, connect_count, rng);
+        let attempt = Attempt {
+            fails_at,
+            retry_at,
+            connect_count,
+        };
+        self.attempts.insert(direction, attempt);
         fails_at.min(expires)
     }
 
-    pub(super) fn delivered(&mut self, direction: Direction) {
-        self.broken.remove(&direction);
+    pub(super) fn on_delivery(&mut self, direction: Direction) {
+        self.attempts.remove(&direction);
     }
 
-    pub(super) fn process_ended(&mut self, node: NodeId) {
-        self.broken.retain(|direction, _| direction.from != node);
+    pub(super) fn on_process_exit(&mut self, node: NodeId) {
+        self.attempts.retain(|direction, _| direction.from != node);
     }
 }
 
@@ -142,22 +140,14 @@ mod tests {
         assert_eq!(fails(&mut clients, 0), 2_001, "the request timeout");
         assert_eq!(fails(&mut clients, 2_000), 2_001, "queued behind it");
         assert_eq!(fails(&mut clients, 2_020), 2_020, "in the backoff");
-        assert_eq!(
-            fails(&mut clients, 3_000),
-            5_001,
-            "it expires while connecting"
-        );
-        let first = clients.broken[&direction].fails_at.as_millis();
+        assert_eq!(fails(&mut clients, 3_000), 5_001, "while connecting");
+        let first = clients.attempts[&direction].fails_at.as_millis();
         assert!((11_000..=15_000).contains(&first), "{first}");
-        assert_eq!(
-            fails(&mut clients, first - 500),
-            first,
-            "the setup times out"
-        );
+        assert_eq!(fails(&mut clients, first - 500), first, "setup timeout");
         fails(&mut clients, 20_000);
-        let second = clients.broken[&direction].fails_at.as_millis();
+        let second = clients.attempts[&direction].fails_at.as_millis();
         assert!((36_000..=44_000).contains(&second), "{second}");
-        clients.delivered(direction);
+        clients.on_delivery(direction);
         assert_eq!(fails(&mut clients, 21_000), 23_001);
     }
 }

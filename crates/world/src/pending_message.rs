@@ -12,7 +12,7 @@ use crate::Direction;
 pub(super) struct Envelope {
     pub(super) direction: Direction,
     pub(super) connection: Connection,
-    /// The rules of the sender. Both sides use the newest version that both support.
+    /// The sender's release-specific behaviour, from which the API version is negotiated.
     pub(super) sender: Arc<Rules>,
     /// The version of a request, if it is fixed.
     pub(super) version: Option<i16>,
@@ -47,8 +47,9 @@ impl PendingMessage {
         self.connection
     }
 
-    /// Makes a response to this request without the process that should have received it.
+    /// Builds a response on behalf of the receiver; `None` if this message is not a Raft request or has no receiver.
     #[must_use]
+    #[deprecated = "RENAME make_response"]
     pub fn answered(&self, response: Response) -> Option<PendingMessage> {
         let Payload::RaftRequest { correlation_id, .. } = self.payload else {
             return None;

@@ -16,7 +16,8 @@ use super::pending_message::Delivery;
 use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
-/// The usual limit for a clean stop. After that, the process is killed.
+/// The default timeout of a clean shutdown, after which the process is killed.
+#[deprecated = "RENAME STOP_TIMEOUT"]
 pub const STOP_LIMIT: Time = Time::from_secs(30);
 
 /// Starting, stopping, pausing and crashing processes.
@@ -33,12 +34,12 @@ impl World {
         id: NodeId,
         make_parts: impl FnOnce(Rng) -> (Parts, NodeRng),
     ) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
-        let scope = self.scope(at);
-        let (now, root, detail) = (self.now, self.root.clone(), self.trace.detail);
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let span = self.enter_span(index);
+        let (now, root_rng, detail) = (self.now, self.root_rng.clone(), self.trace.detail);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         if machine.process().is_some() {
             return;
         }
@@ -51,17 +52,18 @@ impl World {
             .disk
             .files_in(machine.partition_dir())
             .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_kept());
-        machine.found_unsynced_log = is_unsynced;
-        let (parts, chance) = make_parts(root.fork(&format!("node {id} start {}", machine.starts)));
+        machine.started_unsynced = is_unsynced;
+        let (parts, rng) =
+            make_parts(root_rng.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
             config: machine.config_for_start(),
             rules: machine.rules.clone(),
             parts,
-            chance,
+            chance: rng,
             wall_clock: machine.wall_clock,
         };
         machine.started = (start.config.clone(), start.rules.clone());
-        (machine.last, machine.refusal) = (None, None);
+        (machine.exited_process, machine.refusal) = (None, None);
         let started = if ExternalNode::is_needed(&start.config, &start.rules) {
             let started = ExternalNode::start(start, now, &mut machine.disk);
             started
@@ -87,25 +89,25 @@ impl World {
         };
         machine.clear_faults();
         self.lag = machine.disk.take_lag();
-        self.alarms.clear(at);
-        self.alarms.set_busy(at, Thread::Raft, now + self.lag);
-        drop(scope);
+        self.alarms.clear(index);
+        self.alarms.set_busy(index, Thread::Raft, now + self.lag);
+        drop(span);
         self.hash_event("start", id);
-        self.flush_machine(at);
+        self.flush_machine(index);
     }
 
     /// Kills the process (`kill -9`). All written data stays.
     pub fn crash(&mut self, id: NodeId) {
-        self.end(id, Down::Killed);
+        self.terminate(id, Down::Killed);
     }
 
     /// Simulates a power loss. Only synced data survives, unless `torn` gives a seed that selects part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
-        self.end(id, Down::Killed);
+        self.terminate(id, Down::Killed);
         if let Some(machine) = self.machine_mut(id) {
-            machine.lost_unsynced_log |= machine.found_unsynced_log;
+            machine.lost_unsynced_log |= machine.started_unsynced;
             match torn {
-                Some(draw) => machine.disk.torn_power_loss(draw),
+                Some(seed) => machine.disk.torn_power_loss(seed),
                 None => machine.disk.power_loss(),
             }
         }
@@ -123,22 +125,22 @@ impl World {
 
     /// Like [`Self::stop`], but kills the process after `limit`.
     pub fn stop_within(&mut self, id: NodeId, limit: Time) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         if let Some(process) = machine.process.running() {
             process.begin_stop(now);
             let generation = machine.starts;
-            let kill = Event::StopLimit(at, generation);
+            let kill = Event::StopTimeout(index, generation);
             self.scheduler.schedule(now + limit, Order::Last, kill);
         }
         self.hash_event("stop", id);
-        self.flush_machine(at);
+        self.flush_machine(index);
     }
 
-    /// Pauses the threads of the process. Messages wait for it.
+    /// Pauses the threads of the process. Incoming messages are buffered until it resumes.
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
             machine.pause_generation += 1;
@@ -153,24 +155,24 @@ impl World {
 
     /// Resumes the process after the time `after`.
     pub fn resume_after(&mut self, id: NodeId, after: Time) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
-        let generation = self.machines[usize::from(at)].pause_generation;
+        let generation = self.machines[usize::from(index)].pause_generation;
         self.scheduler.schedule(
             self.now + after,
             Order::Random,
-            Event::Resume(at, generation),
+            Event::Resume(index, generation),
         );
     }
 
     /// Resumes the process.
     pub fn resume(&mut self, id: NodeId) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let down = ProcessState::Down(Down::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, down) {
             ProcessState::Paused(mut node) => {
@@ -183,36 +185,33 @@ impl World {
             other => other,
         };
         machine.pause_generation += 1;
-        for message in std::mem::take(&mut machine.parked) {
-            self.scheduler.schedule(
-                now,
-                Order::Random,
-                Event::Arrive {
-                    machine: at,
-                    message,
-                },
-            );
+        for message in std::mem::take(&mut machine.buffered_messages) {
+            let event = Event::Arrive {
+                machine: index,
+                message,
+            };
+            self.scheduler.schedule(now, Order::Random, event);
         }
         self.hash_event("resume", id);
-        self.flush_machine(at);
+        self.flush_machine(index);
     }
 
-    pub(super) fn end(&mut self, id: NodeId, why: Down) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+    pub(super) fn terminate(&mut self, id: NodeId, reason: Down) {
+        let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.halting = None;
-        self.alarms.clear(at);
+        self.alarms.clear(index);
         if let ProcessState::Up(node) | ProcessState::Paused(node) =
-            std::mem::replace(&mut machine.process, ProcessState::Down(why))
+            std::mem::replace(&mut machine.process, ProcessState::Down(reason))
         {
-            machine.last = Some(node);
+            machine.exited_process = Some(node);
         }
-        for message in std::mem::take(&mut machine.parked) {
+        for message in std::mem::take(&mut machine.buffered_messages) {
             self.messages.remove(message);
         }
-        self.clients.process_ended(id);
+        self.clients.on_process_exit(id);
         self.hash_event("end", id);
         self.connections_lost(id);
     }
@@ -221,7 +220,7 @@ impl World {
     fn connections_lost(&mut self, id: NodeId) {
         let lost = self.in_flight.on_process_exit(id);
         if let Scheduler::Manual(_) = self.scheduler {
-            return; // The caller decides what happens to them.
+            return; // The caller decides when the requests fail.
         }
         for (requester, request, connection) in lost {
             self.notify_disconnected(id, requester, request, connection);
@@ -272,9 +271,9 @@ impl World {
         }
         if let Some(machine) = self.machine(direction.from) {
             let sender = machine.rules.clone();
-            let at = self.now + self.network.delay(direction);
+            let arrival = self.now + self.network.delay(direction);
             let content = Delivery::Failed(request, error);
-            self.schedule_arrival(at, direction, connection, sender, content);
+            self.schedule_arrival(arrival, direction, connection, sender, content);
         }
     }
 }

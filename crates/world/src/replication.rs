@@ -1,4 +1,4 @@
-//! Whether the network lets a follower replicate a leader's log.
+//! Checks whether the network lets a follower replicate a leader's log.
 
 use determinism::Time;
 use node::{Destination, NodeView, Thread};
@@ -43,15 +43,17 @@ impl World {
                 message.connection == connection && !matches!(message.content, Delivery::Message(_))
             })
         };
-        let mut open = self.in_flight.raft_connections(Direction { from, to });
-        // The raft thread also has work when a timeout ends, and then the last fetch is older.
+        let mut connections = self.in_flight.raft_connections(Direction { from, to });
+        // An expired fetch timeout also wakes the Raft thread. Requiring a recent fetch excludes that case.
         let timeout = millis(follower.config().server().quorum.fetch_timeout_ms);
-        let last = self
+        let last_fetch = self
             .machine(to)
             .and_then(|leader| leader.last_fetch_of(from));
-        let is_busy = self.machine(from).is_some_and(|own| own.is_busy(self.now));
-        last.is_some_and(|at| self.now.since(at) < timeout)
-            && (open.any(|connection| !is_failing(connection))
+        let is_busy = self
+            .machine(from)
+            .is_some_and(|machine| machine.is_busy(self.now));
+        last_fetch.is_some_and(|at| self.now.since(at) < timeout)
+            && (connections.any(|connection| !is_failing(connection))
                 || is_busy
                 || follower.next_at(Thread::Raft) <= self.now)
     }

@@ -10,11 +10,11 @@ use records::NodeId;
 use tracing::level_filters::LevelFilter;
 
 use super::World;
-use super::alarms::Due;
-use super::event::{Event, Scheduled};
+use super::alarms::Wakeup;
+use super::event::{Event, ScheduledEvent};
 use super::machine::{Down, Machine, ProcessState};
 use super::pending_message::{Delivery, Envelope};
-use super::scheduler::{Next, Order, Scheduler};
+use super::scheduler::{NextStep, Order, Scheduler};
 use super::trace::TraceEvent;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
@@ -25,7 +25,7 @@ const EVENT_COST: Time = Time::from_micros(20);
 /// Maximum time from a fatal fault to the end of the process. It is long enough to write a batch after its linger
 /// time (25 ms). Real Kafka takes up to 400 ms on a busy machine.
 const MAX_HALT_MICROS: u64 = 64_000;
-/// Number of possible delays. Each delay is half of the previous one, and a third of them are zero.
+/// The halt delay is `MAX_HALT_MICROS >> n` for a random `n` below this bound, so a third of all delays are zero.
 const HALT_DELAYS: u64 = 24;
 
 /// The time and the node. They are converted to text only if tracing is enabled.
@@ -51,13 +51,7 @@ fn is_fetch(payload: &Payload) -> bool {
 }
 
 fn is_epoch_response(payload: &Payload) -> bool {
-    matches!(
-        payload,
-        Payload::RaftResponse {
-            response: Response::BeginQuorumEpoch(_),
-            ..
-        }
-    )
+    matches!(payload, Payload::RaftResponse { response, .. } if matches!(response, Response::BeginQuorumEpoch(_)))
 }
 
 /// Running the world: takes the next event from the scheduler and handles it.
@@ -68,8 +62,8 @@ impl World {
             return None;
         };
         match seeded.choose(self.alarms.next())? {
-            Next::Thread(due) => self.run_due(due),
-            Next::Event(event) => {
+            NextStep::Thread(wakeup) => self.run_wakeup(wakeup),
+            NextStep::Event(event) => {
                 seeded.take(event.number);
                 self.run_scheduled(event);
             }
@@ -77,40 +71,40 @@ impl World {
         Some(self.now)
     }
 
-    pub(super) fn run_due(&mut self, due: Due) {
-        self.alarms.take(due);
-        self.begin(due.at, Some(due.machine()));
-        let _scope = self.scope(due.machine());
-        self.wake(due.machine(), due.thread());
+    pub(super) fn run_wakeup(&mut self, wakeup: Wakeup) {
+        self.alarms.take(wakeup);
+        self.begin_event(wakeup.at, Some(wakeup.machine()));
+        let _span = self.enter_span(wakeup.machine());
+        self.wake(wakeup.machine(), wakeup.thread());
     }
 
-    pub(super) fn run_scheduled(&mut self, Scheduled { at, event, .. }: Scheduled) {
+    pub(super) fn run_scheduled(&mut self, ScheduledEvent { at, event, .. }: ScheduledEvent) {
         let machine = event.machine();
-        self.begin(at, machine);
-        let _scope = machine.and_then(|at| self.scope(at));
+        self.begin_event(at, machine);
+        let _span = machine.and_then(|index| self.enter_span(index));
         self.handle(event);
     }
 
-    pub(super) fn begin(&mut self, due: Time, touched: Option<u16>) {
-        self.now = self.now.max(due);
+    pub(super) fn begin_event(&mut self, time: Time, touched: Option<u16>) {
+        self.now = self.now.max(time);
         self.lag = Time::ZERO;
-        self.handled += 1;
+        self.event_count += 1;
         (self.touched, self.touched_thread) = (touched, None);
     }
 
     fn handle(&mut self, event: Event) {
         match event {
             Event::Arrive { machine, message } => self.arrive(machine, message),
-            Event::Answer { message } => self.receive_admin_response(message),
+            Event::AdminResponse { message } => self.receive_admin_response(message),
             Event::Halt(machine, generation) => {
                 let machine = &self.machines[usize::from(machine)];
                 if machine.starts == generation
-                    && let Some(why) = machine.halting.clone()
+                    && let Some(reason) = machine.halting.clone()
                 {
-                    self.end(machine.id, Down::Ended(why));
+                    self.terminate(machine.id, Down::Ended(reason));
                 }
             }
-            Event::StopLimit(machine, generation) => {
+            Event::StopTimeout(machine, generation) => {
                 let stopping = &self.machines[usize::from(machine)];
                 if stopping.starts == generation && stopping.process().is_some() {
                     self.crash(stopping.id);
@@ -125,21 +119,23 @@ impl World {
         }
     }
 
-    /// The tracing span for the crates below, with the simulated time and the node.
+    /// Enters a tracing span that labels log output with the simulated time and the node.
     #[inline]
-    pub(super) fn scope(&self, at: u16) -> Option<tracing::span::EnteredSpan> {
+    pub(super) fn enter_span(&self, index: u16) -> Option<tracing::span::EnteredSpan> {
         // Tracing is disabled. This check is the only cost for each event.
         if LevelFilter::current() == LevelFilter::OFF {
             return None;
         }
-        let message = SpanLabel(self.now, self.machines[usize::from(at)].id);
+        let message = SpanLabel(self.now, self.machines[usize::from(index)].id);
         let span = tracing::error_span!(target: SCOPE_TARGET, "at", %message);
         Some(span.entered())
     }
 
     /// The machine that the last event changed, if there is one. All other machines are unchanged.
+    #[deprecated = "RENAME touched_machine"]
     pub fn touched(&self) -> Option<&Machine> {
-        self.touched.map(|at| &*self.machines[usize::from(at)])
+        self.touched
+            .map(|index| &*self.machines[usize::from(index)])
     }
 
     /// The thread that ran in the last event, if one did.
@@ -153,12 +149,13 @@ impl World {
             return None;
         };
         Some(match seeded.choose(self.alarms.next())? {
-            Next::Thread(due) => due.at,
-            Next::Event(event) => event.at,
+            NextStep::Thread(wakeup) => wakeup.at,
+            NextStep::Event(event) => event.at,
         })
     }
 
     /// Advances the clock. There must be no event before this time.
+    #[deprecated = "RENAME advance_to"]
     pub fn pass_to(&mut self, at: Time) {
         assert!(
             self.next_at().is_none_or(|next| next >= at),
@@ -167,30 +164,30 @@ impl World {
         self.now = self.now.max(at);
     }
 
-    fn wake(&mut self, at: u16, thread: Thread) {
-        let machine = &self.machines[usize::from(at)];
+    fn wake(&mut self, index: u16, thread: Thread) {
+        let machine = &self.machines[usize::from(index)];
         if matches!(machine.process, ProcessState::Up(_)) {
-            self.alarms.set_busy(at, thread, self.now + EVENT_COST);
+            self.alarms.set_busy(index, thread, self.now + EVENT_COST);
             self.touched_thread = Some(thread);
-            // If the process has ended, this was already handled.
-            let _ = self.run(at, thread, &mut ());
+            // An error means that the process exited, which `run` has already handled.
+            let _ = self.run(index, thread, &mut ());
         }
     }
 
     /// Runs one event of a thread of a running process.
     pub(super) fn run(
         &mut self,
-        at: u16,
+        index: u16,
         thread: Thread,
         observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let Some(process) = machine.process.running() else {
             return Ok(());
         };
         self.digest
-            .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | thread as u64);
+            .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | thread as u64);
         let id = machine.id;
         let disk = &mut machine.disk;
         let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
@@ -204,10 +201,10 @@ impl World {
                 if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
                 }
-                self.alarms.delay(at, thread, self.lag);
-                self.flush_machine(at);
+                self.alarms.delay(index, thread, self.lag);
+                self.flush_machine(index);
                 if stopped {
-                    self.end(id, Down::Ended(Ended::Stopped));
+                    self.terminate(id, Down::Ended(Ended::Stopped));
                 }
                 Ok(())
             }
@@ -217,13 +214,13 @@ impl World {
                     || matches!(ended, Ended::Hangs { .. })
                         && matches!(self.scheduler, Scheduler::Manual(_)) =>
             {
-                self.halt(at, thread, ended.clone());
+                self.halt(index, thread, ended.clone());
                 Err(ended)
             }
             Err(ended) => {
-                self.trace_disk(at);
-                self.send_all(at);
-                self.end(id, Down::Ended(ended.clone()));
+                self.trace_disk(index);
+                self.send_all(index);
+                self.terminate(id, Down::Ended(ended.clone()));
                 Err(ended)
             }
         }
@@ -233,16 +230,16 @@ impl World {
     /// handler first writes to the log and then calls `Runtime.halt`
     /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The duration is random, so a controller may
     /// or may not activate before the end.
-    fn halt(&mut self, at: u16, thread: Thread, why: Ended) {
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+    fn halt(&mut self, index: u16, thread: Thread, reason: Ended) {
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.stopped_threads[thread as usize] = true;
         if machine.halting.is_none() {
-            machine.halting = Some(why);
+            machine.halting = Some(reason);
             let generation = machine.starts;
             let stream = format!("node {} halt {generation}", machine.id);
-            let halvings = self.root.fork(&stream).below(HALT_DELAYS);
+            let halvings = self.root_rng.fork(&stream).below(HALT_DELAYS);
             let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
-            let halt = Event::Halt(at, generation);
+            let halt = Event::Halt(index, generation);
             let order = if delay == Time::ZERO {
                 Order::First
             } else {
@@ -250,38 +247,38 @@ impl World {
             };
             self.scheduler.schedule(self.now + delay, order, halt);
         }
-        self.flush_machine(at);
+        self.flush_machine(index);
     }
 
-    fn arrive(&mut self, at: u16, message: u32) {
-        if self.machines[usize::from(at)].is_paused() {
-            Arc::make_mut(&mut self.machines[usize::from(at)])
-                .parked
+    fn arrive(&mut self, index: u16, message: u32) {
+        if self.machines[usize::from(index)].is_paused() {
+            Arc::make_mut(&mut self.machines[usize::from(index)])
+                .buffered_messages
                 .push(message);
             return;
         }
         let envelope = self.messages.remove(message);
-        self.enqueue_message(at, envelope);
-        if self.raft_can_receive(at) {
-            self.wake(at, Thread::Raft);
+        self.enqueue_message(index, envelope);
+        if self.raft_can_receive(index) {
+            self.wake(index, Thread::Raft);
         } else {
-            self.flush_machine(at);
+            self.flush_machine(index);
         }
     }
 
     /// Whether the raft thread can handle a message immediately.
-    fn raft_can_receive(&self, at: u16) -> bool {
-        let machine = &self.machines[usize::from(at)];
+    fn raft_can_receive(&self, index: u16) -> bool {
+        let machine = &self.machines[usize::from(index)];
         let ProcessState::Up(node) = &machine.process else {
             return false;
         };
         node.next_at(Thread::Raft) <= self.now
             && !machine.stopped_threads[Thread::Raft as usize]
-            && !self.alarms.is_busy(at, Thread::Raft, self.now)
+            && !self.alarms.is_busy(index, Thread::Raft, self.now)
     }
 
     /// Puts a message into the queues of its receiver.
-    pub(super) fn enqueue_message(&mut self, at: u16, envelope: Envelope) {
+    pub(super) fn enqueue_message(&mut self, index: u16, envelope: Envelope) {
         let Envelope {
             direction,
             connection,
@@ -290,7 +287,7 @@ impl World {
             content,
         } = envelope;
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let ProcessState::Up(node) = &mut machine.process else {
             if let Delivery::Message(payload) = content
                 && let Some(request) = payload.request_id()
@@ -302,13 +299,13 @@ impl World {
         match content {
             Delivery::Message(payload) => {
                 if payload.answers().is_some() && !self.in_flight.close(connection) {
-                    return; // The requesting process has exited, and its successor must not see this.
+                    return; // The requesting process has exited, and its successor must not receive the response.
                 }
                 let (from, kind) = (direction.from, payload.kind());
                 self.trace
                     .message(now, direction.to, TraceEvent::Arrived { from, kind });
                 self.digest
-                    .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | 0xf);
+                    .write_u64(now.as_micros() << 16 | u64::from(index) << 4 | 0xf);
                 payload.digest(&mut self.digest);
                 let decoded = match self.wire {
                     Wire::Off => Ok(payload),
@@ -347,14 +344,14 @@ impl World {
     }
 
     /// After a machine changed: sends its messages and schedules its threads.
-    pub(super) fn flush_machine(&mut self, at: u16) {
-        self.trace_disk(at);
-        self.send_all(at);
-        self.wake_all(at, self.now);
+    pub(super) fn flush_machine(&mut self, index: u16) {
+        self.trace_disk(index);
+        self.send_all(index);
+        self.update_alarms(index, self.now);
     }
 
-    fn wake_all(&mut self, at: u16, now: Time) {
-        let machine = &self.machines[usize::from(at)];
+    fn update_alarms(&mut self, index: u16, now: Time) {
+        let machine = &self.machines[usize::from(index)];
         let ProcessState::Up(node) = &machine.process else {
             return;
         };
@@ -364,7 +361,8 @@ impl World {
             } else {
                 node.next_at(thread).max(now)
             };
-            self.alarms.set(at, thread, next, || self.scheduler.tie());
+            self.alarms
+                .set(index, thread, next, || self.scheduler.next_rank());
         }
     }
 }

@@ -5,33 +5,33 @@ use std::collections::BinaryHeap;
 use determinism::{Rng, Time};
 use node::RaftEvent;
 
-use crate::alarms::Due;
-use crate::event::{Event, Scheduled};
+use crate::alarms::Wakeup;
+use crate::event::{Event, ScheduledEvent};
 use crate::pending_message::PendingMessage;
 
 /// Holds the events that have not happened yet, other than the work of threads.
 #[derive(Clone, Debug)]
 pub(crate) enum Scheduler {
-    Seeded(Seeded),
-    Manual(Manual),
+    Seeded(SeededScheduler),
+    Manual(ManualScheduler),
 }
 
-/// Messages travel through the simulated network, timers fire, and the seed breaks ties.
+/// Orders message deliveries and timers by time, and breaks ties with a seeded RNG.
 #[derive(Clone, Debug)]
-pub(crate) struct Seeded {
-    queue: BinaryHeap<Scheduled>,
-    ties: Rng,
-    scheduled: u64,
+pub(crate) struct SeededScheduler {
+    queue: BinaryHeap<ScheduledEvent>,
+    rng: Rng,
+    next_number: u64,
 }
 
-/// As in the Java test driver: messages wait for the caller, and there is neither a network nor a timer.
+/// Holds messages until the caller delivers them. There are no network delays and no timers.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Manual {
+pub(crate) struct ManualScheduler {
     /// The pending messages, each with its sequence number.
     pub(crate) pending: Vec<(u64, PendingMessage)>,
 }
 
-/// The place of an event among those of the same time.
+/// The order of an event relative to other events with the same time.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Order {
     First,
@@ -40,79 +40,79 @@ pub(crate) enum Order {
 }
 
 /// What runs next in a seeded world.
-pub(crate) enum Next {
-    Thread(Due),
-    Event(Scheduled),
+pub(crate) enum NextStep {
+    Thread(Wakeup),
+    Event(ScheduledEvent),
 }
 
-impl Seeded {
-    pub(crate) fn new(ties: Rng) -> Self {
-        Seeded {
+impl SeededScheduler {
+    pub(crate) fn new(rng: Rng) -> Self {
+        SeededScheduler {
             queue: BinaryHeap::new(),
-            ties,
-            scheduled: 0,
+            rng,
+            next_number: 0,
         }
     }
 
-    fn tie(&mut self) -> u32 {
-        (self.ties.next_u64() >> 32) as u32
+    fn next_rank(&mut self) -> u32 {
+        (self.rng.next_u64() >> 32) as u32
     }
 
-    pub(crate) fn events(&self) -> impl Iterator<Item = &Scheduled> {
+    pub(crate) fn events(&self) -> impl Iterator<Item = &ScheduledEvent> {
         self.queue.iter()
     }
 
-    /// The earlier of this thread's work and the first event.
-    pub(crate) fn choose(&self, alarm: Option<Due>) -> Option<Next> {
+    /// Returns the earlier of `alarm` and the first queued event; `None` if there is neither.
+    pub(crate) fn choose(&self, alarm: Option<Wakeup>) -> Option<NextStep> {
         match (alarm, self.queue.peek()) {
-            (Some(alarm), Some(event)) if (alarm.at, alarm.tie) < (event.at, event.tie) => {
-                Some(Next::Thread(alarm))
+            (Some(alarm), Some(event)) if (alarm.at, alarm.rank) < (event.at, event.rank) => {
+                Some(NextStep::Thread(alarm))
             }
-            (_, Some(event)) => Some(Next::Event(*event)),
-            (alarm, None) => alarm.map(Next::Thread),
+            (_, Some(event)) => Some(NextStep::Event(*event)),
+            (alarm, None) => alarm.map(NextStep::Thread),
         }
     }
 
     /// Removes the event with this number.
-    pub(crate) fn take(&mut self, number: u64) -> Option<Scheduled> {
+    pub(crate) fn take(&mut self, number: u64) -> Option<ScheduledEvent> {
         if self.queue.peek()?.number == number {
             return self.queue.pop();
         }
-        let found = *self.queue.iter().find(|event| event.number == number)?;
+        let event = *self.queue.iter().find(|event| event.number == number)?;
         self.queue.retain(|event| event.number != number);
-        Some(found)
+        Some(event)
     }
 }
 
 impl Scheduler {
-    /// A number that orders events of the same time.
-    pub(crate) fn tie(&mut self) -> u32 {
+    /// Returns a tie-breaker for events with the same time. The lowest rank runs first.
+    pub(crate) fn next_rank(&mut self) -> u32 {
         match self {
-            Scheduler::Seeded(seeded) => seeded.tie(),
+            Scheduler::Seeded(seeded) => seeded.next_rank(),
             Scheduler::Manual(_) => 0,
         }
     }
 
-    /// Only [`Order::Random`] draws a number.
+    /// Queues an event; does nothing under manual scheduling. Only [`Order::Random`] advances the RNG.
     pub(crate) fn schedule(&mut self, at: Time, order: Order, event: Event) {
         let Scheduler::Seeded(seeded) = self else {
             return;
         };
-        let tie = match order {
+        let rank = match order {
             Order::First => 0,
-            Order::Random => seeded.tie(),
+            Order::Random => seeded.next_rank(),
             Order::Last => u32::MAX,
         };
-        seeded.queue.push(Scheduled {
+        seeded.queue.push(ScheduledEvent {
             at,
-            tie,
-            number: seeded.scheduled,
+            rank,
+            number: seeded.next_number,
             event,
         });
-        seeded.scheduled += 1;
+        seeded.next_number += 1;
     }
 
-    /// The granularity of the raft thread's events. The Java test driver steps whole poll iterations.
+    /// The granularity of the Raft thread's events. Manual scheduling runs whole poll iterations.
     pub(crate) fn raft_event(&self) -> RaftEvent {
         match self {
             Scheduler::Seeded(_) => RaftEvent::BetweenWaits,

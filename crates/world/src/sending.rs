@@ -17,9 +17,9 @@ use crate::{Direction, Fate, Resolved};
 
 /// Finds the receiver of a message, and sends the message over the network.
 impl World {
-    pub(super) fn send_all(&mut self, at: u16) {
+    pub(super) fn send_all(&mut self, index: u16) {
         loop {
-            let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+            let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
             let from = machine.id;
             let Some((destination, payload)) =
                 machine.process.running().and_then(Process::poll_send)
@@ -54,12 +54,12 @@ impl World {
         payload: Payload,
     ) {
         // If no process listens at that address, the failure is reported on the sender's own machine.
-        let found = self.resolve(destination);
-        let to = found.unwrap_or(from);
+        let receiver = self.resolve(destination);
+        let to = receiver.unwrap_or(from);
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
             match self.network.look_up(direction) {
-                Resolved::Machine(to) if found.is_some() => direction.to = to,
+                Resolved::Machine(to) if receiver.is_some() => direction.to = to,
                 _ => {
                     let connection = self.in_flight.open(direction, request);
                     self.notify_disconnected(to, from, request, connection);
@@ -67,7 +67,10 @@ impl World {
                 }
             }
         }
-        let (fate, kind) = (self.fate(direction, &sender, &payload), payload.kind());
+        let (fate, kind) = (
+            self.send_on_link(direction, &sender, &payload),
+            payload.kind(),
+        );
         let to = direction.to;
         let trace_event = match fate {
             Fate::Arrives(arrives) | Fate::Stranded(arrives) => {
@@ -89,10 +92,10 @@ impl World {
                 return;
             }
             (_, Some(request), Fate::Lost) => {
-                return self.request_lost(direction, &payload, request);
+                return self.on_request_lost(direction, &payload, request);
             }
             (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
-                self.clients.delivered(direction);
+                self.clients.on_delivery(direction);
                 let connection = self.in_flight.open(direction, request);
                 if let Some(error) = self.rejection(direction, destination) {
                     self.notify_failed(direction.reversed(), request, connection, error);
@@ -111,8 +114,8 @@ impl World {
         }
     }
 
-    fn fate(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
-        let size = self.size_on(direction, sender, payload);
+    fn send_on_link(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
+        let size = self.throttled_size(direction, sender, payload);
         let sent_at = self.now + self.lag;
         let kinds: &[_] = match payload.narrower_kind() {
             Some(subtype) => &[payload.kind(), subtype],
@@ -121,8 +124,8 @@ impl World {
         self.network.send(sent_at, direction, kinds, size)
     }
 
-    /// The size of a message, if its link has a bandwidth limit.
-    fn size_on(&self, direction: Direction, sender: &Rules, payload: &Payload) -> u64 {
+    /// The size of a message, or 0 if its link has no bandwidth limit.
+    fn throttled_size(&self, direction: Direction, sender: &Rules, payload: &Payload) -> u64 {
         if !self.network.is_limited(direction) {
             return 0;
         }
@@ -147,7 +150,7 @@ impl World {
         };
         let message = self.messages.insert(envelope);
         let event = if direction.to == ADMINISTRATOR {
-            Event::Answer { message }
+            Event::AdminResponse { message }
         } else {
             let machine = self.by_id[&direction.to];
             Event::Arrive { machine, message }
@@ -160,21 +163,21 @@ impl World {
             Destination::Node(id) | Destination::Answer { node: id, .. } => {
                 (*id == ADMINISTRATOR || self.by_id.contains_key(id)).then_some(*id)
             }
-            Destination::Address { address, expected } => self.at_address(address, *expected),
+            Destination::Address { address, expected } => self.node_at_address(address, *expected),
         }
     }
 
-    /// The machine at an address. If no configuration contains this address, the result is the expected node, if it
-    /// listens on this port at all. Otherwise it is the only node that listens on this port of all its addresses.
-    fn at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
-        let reached = |reach: Reach| {
+    /// Resolves an address. Prefers a node configured with that exact address, then `expected` if it listens on the port, and
+    /// then the only node with a wildcard listener on the port.
+    fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
+        let matching_nodes = |reach: Reach| {
             self.machines
                 .iter()
                 .filter(move |machine| machine.reached_at(address) == reach)
                 .map(|machine| machine.id)
         };
-        let mut exact = reached(Reach::Exact);
-        if let Some(first) = exact.next() {
+        let mut exact_matches = matching_nodes(Reach::Exact);
+        if let Some(first) = exact_matches.next() {
             // A listener that is bound to the address takes precedence over an entry in the voter list.
             let is_bound = |id: &NodeId| {
                 let mut listeners = self
@@ -186,16 +189,16 @@ impl World {
                         && listener.port == i32::from(address.port)
                 })
             };
-            let bound = exact.find(is_bound).filter(|_| !is_bound(&first));
+            let bound = exact_matches.find(is_bound).filter(|_| !is_bound(&first));
             return bound.or(Some(first));
         }
-        let intended = expected.and_then(|id| self.machine(id));
-        if let Some(intended) =
-            intended.filter(|intended| intended.reached_at(address) != Reach::No)
-        {
-            return Some(intended.id);
+        let machine = expected.and_then(|id| self.machine(id));
+        if let Some(machine) = machine.filter(|machine| machine.reached_at(address) != Reach::No) {
+            return Some(machine.id);
         }
-        let mut listening = reached(Reach::AnyHostAtPort);
-        listening.next().filter(|_| listening.next().is_none())
+        let mut wildcard_matches = matching_nodes(Reach::AnyHostAtPort);
+        wildcard_matches
+            .next()
+            .filter(|_| wildcard_matches.next().is_none())
     }
 }

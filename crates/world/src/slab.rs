@@ -34,7 +34,7 @@ impl<T> Slab<T> {
         self.free.push(key);
         self.slots[key as usize]
             .take()
-            .expect("a key is taken out once")
+            .expect("the slot is occupied")
     }
 }
 

@@ -4,16 +4,16 @@ use determinism::Time;
 use disk::Operation;
 use records::NodeId;
 
-/// Events that do not change the state of a machine: messages and disk operations.
+/// A message or a disk operation in the trace of a run.
 ///
-/// They are recorded only on request: see [`Detail`].
+/// Events are recorded only on request: see [`Detail`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {
     Sent {
         to: NodeId,
         /// The kind of message, by its name in scenarios.
         kind: &'static str,
-        /// When it reaches the node, if a process runs there then.
+        /// The scheduled arrival time.
         arrives: Time,
     },
     Lost {
@@ -34,6 +34,7 @@ pub enum TraceEvent {
 
 /// The events that are recorded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[deprecated = "RENAME TraceOptions"]
 pub struct Detail {
     /// Messages that are sent, arrive or are lost.
     pub messages: bool,
@@ -46,6 +47,7 @@ pub struct Detail {
 impl Detail {
     /// The union of both selections.
     #[must_use]
+    #[deprecated = "RENAME union"]
     pub fn and(self, other: Detail) -> Detail {
         Detail {
             messages: self.messages || other.messages,

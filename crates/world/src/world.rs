@@ -13,7 +13,7 @@ use super::in_flight::InFlight;
 use super::machine::Machine;
 use super::network_client::NetworkClients;
 use super::pending_message::Envelope;
-use super::scheduler::{Scheduler, Seeded};
+use super::scheduler::{Scheduler, SeededScheduler};
 use super::slab::Slab;
 use super::trace::{Detail, TraceBuffer, TraceEvent};
 use crate::{Network, SimDisk};
@@ -41,8 +41,8 @@ pub struct World {
     pub(super) messages: Slab<Envelope>,
     pub(super) in_flight: InFlight,
     pub(super) clients: NetworkClients,
-    pub(super) root: Rng,
-    pub(super) handled: u64,
+    pub(super) root_rng: Rng,
+    pub(super) event_count: u64,
     pub(super) sent: u64,
     pub(super) touched: Option<u16>,
     pub(super) touched_thread: Option<node::Thread>,
@@ -62,19 +62,19 @@ pub struct World {
 impl World {
     /// An empty world. All random numbers of the run come from `seed`.
     pub fn new(seed: u64) -> Self {
-        let root = Rng::from_seed(seed);
+        let root_rng = Rng::from_seed(seed);
         World {
             now: Time::ZERO,
             machines: Vec::new(),
             by_id: BTreeMap::new(),
             network: Network::new(LINK_DELAY),
-            scheduler: Scheduler::Seeded(Seeded::new(root.fork("schedule"))),
+            scheduler: Scheduler::Seeded(SeededScheduler::new(root_rng.fork("schedule"))),
             alarms: Alarms::default(),
             messages: Slab::new(),
             in_flight: InFlight::default(),
             clients: NetworkClients::default(),
-            root,
-            handled: 0,
+            root_rng,
+            event_count: 0,
             sent: 0,
             touched: None,
             touched_thread: None,
@@ -89,7 +89,7 @@ impl World {
         }
     }
 
-    /// Gives a world in which nothing has run yet the random numbers of another seed.
+    /// Replaces the seed of a world that has not run yet.
     ///
     /// # Panics
     ///
@@ -99,8 +99,8 @@ impl World {
             self.machines().all(|machine| machine.starts == 0),
             "the old seed has had an effect"
         );
-        self.root = Rng::from_seed(seed);
-        self.scheduler = Scheduler::Seeded(Seeded::new(self.root.fork("schedule")));
+        self.root_rng = Rng::from_seed(seed);
+        self.scheduler = Scheduler::Seeded(SeededScheduler::new(self.root_rng.fork("schedule")));
     }
 
     /// Adds a machine with an empty disk. If the machine exists, sets the configuration and the release for its next
@@ -109,14 +109,15 @@ impl World {
         let id = config.node_id();
         self.may_reject |= config::preflight::may_reject(config.server());
         let (config, rules) = (Arc::new(config), Arc::new(rules));
-        if let Some(at) = self.by_id.get(&id) {
-            let machine = Arc::make_mut(&mut self.machines[usize::from(*at)]);
+        if let Some(index) = self.by_id.get(&id) {
+            let machine = Arc::make_mut(&mut self.machines[usize::from(*index)]);
             machine.set_config(config);
             machine.rules = rules;
             return;
         }
-        let at = u16::try_from(self.machines.len()).expect("a world has fewer than 2^16 machines");
-        self.by_id.insert(id, at);
+        let index =
+            u16::try_from(self.machines.len()).expect("a world has fewer than 2^16 machines");
+        self.by_id.insert(id, index);
         self.alarms.add_machine();
         self.machines
             .push(Arc::new(Machine::new(id, config, rules)));
@@ -137,8 +138,8 @@ impl World {
     /// Sets the correct wall-clock time at the start of the run, for the next process. Any clock skew is kept.
     pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
         if let Some(machine) = self.machine_mut(id) {
-            let moved = at_start_ms - machine.correct_start_ms;
-            machine.wall_clock = machine.wall_clock.moved_by(moved);
+            let shift_ms = at_start_ms - machine.correct_start_ms;
+            machine.wall_clock = machine.wall_clock.moved_by(shift_ms);
             machine.correct_start_ms = at_start_ms;
         }
     }
@@ -150,11 +151,15 @@ impl World {
 
     /// The number of messages on the links, without those that wait for a paused process.
     pub fn messages_in_transit(&self) -> usize {
-        let parked = self.machines.iter().map(|machine| machine.parked.len());
-        self.messages.len() - parked.sum::<usize>()
+        let buffered_messages = self
+            .machines
+            .iter()
+            .map(|machine| machine.buffered_messages.len());
+        self.messages.len() - buffered_messages.sum::<usize>()
     }
 
     /// Processes that start from now on run their broker role too, and controllers let the sessions of brokers expire.
+    #[deprecated = "RENAME enable_brokers"]
     pub fn run_brokers(&mut self) {
         self.parts = Parts::AllRoles;
     }
@@ -181,26 +186,27 @@ impl World {
     }
 
     /// Collects the recorded operations of a machine's disk.
-    pub(super) fn trace_disk(&mut self, at: u16) {
+    pub(super) fn trace_disk(&mut self, index: u16) {
         if !self.trace.detail.disk {
             return;
         }
         let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
+        let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let (id, operations) = (machine.id, machine.disk.take_kept());
         let trace = operations.into_iter();
         let trace = trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
         self.trace.events.extend(trace);
     }
 
-    /// Messages that could not be encoded or decoded, with the reasons. The list must be empty.
+    /// The errors from encoding or decoding messages. Any entry indicates a bug in the simulator.
     pub fn wire_faults(&self) -> &[String] {
         &self.wire_faults
     }
 
-    /// A stream of random numbers for a purpose outside the world. It does not change any numbers inside the world.
+    /// Forks an independent RNG for `purpose`. Using it does not affect the simulation's random numbers.
+    #[deprecated = "RENAME fork_rng"]
     pub fn stream(&self, purpose: &str) -> Rng {
-        self.root.fork(purpose)
+        self.root_rng.fork(purpose)
     }
 
     /// The current simulated time.
@@ -212,7 +218,7 @@ impl World {
     pub fn machine(&self, id: NodeId) -> Option<&Machine> {
         self.by_id
             .get(&id)
-            .map(|at| &*self.machines[usize::from(*at)])
+            .map(|index| &*self.machines[usize::from(*index)])
     }
 
     /// All machines in the order in which they were added.
@@ -231,7 +237,7 @@ impl World {
 
     /// Number of handled events.
     pub fn events(&self) -> u64 {
-        self.handled
+        self.event_count
     }
 
     /// Number of sent messages.
@@ -240,13 +246,13 @@ impl World {
     }
 
     pub(super) fn machine_mut(&mut self, id: NodeId) -> Option<&mut Machine> {
-        let at = self.by_id.get(&id)?;
-        Some(Arc::make_mut(&mut self.machines[usize::from(*at)]))
+        let index = self.by_id.get(&id)?;
+        Some(Arc::make_mut(&mut self.machines[usize::from(*index)]))
     }
 
-    pub(super) fn hash_event(&mut self, what: &str, id: NodeId) {
+    pub(super) fn hash_event(&mut self, event: &str, id: NodeId) {
         self.digest.write_u64(self.now.as_micros());
-        self.digest.write_bytes(what.as_bytes());
+        self.digest.write_bytes(event.as_bytes());
         self.digest.write_i64(i64::from(id.0));
     }
 }

@@ -5,11 +5,10 @@ use releases::Release;
 use super::{MetadataRequest, NodeSelector};
 use crate::Spanned;
 
-/// This word can replace the name of a feature. Then all features get their levels of one release, like with the
-/// `--release-version` option of `kafka-features`.
+/// A pseudo feature name that sets all features to the levels of one release, like `kafka-features --release-version`.
 pub const RELEASE_VERSION: &str = "release-version";
 
-/// A request of an administrator to the leader.
+/// A request from an admin client or a simulated broker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientAction {
     /// `add-voter N`: adds the directory on the node's disk, with the configured address of the node.
@@ -36,7 +35,7 @@ pub enum ClientAction {
     UnregisterController(Spanned<NodeSelector>),
     /// `register-brokers on RELEASE`: registers every broker in the metadata again, as a new process of this release.
     RegisterBrokers(Release),
-    /// `register-brokers on RELEASE amend`: the same under the old incarnation ids, so that the brokers stay in their ISRs.
+    /// `register-brokers on RELEASE amend`: re-registers every broker with its current incarnation id, so it stays in its ISRs.
     AmendBrokers(Release),
     /// `create-topic NAME [partitions N]`
     CreateTopic {
@@ -60,7 +59,7 @@ pub enum ClientAction {
     StopBroker(NodeId),
     /// `describe-features NODE`: the finalized features according to any node.
     DescribeFeatures(Spanned<NodeSelector>),
-    /// `inject-error`, also spelled `meet-bug`: the active controller throws an unexpected exception.
+    /// `inject-error` (alias `meet-bug`): injects an unexpected exception into the active controller.
     MeetBug,
     /// `describe-quorum`: the state of the quorum according to the leader.
     DescribeQuorum,
@@ -70,6 +69,7 @@ pub enum ClientAction {
 
 /// The allowed direction of a feature change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME UpgradeType"]
 pub enum Change {
     /// The level can only increase.
     Upgrade,

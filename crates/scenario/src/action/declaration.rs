@@ -4,16 +4,16 @@ use releases::Release;
 
 use crate::Spanned;
 
-/// A command that describes the world.
+/// A command that configures the simulated cluster or the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Declaration {
     /// `title "…"`: the title in reports.
     Title(String),
-    /// `shows …`: the situation that the scenario shows, for tables.
+    /// `shows …`: labels that describe the scenario in summary tables.
     Shows(Vec<String>),
     /// `seed 7`: the seed for all random numbers of the run.
     Seed(u64),
-    /// `format-seed 7`: the storage tool draws its ids from this seed, and not from that of the run.
+    /// `format-seed 7`: a separate seed for the ids that `kafka-storage format` generates.
     FormatSeed(u64),
     /// `controllers 1 2 3`: the voters.
     Controllers(Vec<Spanned<NodeId>>),
@@ -44,15 +44,15 @@ pub enum Declaration {
     With(Spanned<String>),
     /// `without KAFKA-…`: removes the bug from every release.
     Without(Spanned<String>),
-    /// `random delays`: the seed draws a delay for each message.
+    /// `random delays`: adds a random delay to each message.
     RandomDelays,
     /// `small appends 2`: controllers append a transaction in batches of this many records.
     SmallAppends(u32),
     /// `wire on`: every message is encoded and decoded.
     Wire(Wire),
-    /// `connection errors`: the network client fails every lost request of raft.
+    /// `connection errors`: the network client reports an error for every lost Raft request.
     ConnectionErrors,
-    /// `strict`: the invariants for runs within the fault model are checked too.
+    /// `strict`: also checks the invariants that hold only under faults that KRaft is designed to tolerate.
     Strict,
     /// `pedantic`: like `strict`, and defects that lose no data fail too, such as a slow handover.
     Pedantic,
@@ -65,14 +65,14 @@ pub enum Declaration {
 pub enum QuorumKind {
     /// `controller.quorum.voters`, kraft.version 0.
     Static,
-    /// The zero checkpoint and `controller.quorum.bootstrap.servers`, kraft.version 1.
+    /// The voter set is stored in the metadata log (KIP-853), kraft.version 1.
     Dynamic,
 }
 
 impl QuorumKind {
     pub const ALL: [QuorumKind; 2] = [QuorumKind::Static, QuorumKind::Dynamic];
 
-    /// `static`, `dynamic`.
+    /// The keyword in scenario files.
     pub fn name(self) -> &'static str {
         match self {
             QuorumKind::Static => "static",

@@ -4,7 +4,7 @@ use releases::Release;
 use super::{FileRef, Nodes};
 use crate::Spanned;
 
-/// A change of the disks from outside, while the affected nodes are down.
+/// An offline modification of the disks of stopped nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskAction {
     /// `format …`: does the same as `kafka-storage format`.
@@ -14,16 +14,15 @@ pub enum DiskAction {
         node: Spanned<NodeId>,
         /// The path as written, relative to the scenario file.
         path: Spanned<String>,
-        /// The directory of the node below which the files are written. The other files of the node stay. Without it,
-        /// the node gets an empty disk, and the files go to its metadata log directory.
+        /// The target directory, in which case other files are preserved. `None` wipes the disk and uses the metadata log directory.
         into: Option<String>,
     },
-    /// `copy 1:FILE as NAME`: keeps the content of a file for `put`.
+    /// `copy 1:FILE as NAME`: saves a file's content under a name.
     Copy {
         file: Spanned<FileRef>,
         name: Spanned<String>,
     },
-    /// `put NAME at 2:FILE`: writes the kept content to a file.
+    /// `put NAME at 2:FILE`: writes the content that `copy` saved to a file.
     Put {
         name: Spanned<String>,
         file: Spanned<FileRef>,
@@ -42,7 +41,7 @@ pub enum DiskAction {
     Wipe(Nodes),
     /// `swap 1 2`: exchanges the disks of two nodes.
     Swap(Spanned<NodeId>, Spanned<NodeId>),
-    /// `back-up 2 as old`: keeps the whole disk for `restore`. The process may run: then the copy holds what a power loss would leave.
+    /// `back-up 2 as old`: saves the whole disk for `restore`. If the node is running, only synced data is saved.
     BackUp {
         node: Spanned<NodeId>,
         name: Spanned<String>,
@@ -59,8 +58,9 @@ pub enum DiskAction {
     },
 }
 
-/// The part of a file that stays after `truncate`.
+/// The prefix of a file that `truncate` retains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME TruncateTo"]
 pub enum Keep {
     /// `to 100 bytes`
     Bytes(u64),
@@ -80,9 +80,9 @@ pub enum Keep {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Format {
     pub nodes: Nodes,
-    /// The release whose tool formats; `None` for the release of the scenario.
+    /// The release of `kafka-storage`; `None` for the scenario's default release.
     pub release: Option<Release>,
-    /// The option for a dynamic quorum.
+    /// The initial voters of a dynamic quorum; `None` passes no such option.
     pub voters: Option<FormatVoters>,
     /// `--cluster-id`; `None` for the id of the other nodes.
     pub cluster_id: Option<String>,
@@ -96,7 +96,8 @@ pub struct Format {
 }
 
 impl Format {
-    /// Formatting with the defaults of the tool.
+    /// Creates a `format` command with the defaults of `kafka-storage` for all other options.
+    #[deprecated = "RENAME new"]
     pub fn plain(
         nodes: impl IntoIterator<Item = NodeId>,
         release: Option<Release>,
@@ -115,7 +116,7 @@ impl Format {
     }
 }
 
-/// The options of the tool for dynamic quorums.
+/// The `kafka-storage format` options that set the initial voters of a dynamic quorum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FormatVoters {
     Standalone,
@@ -126,6 +127,7 @@ pub enum FormatVoters {
 
 /// What happens if a directory is already formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ReformatPolicy"]
 pub enum Formatted {
     /// The directory is emptied first.
     Again,

@@ -6,7 +6,7 @@ use protocol::controller::{
 };
 use records::{Float64, NodeId};
 
-/// A request to the active controller. Brokers are named by their ids, and need no node.
+/// A request to the active controller. A broker id need not belong to a simulated node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MetadataRequest {
@@ -73,6 +73,7 @@ pub enum MetadataRequest {
     /// `broker-heartbeat ID [fence] [shutdown] [behind] [stale] [offline N] [cordon N…]`
     Heartbeat {
         broker: NodeId,
+        /// The requested state: Kafka's `WantFence` and `WantShutDown` flags.
         wish: RequestedBrokerState,
         /// Whether the broker has read no metadata.
         is_behind: bool,

@@ -1,4 +1,4 @@
-//! The actions that change a simulated world. Scenarios, random runs, rehearsals and replays all use them.
+//! The actions that change the simulated cluster (the "world"). Both scenario files and generated runs use them.
 //!
 //! An [`Action`] happens at one moment of simulated time. It identifies nodes by their number, or by their role at
 //! this moment. [`Declaration`]s describe the world. The [scenario](crate) language defines how both are

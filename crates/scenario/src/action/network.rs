@@ -11,23 +11,21 @@ pub enum NetworkAction {
     Cut(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `cut 1 to 2`: drops the messages in this direction.
     CutOneWay(LinkEnds),
-    /// `break 1 2`: closes all connections between two nodes. The sender of each open request learns that, and new connections
-    /// are possible at once.
+    /// `break 1 2`: closes all connections between two nodes. In-flight requests fail, and the nodes can reconnect immediately.
     Break(Spanned<NodeSelector>, Spanned<NodeSelector>),
     /// `isolate NODES`: cuts the nodes off from all others.
     Isolate(Nodes),
     /// `split 1 2 | 3 4 5`: cuts all links between the sides.
     Split(Vec<Nodes>),
-    /// `mend 1 2`: removes cuts, delays and limits between two nodes, in both directions.
+    /// `repair 1 2` (alias `mend`): removes cuts, delays and bandwidth limits between two nodes, in both directions.
     Mend(Spanned<NodeSelector>, Spanned<NodeSelector>),
-    /// `mend 1 to 2`: removes cuts, delays and limits in this direction.
+    /// `repair 1 to 2`: removes cuts, delays and bandwidth limits in one direction.
     MendOneWay(LinkEnds),
     /// `heal`: removes every cut, split, delay, limit and drop.
     Heal,
     /// `delay 1 to 3 by 300ms`: adds a delay to the normal delay of the link.
     Delay(LinkEnds, Time),
-    /// `resolve 2 to nothing|3|2 [on NODES]`: from now on, these nodes get another address for the name of node 2. Without `on`, all
-    /// nodes do.
+    /// `resolve 2 to nothing|3|2 [on NODES]`: overrides the DNS entry of node 2 on `NODES`, by default on all nodes.
     Resolve {
         /// The node whose host name is looked up.
         name: Spanned<NodeSelector>,
@@ -37,8 +35,8 @@ pub enum NetworkAction {
     },
     /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
-    /// `drop KIND [A to B] [next N [after K]|number K]`, `delay KIND [A to B] by TIME [next N [after K]|number K]`,
-    /// `strand KIND [A to B] for TIME [next N [after K]|number K]`
+    /// A fault for individual messages. `strand` breaks the connection, but still delivers a request late.
+    /// `drop|delay|strand KIND [A to B] [by TIME|for TIME] [next N [after K]|number K]`
     Single {
         fate: MessageFate,
         kind: MessageKind,
@@ -57,6 +55,7 @@ pub struct LinkEnds {
 
 /// The messages of a kind that `drop`, `delay` or `strand` affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME MessageRange"]
 pub enum Which {
     /// All messages from now on, until `heal`.
     All,
@@ -65,13 +64,12 @@ pub enum Which {
     Next {
         /// Number of affected messages.
         count: u32,
-        /// Number of messages that arrive before them.
+        /// Number of matching messages to skip first.
         after: u32,
     },
 }
 
-/// A kind of message with Kafka's name. `DataFetchResponse` is a fetch response with records that raft itself did not
-/// write.
+/// A Kafka RPC message type. `DataFetchResponse` is a fetch response that contains non-control records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MessageKind {
     VoteRequest,

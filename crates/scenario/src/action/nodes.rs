@@ -38,11 +38,13 @@ impl Nodes {
     }
 
     /// A single node.
+    #[deprecated = "RENAME single"]
     pub fn one(id: NodeId) -> Self {
         Nodes(vec![Spanned::made(NodeSelector::Number(id))])
     }
 
-    /// Nodes with these numbers.
+    /// Selects the nodes with the given ids.
+    #[deprecated = "RENAME from_ids"]
     pub fn some(ids: impl IntoIterator<Item = NodeId>) -> Self {
         let numbers = ids.into_iter().map(NodeSelector::Number);
         Nodes(numbers.map(Spanned::made).collect())

@@ -4,7 +4,7 @@ use releases::Release;
 
 use super::Nodes;
 
-/// A change of processes.
+/// An action that starts, stops or injects a fault into processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ProcessAction {
     /// `start NODES [on RELEASE]`
@@ -18,7 +18,7 @@ pub enum ProcessAction {
     CrashAt(Nodes, DiskPoint),
     /// `fail NODES at OPERATION [K] of FILE`, …: this operation returns an I/O error, which the process handles as Kafka does.
     FailAt(Nodes, DiskPoint),
-    /// `ignore NODES at sync [K] of FILE`: this sync succeeds, and does nothing. The same for `sync-directory`.
+    /// `ignore NODES at sync|sync-directory [K] of FILE`: the fsync reports success, but persists nothing.
     Ignore(Nodes, DiskPoint),
     /// `flip NODES at read [K] of FILE [bit N]`: this read returns one wrong bit. The file stays as it is.
     Flip {
@@ -38,7 +38,7 @@ pub enum ProcessAction {
 }
 
 impl ProcessAction {
-    /// The nodes that it changes.
+    /// The nodes that the action targets.
     pub fn nodes_mut(&mut self) -> &mut Nodes {
         match self {
             ProcessAction::Start(nodes, _)
@@ -61,11 +61,11 @@ impl ProcessAction {
 pub struct PowerLoss {
     /// `at …`: just before this operation; `None` for now.
     pub at: Option<DiskPoint>,
-    /// `torn N`: a part of the unsynced data stays. The number decides which part.
+    /// `torn N`: the seed that selects the unsynced data that survives; `None` loses all unsynced data.
     pub torn: Option<u64>,
 }
 
-/// A disk operation, counted from the time of the command.
+/// The disk operation at which a fault fires. Operations are counted from the time of the command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskPoint {
     /// The operation and the name of the file; `None` for any operation that changes the disk.

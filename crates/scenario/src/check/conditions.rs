@@ -1,29 +1,29 @@
 //! Checks the nodes and files that conditions name.
 
-use super::{Checked, Checker};
+use super::{CheckResult, Checker};
 use crate::condition::{Condition, Fact};
 use crate::{Command, Span, group, known};
 
 impl Checker {
     /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
-    pub(super) fn quantifiers(&self, command: &Command, span: &Span) -> Checked {
+    pub(super) fn check_quantifiers(&self, command: &Command, span: &Span) -> CheckResult {
         if self.needs_quantifiers && self.members.len() > 1 {
             return group::missing_quantifier(command, span).map_or(Ok(()), Err);
         }
         Ok(())
     }
 
-    pub(super) fn condition(&self, condition: &Condition) -> Checked {
+    pub(super) fn check_condition(&self, condition: &Condition) -> CheckResult {
         let mut clauses = condition.clauses.iter();
-        clauses.try_for_each(|clause| self.fact(&clause.fact))
+        clauses.try_for_each(|clause| self.check_fact(&clause.fact))
     }
 
-    fn fact(&self, fact: &Fact) -> Checked {
+    fn check_fact(&self, fact: &Fact) -> CheckResult {
         match fact {
             Fact::Active(node) | Fact::Claimed(node) | Fact::Leader(node) => {
-                node.iter().try_for_each(|node| self.node(node))
+                node.iter().try_for_each(|node| self.check_node(node))
             }
-            Fact::Quantified(_, fact) => self.fact(fact),
+            Fact::Quantified(_, fact) => self.check_fact(fact),
             Fact::Running(nodes)
             | Fact::InIsr(nodes)
             | Fact::Down(nodes)
@@ -34,7 +34,7 @@ impl Checker {
             | Fact::Unfenced(nodes)
             | Fact::Fenced(nodes)
             | Fact::SameLog(nodes)
-            | Fact::SameImage(nodes) => self.nodes(nodes),
+            | Fact::SameImage(nodes) => self.check_nodes(nodes),
             Fact::LogEnd(_, on)
             | Fact::Committed(_, on)
             | Fact::MetadataVersion(_, on)
@@ -43,15 +43,17 @@ impl Checker {
             | Fact::BootstrapRecords(_, on)
             | Fact::OpenTransaction(on)
             | Fact::Exists(_, on)
-            | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.node(node)),
+            | Fact::Records(_, _, on) => on.iter().try_for_each(|node| self.check_node(node)),
             Fact::File(file) => {
-                self.file(file)?;
-                known::file(&file.value.path, &file.span)
+                self.check_file(file)?;
+                known::check_file(&file.value.path, &file.span)
             }
             Fact::Voter(id) | Fact::VoterAt(id, _) | Fact::NonVoter(id) | Fact::Leads(id, _) => {
-                self.number(id)
+                self.check_node_id(id)
             }
-            Fact::FetchedSnapshot(nodes) => nodes.iter().try_for_each(|nodes| self.nodes(nodes)),
+            Fact::FetchedSnapshot(nodes) => {
+                nodes.iter().try_for_each(|nodes| self.check_nodes(nodes))
+            }
             Fact::Partitions(..)
             | Fact::Response(_)
             | Fact::Quiet

@@ -6,7 +6,7 @@ use winnow::stream::{Stateful, TokenSlice};
 
 use crate::condition_syntax::condition;
 use crate::condition_table::{CONDITIONS, OLDER_NAMES};
-use crate::furthest::Furthest;
+use crate::furthest::FurthestFailure;
 use crate::{check, parse, parse_command, without_secrets};
 
 fn example(placeholder: &str) -> &str {
@@ -29,8 +29,8 @@ fn example(placeholder: &str) -> &str {
 /// The syntax without its optional parts, and with all of them.
 fn examples(syntax: &str) -> [String; 2] {
     [2, 1].map(|step| {
-        let kept: String = syntax.split(['[', ']']).step_by(step).collect();
-        let words = kept
+        let parts: String = syntax.split(['[', ']']).step_by(step).collect();
+        let words = parts
             .split_whitespace()
             .filter_map(|word| word.split('|').next());
         words.map(example).collect::<Vec<_>>().join(" ")
@@ -38,7 +38,7 @@ fn examples(syntax: &str) -> [String; 2] {
 }
 
 #[test]
-fn every_listed_form_is_parsed_and_printed() {
+fn every_documented_condition_round_trips() {
     for text in CONDITIONS.iter().flat_map(|(syntax, _)| examples(syntax)) {
         let command = parse_command(&format!("expect {text}")).expect(&text);
         assert_eq!(format!("{:#}", command.condition().unwrap()), text);
@@ -47,34 +47,34 @@ fn every_listed_form_is_parsed_and_printed() {
 }
 
 #[test]
-fn the_parser_knows_no_other_condition() {
+fn every_condition_keyword_is_documented() {
     let mut input = Stateful {
         input: TokenSlice::new(&[]),
-        state: Furthest::default(),
+        state: FurthestFailure::default(),
     };
     assert!(condition(&mut input).is_err());
     let first_words = CONDITIONS
         .iter()
         .filter_map(|(syntax, _)| syntax.split(' ').next());
     let names = first_words.flat_map(|word| word.split('|'));
-    let listed: BTreeSet<_> = names
+    let documented: BTreeSet<_> = names
         .chain(OLDER_NAMES.iter().map(|(old, _)| *old))
         .chain(["no"])
         .collect();
-    assert_eq!(input.state.words().collect::<BTreeSet<_>>(), listed);
+    assert_eq!(input.state.words().collect::<BTreeSet<_>>(), documented);
 }
 
 #[test]
-fn the_manual_has_the_table() {
+fn the_manual_matches_the_condition_table() {
     let manual = include_str!("../../../../docs/scenarios.md");
     let table = manual
         .lines()
         .skip_while(|line| *line != "| condition | true if |");
     let rows: Vec<_> = table.skip(2).take_while(|line| !line.is_empty()).collect();
-    let listed = CONDITIONS
+    let documented = CONDITIONS
         .iter()
         .map(|(syntax, meaning)| format!("| `{}` | {meaning} |", syntax.replace('|', "\\|")));
-    assert_eq!(rows, listed.collect::<Vec<_>>());
+    assert_eq!(rows, documented.collect::<Vec<_>>());
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn from_version_3_on_a_negated_group_needs_a_quantifier() {
             "{ambiguous}"
         );
     }
-    for clear in [
+    for unambiguous in [
         "never fenced any of brokers",
         "never fenced any brokers",
         "never down all of 1, 2",
@@ -106,12 +106,18 @@ fn from_version_3_on_a_negated_group_needs_a_quantifier() {
         "expect running 1 2",
         "never same-log 1 2",
     ] {
-        assert!(is_valid(1, clear) && is_valid(3, clear), "{clear}");
+        assert!(
+            is_valid(1, unambiguous) && is_valid(3, unambiguous),
+            "{unambiguous}"
+        );
     }
 }
 
 #[test]
 fn a_secret_in_a_condition_is_masked() {
-    let shown = without_secrets("at 1s expect config broker 1 plugin.token=hunter2\n");
-    assert_eq!(shown, "at 1s expect config broker 1 plugin.token=*******\n");
+    let masked = without_secrets("at 1s expect config broker 1 plugin.token=hunter2\n");
+    assert_eq!(
+        masked,
+        "at 1s expect config broker 1 plugin.token=*******\n"
+    );
 }

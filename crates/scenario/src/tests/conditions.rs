@@ -1,4 +1,4 @@
-//! Makes random conditions.
+//! Proptest strategies for conditions.
 
 use proptest::collection::vec;
 use proptest::option;
@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use raft_log::SourceKind;
 
-use super::words::{Gen, among, any_text, feature, file, id, node, nodes, version};
+use super::arguments::{Gen, any_text, feature, file, id, node, nodes, one_of, version};
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, On, PartitionState, Quantifier, Sense,
 };
@@ -58,7 +58,7 @@ pub(super) fn condition() -> Gen<Condition> {
         on().prop_map(Fact::Claimed),
         on().prop_map(Fact::Leader),
         nodes().prop_map(Fact::Running),
-        (nodes(), option::of(any_text())).prop_map(|(nodes, words)| Fact::Exited(nodes, words)),
+        (nodes(), option::of(any_text())).prop_map(|(nodes, reason)| Fact::Exited(nodes, reason)),
         nodes().prop_map(Fact::Registered),
         nodes().prop_map(Fact::Unfenced),
         nodes().prop_map(Fact::Fenced),
@@ -71,13 +71,13 @@ pub(super) fn condition() -> Gen<Condition> {
         (feature(), on()).prop_map(|((name, level), on)| Fact::Feature(name, level, on)),
         (source, on()).prop_map(|(source, on)| Fact::Source(source, on)),
         (count(), on()).prop_map(|(count, on)| Fact::BootstrapRecords(count, on)),
-        (among(known::records()), count(), on())
+        (one_of(known::records()), count(), on())
             .prop_map(|(name, count, on)| Fact::Records(name, count, on)),
         file().prop_map(Fact::File),
         nodes().prop_map(Fact::SameLog),
         nodes().prop_map(Fact::SameImage),
     ];
-    let more = prop_oneof![
+    let other_fact = prop_oneof![
         (id(), any::<i32>()).prop_map(|(id, epoch)| Fact::Leads(id, epoch)),
         Just(Fact::Working),
         (nodes(), any::<i64>()).prop_map(|(nodes, offset)| Fact::MovedOn(nodes, offset)),
@@ -91,7 +91,7 @@ pub(super) fn condition() -> Gen<Condition> {
         id().prop_map(Fact::NonVoter),
         (id(), any::<u16>()).prop_map(|(id, port)| Fact::VoterAt(id, port)),
         nodes().prop_map(Fact::Down),
-        among(known::error_codes()).prop_map(Fact::Response),
+        one_of(known::error_codes()).prop_map(Fact::Response),
         on().prop_map(Fact::OpenTransaction),
         option::of(nodes()).prop_map(Fact::FetchedSnapshot),
         (select(PartitionState::NAMES.to_vec()), count())
@@ -100,10 +100,12 @@ pub(super) fn condition() -> Gen<Condition> {
     let sense = select(vec![Sense::Holds, Sense::HoldsNot]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
-        (quantifier, prop_oneof![fact, more]).prop_map(|(quantifier, fact)| match quantifier {
-            Some(quantifier) => group::quantified(quantifier, &fact),
-            None => fact,
-        });
+        (quantifier, prop_oneof![fact, other_fact]).prop_map(
+            |(quantifier, fact)| match quantifier {
+                Some(quantifier) => group::quantified(quantifier, &fact),
+                None => fact,
+            },
+        );
     let clause = (sense, fact);
     let clause = clause.prop_map(|(sense, fact)| Clause { sense, fact });
     vec(clause, 1..3)

@@ -1,9 +1,9 @@
 //! Tests parsing, printing and errors.
 
+mod arguments;
 mod condition_table;
 mod conditions;
 mod problems;
 mod round_trip;
 mod strategies;
 mod values;
-mod words;

@@ -142,24 +142,24 @@ const CASES: &[(&str, &str)] = &[
 #[test]
 fn each_error_has_a_position_a_message_and_a_hint() {
     for (text, expected) in CASES {
-        assert_eq!(
-            &problem(&format!("controllers 1 2\n{text}\n")),
-            expected,
-            "{text}"
-        );
+        let message = problem(&format!("controllers 1 2\n{text}\n"));
+        assert_eq!(message, *expected, "{text}");
     }
 }
 
 #[test]
-fn output_without_a_command_and_a_world_without_controllers() {
+fn misplaced_output_and_missing_controllers_are_rejected() {
     assert_eq!(
         problem("| x\n"),
         "s:1:1: there is no command above this output\n  | x\n  ^^^"
     );
     assert!(problem("start 1\n").contains("no controllers are named before this line"));
     assert!(problem("title \"t\"\n").contains("this scenario has no controllers"));
-    let inside = "controllers 1\nrepeat 2\nquorum\n| x\nend\n";
-    assert!(problem(inside).starts_with("s:4:1: write the output of a `repeat` below its `end`"));
+    let output_in_repeat = "controllers 1\nrepeat 2\nquorum\n| x\nend\n";
+    assert!(
+        problem(output_in_repeat)
+            .starts_with("s:4:1: write the output of a `repeat` below its `end`")
+    );
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn an_unknown_bug_is_rejected() {
 }
 
 #[test]
-fn no_text_makes_the_parser_panic() {
+fn malformed_input_does_not_panic() {
     for text in [
         "\"",
         "a\u{a0}b",
@@ -187,7 +187,7 @@ fn no_text_makes_the_parser_panic() {
 }
 
 #[test]
-fn an_unknown_word_suggests_its_synonym_or_the_list() {
+fn an_unknown_keyword_gets_a_hint() {
     for (line, hint) in [
         ("sleep 1s", "`run`?"),
         ("add-controller 4", "`add-voter`?"),

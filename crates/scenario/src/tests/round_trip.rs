@@ -1,32 +1,32 @@
 use proptest::prelude::*;
 
 use super::strategies::scenario;
-use crate::parse;
+use crate::{parse, parse_command};
 
 proptest! {
     #[test]
     fn print_and_parse_round_trip(scenario in scenario()) {
         let text = scenario.to_string();
-        let read = parse(&text).map_err(|p| TestCaseError::fail(p.render("printed", &text)))?;
-        prop_assert_eq!(&read, &scenario, "{}", text);
-        prop_assert_eq!(read.to_string(), text);
+        let parsed = parse(&text).map_err(|p| TestCaseError::fail(p.render("printed", &text)))?;
+        prop_assert_eq!(&parsed, &scenario, "{}", text);
+        prop_assert_eq!(parsed.to_string(), text);
     }
 
     #[test]
-    fn blessing_with_what_is_expected_changes_nothing(scenario in scenario()) {
+    fn blessing_unchanged_output_is_a_no_op(scenario in scenario()) {
         let text = scenario.to_string();
-        let read = parse(&text).map_err(|p| TestCaseError::fail(p.render("printed", &text)))?;
-        let printed: Vec<_> = read.statements().map(|s| s.expected.value.clone()).collect();
-        prop_assert_eq!(read.bless(&text, &printed), text);
+        let parsed = parse(&text).map_err(|p| TestCaseError::fail(p.render("printed", &text)))?;
+        let printed: Vec<_> = parsed.statements().map(|s| s.expected.value.clone()).collect();
+        prop_assert_eq!(parsed.bless(&text, &printed), text);
     }
 
     #[test]
-    fn no_text_makes_the_parser_panic(text in "([a-z0-9:|\"#.\n -]|cut |drop |format |expect ){0,60}") {
+    fn random_input_does_not_panic(text in "([a-z0-9:|\"#.\n -]|cut |drop |format |expect ){0,60}") {
         let _ = parse(&text).map_err(|problem| problem.render("s", &text));
     }
 }
 
-const WRITTEN: &str = "\
+const SOURCE: &str = "\
 title \"T\"
 
 controllers 1   # one
@@ -43,30 +43,30 @@ log 1
 
 #[test]
 fn blessing_replaces_output_and_nothing_else() {
-    let scenario = parse(WRITTEN).expect("reads");
+    let scenario = parse(SOURCE).expect("valid scenario");
     let printed = [vec![], vec![], vec!["new"], vec!["started", ""], vec![]]
         .map(|lines| lines.into_iter().map(str::to_owned).collect::<Vec<_>>());
-    let blessed = scenario.bless(WRITTEN, &printed);
-    let expected = WRITTEN
+    let blessed = scenario.bless(SOURCE, &printed);
+    let expected = SOURCE
         .replace("| old\n| older\n", "| new\n")
         .replace("start 1\n", "start 1\n| started\n|\n")
         .replace("| gone\n", "");
     assert_eq!(blessed, expected);
-    let again = parse(&blessed).expect("reads");
-    assert_eq!(again.bless(&blessed, &printed), blessed);
+    let reparsed = parse(&blessed).expect("valid scenario");
+    assert_eq!(reparsed.bless(&blessed, &printed), blessed);
 }
 
 #[test]
-fn output_goes_under_a_last_line_without_a_line_end() {
+fn blessing_adds_a_missing_final_newline() {
     let text = "controllers 1\nquorum";
-    let scenario = parse(text).expect("reads");
+    let scenario = parse(text).expect("valid scenario");
     let blessed = scenario.bless(text, &[Vec::new(), vec!["x".to_owned()]]);
     assert_eq!(blessed, "controllers 1\nquorum\n| x\n");
 }
 
 #[test]
-fn an_alias_reads_as_the_usual_words() {
-    for (alias, usual) in [
+fn aliases_parse_like_their_canonical_syntax() {
+    for (alias, canonical) in [
         ("kill 1", "crash 1"),
         ("kill 1 at sync of *.log", "crash 1 at sync of *.log"),
         ("partition 1 | 2 3", "split 1 | 2 3"),
@@ -78,7 +78,10 @@ fn an_alias_reads_as_the_usual_words() {
         ("repair 1 2", "mend 1 2"),
         ("repair 1 to 2", "mend 1 to 2"),
     ] {
-        let read = |text| crate::parse_command(text).unwrap();
-        assert_eq!(read(alias), read(usual), "{alias}");
+        assert_eq!(
+            parse_command(alias).unwrap(),
+            parse_command(canonical).unwrap(),
+            "{alias}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! Makes random scenarios.
+//! Proptest strategies for scenarios.
 
 use disk::DiskState;
 use proptest::collection::vec;
@@ -8,8 +8,10 @@ use proptest::sample::select;
 use protocol::controller::Execution;
 use protocol::delivery::Wire;
 
+use super::arguments::{
+    Gen, any_text, feature, file, id, node, nodes, release, time, version, word,
+};
 use super::conditions::condition;
-use super::words::{Gen, any_text, feature, file, id, node, nodes, release, time, version, word};
 use crate::action::{
     Change, ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters,
     Formatted, Keep, LinkEnds, MachineAction, MessageFate, NetworkAction, PowerLoss, ProcessAction,
@@ -23,7 +25,7 @@ use crate::verbs::time::{Else, Timing, WriteUntil};
 use crate::{Action, Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
 
 fn declaration() -> Gen<Declaration> {
-    let made = |text: Gen<String>| text.prop_map(Spanned::made).boxed();
+    let unspanned = |text: Gen<String>| text.prop_map(Spanned::made).boxed();
     prop_oneof![
         any_text().prop_map(Declaration::Title),
         vec(any_text(), 1..4).prop_map(Declaration::Shows),
@@ -34,12 +36,13 @@ fn declaration() -> Gen<Declaration> {
         vec(id(), 1..4).prop_map(Declaration::Brokers),
         release().prop_map(Declaration::Release),
         select(vec![QuorumKind::Static, QuorumKind::Dynamic]).prop_map(Declaration::Quorum),
-        (option::of(id()), made(word()), any_text())
+        (option::of(id()), unspanned(word()), any_text())
             .prop_map(|(node, key, value)| Declaration::Set { node, key, value }),
-        (option::of(id()), made(word())).prop_map(|(node, key)| Declaration::Unset { node, key }),
+        (option::of(id()), unspanned(word()))
+            .prop_map(|(node, key)| Declaration::Unset { node, key }),
         (0..4_102_444_800_000_i64).prop_map(Declaration::Clock),
-        made(word()).prop_map(Declaration::With),
-        made(word()).prop_map(Declaration::Without),
+        unspanned(word()).prop_map(Declaration::With),
+        unspanned(word()).prop_map(Declaration::Without),
         Just(Declaration::RandomDelays),
         Just(Declaration::Strict),
         Just(Declaration::Pedantic),
@@ -208,15 +211,15 @@ fn client() -> Gen<ClientAction> {
     ]);
     let execution = select(vec![Execution::Apply, Execution::ValidateOnly]);
     let update = (word(), "[0-9]{1,3}", change, execution);
-    let update =
-        update.prop_map(
-            |(feature, level, change, execution)| ClientAction::UpdateFeature {
-                feature: Spanned::made(feature),
-                level: Spanned::made(level),
-                change,
-                execution,
-            },
-        );
+    let update = update.prop_map(|(feature, level, change, execution)| {
+        let [feature, level] = [feature, level].map(Spanned::made);
+        ClientAction::UpdateFeature {
+            feature,
+            level,
+            change,
+            execution,
+        }
+    });
     prop_oneof![
         node().prop_map(ClientAction::AddVoter),
         (node(), option::of(any_text())).prop_map(|(node, directory)| ClientAction::RemoveVoter {
@@ -244,7 +247,7 @@ fn client() -> Gen<ClientAction> {
     .boxed()
 }
 
-fn looking() -> Gen<Looking> {
+fn inspection() -> Gen<Looking> {
     prop_oneof![
         nodes().prop_map(Looking::Files),
         (nodes(), option::of(any::<i64>())).prop_map(|(nodes, from)| Looking::Log(nodes, from)),
@@ -259,13 +262,13 @@ fn looking() -> Gen<Looking> {
     .boxed()
 }
 
-fn otherwise() -> Gen<Else> {
+fn else_clause() -> Gen<Else> {
     option::of(word().prop_map(Spanned::made)).boxed()
 }
 
-fn judging() -> Gen<Judging> {
+fn assertion() -> Gen<Judging> {
     prop_oneof![
-        (condition(), otherwise()).prop_map(|(c, invariant)| Judging::Expect(c, invariant)),
+        (condition(), else_clause()).prop_map(|(c, invariant)| Judging::Expect(c, invariant)),
         condition().prop_map(Judging::Never),
         Just(Judging::Audit),
         any_text().prop_map(|id| Judging::Violation(Spanned::made(id))),
@@ -284,12 +287,12 @@ fn action() -> Gen<Action> {
     .boxed()
 }
 
-fn simple() -> Gen<Command> {
+fn immediate_command() -> Gen<Command> {
     prop_oneof![
         declaration().prop_map(Command::Declaration),
         action().prop_map(Command::Action),
-        looking().prop_map(Command::Looking),
-        judging().prop_map(Command::Judging),
+        inspection().prop_map(Command::Looking),
+        assertion().prop_map(Command::Judging),
     ]
     .boxed()
 }
@@ -304,13 +307,14 @@ fn declares_nodes(command: &Command) -> bool {
 }
 
 fn timing() -> Gen<Timing> {
-    let boxed = || simple().prop_map(Box::new);
+    let boxed = || immediate_command().prop_map(Box::new);
     prop_oneof![
         time().prop_map(Timing::RunFor),
-        (condition(), time(), otherwise())
+        (condition(), time(), else_clause())
             .prop_map(|(until, within, invariant)| Timing::RunUntil(until, within, invariant)),
-        (condition(), time(), otherwise())
-            .prop_map(|(all, length, invariant)| Timing::RunWhile(all, length, invariant)),
+        (condition(), time(), else_clause()).prop_map(|(condition, length, invariant)| {
+            Timing::RunWhile(condition, length, invariant)
+        }),
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
         (nodes(), option::of(release())).prop_map(|(nodes, to)| Timing::Roll(nodes, to)),
@@ -362,11 +366,12 @@ fn line(command: Gen<Command>, output: Gen<Vec<String>>) -> Gen<ScenarioLine> {
 
 /// A scenario with random commands.
 pub(super) fn scenario() -> Gen<Scenario> {
-    let plain = || prop_oneof![4 => simple(), 1 => timing().prop_map(Command::Timing)].boxed();
-    let body = vec(line(plain(), Just(Vec::new()).boxed()), 0..3);
+    let single_line_command =
+        || prop_oneof![4 => immediate_command(), 1 => timing().prop_map(Command::Timing)].boxed();
+    let body = vec(line(single_line_command(), Just(Vec::new()).boxed()), 0..3);
     let repeat =
         (any::<u32>(), body).prop_map(|(n, body)| Command::Timing(Timing::Repeat(n, body)));
-    let command = prop_oneof![9 => plain(), 1 => repeat].boxed();
+    let command = prop_oneof![9 => single_line_command(), 1 => repeat].boxed();
     vec(line(command, output()), 0..6)
         .prop_map(|lines| Scenario { lines })
         .boxed()

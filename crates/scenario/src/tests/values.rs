@@ -1,4 +1,4 @@
-//! Values of properties: any text can be written, and secret ones are masked.
+//! Tests the quoting and masking of property values.
 
 use determinism::Rng;
 
@@ -14,7 +14,7 @@ fn set(key: &str, value: &str) -> Command {
 }
 
 #[test]
-fn any_value_is_one_word_that_is_read_back_and_masked_whole() {
+fn any_value_round_trips_and_is_fully_masked() {
     const PIECES: [&str; 20] = [
         "\n", "\r", "\r\n", "\t", "\"", "\\", "\\n", "$", "$\"", " ", "#", " #", "|", "`", "\0",
         "\u{85}", "\u{2028}", "ä", "Q", "=",
@@ -28,35 +28,27 @@ fn any_value_is_one_word_that_is_read_back_and_masked_whole() {
         let line = command.to_string();
         assert!(!line.contains(['\n', '\r']), "{line:?}");
         let scenario = parse(&format!("{line}\nrun 1s\n")).expect(&line);
-        assert_eq!(
-            scenario
-                .statements()
-                .next()
-                .map(|statement| &statement.command.value),
-            Some(&command)
-        );
+        let statement = scenario.statements().next().unwrap();
+        assert_eq!(statement.command.value, command);
         let masked = without_secrets(&line);
         let stars = "*".repeat(line.len() - "set ssl.key.password ".len());
-        assert_eq!(
-            parse_command(&masked).ok(),
-            Some(set("ssl.key.password", &stars)),
-            "{line}"
-        );
+        let expected = set("ssl.key.password", &stars);
+        assert_eq!(parse_command(&masked), Ok(expected), "{line}");
     }
 }
 
 #[test]
-fn only_a_text_with_a_dollar_has_escapes_for_line_breaks() {
-    for (written, value) in [(r#""a\nb""#, "anb"), (r#"$"a\nb""#, "a\nb"), ("$a", "$a")] {
-        let read = parse_command(&format!("set log.dirs {written}"));
-        assert_eq!(read.ok(), Some(set("log.dirs", value)));
+fn only_dollar_strings_support_newline_escapes() {
+    for (literal, value) in [(r#""a\nb""#, "anb"), (r#"$"a\nb""#, "a\nb"), ("$a", "$a")] {
+        let parsed = parse_command(&format!("set log.dirs {literal}"));
+        assert_eq!(parsed.ok(), Some(set("log.dirs", value)));
     }
     assert!(parse_command(r#"set log.dirs $"a\qb""#).is_err());
 }
 
 #[test]
 fn values_of_secret_properties_are_hidden_and_others_are_not() {
-    for (text, shown) in [
+    for (text, expected) in [
         ("set 1 ssl.kay.password x\n", "set 1 ssl.kay.password *\n"),
         (
             "set  ssl.key.password \"ä b\" # c",
@@ -81,7 +73,7 @@ fn values_of_secret_properties_are_hidden_and_others_are_not() {
         ("# We set the password.", "# We set the password."),
         ("run 5s", "run 5s"),
     ] {
-        assert_eq!(without_secrets(text), shown);
-        assert_eq!(shown.len(), text.len());
+        assert_eq!(without_secrets(text), expected);
+        assert_eq!(expected.len(), text.len());
     }
 }

@@ -1,6 +1,4 @@
-//! The requests of an administrator to the leader: `add-voter`, `remove-voter`, `upgrade-feature`,
-//! `downgrade-feature`, `unregister-controller`, `register-brokers`, `describe-quorum`, `describe-features`; and those of
-//! other clients: `delete-topic`, `set-topic-config`, `start-broker`, `stop-broker`, `inject-error` (printed as `meet-bug`).
+//! Parses and prints the commands that send client requests, such as `add-voter`, `upgrade-feature` and `delete-topic`.
 
 use std::fmt;
 
@@ -10,12 +8,14 @@ use winnow::prelude::*;
 
 use super::metadata::{execution, request};
 use crate::action::{Change, ClientAction};
-use crate::grammar::{Input, Parsed, after, after_either, keyword, node_number, release, text};
-use crate::metadata_words::flag;
+use crate::grammar::{
+    Input, ParseResult, after, after_either, keyword, node_number, release, text,
+};
+use crate::metadata_syntax::flag;
 use crate::nodes::node;
 use crate::token::{optional, word_or_quoted};
 
-pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
+pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         after("add-voter", node).map(ClientAction::AddVoter),
         after(
@@ -42,7 +42,7 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
 }
 
 /// Parses the arguments of a feature update. Only a downgrade accepts the `unsafe` flag.
-fn update_feature(direction: Change) -> impl Fn(&mut Input<'_>) -> Parsed<ClientAction> {
+fn update_feature(direction: Change) -> impl Fn(&mut Input<'_>) -> ParseResult<ClientAction> {
     move |input| {
         Ok(ClientAction::UpdateFeature {
             feature: text("a feature").parse_next(input)?,
@@ -57,7 +57,7 @@ fn update_feature(direction: Change) -> impl Fn(&mut Input<'_>) -> Parsed<Client
 }
 
 /// Parses a request of a broker or about topics.
-fn topics_and_brokers(input: &mut Input<'_>) -> Parsed<ClientAction> {
+fn topics_and_brokers(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let topic = || text("a topic");
     alt((
         request,

@@ -1,4 +1,4 @@
-//! The commands that describe the world: `controllers 1 2 3`, `release 4.4.0`, `seed 7`, `without KAFKA-20839`.
+//! Parses and prints the commands that configure the cluster: `controllers 1 2 3`, `release 4.4.0`, `seed 7`, `without KAFKA-20839`.
 
 use std::fmt;
 
@@ -9,9 +9,9 @@ use winnow::prelude::*;
 
 use crate::action::{Declaration, QuorumKind};
 use crate::grammar::{
-    Input, Parsed, after, keyword, node_number, number, one_of, release, text, word_of_kind,
+    Input, ParseResult, after, keyword, node_number, number, one_of, release, text, word_of_kind,
 };
-use crate::metadata_words::word;
+use crate::metadata_syntax::word;
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, moment};
@@ -21,13 +21,13 @@ const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
     ("dynamic", QuorumKind::Dynamic),
 ];
 
-const WIRES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
+const WIRE_MODES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
 
-pub(crate) fn declaration(input: &mut Input<'_>) -> Parsed<Declaration> {
+pub(crate) fn declaration(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((header, cluster, settings)).parse_next(input)
 }
 
-fn header(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn header(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("version", number("the version of the format")).map(Declaration::Version),
         after("title", word("a title in quotes")).map(Declaration::Title),
@@ -36,7 +36,7 @@ fn header(input: &mut Input<'_>) -> Parsed<Declaration> {
     .parse_next(input)
 }
 
-fn cluster(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn cluster(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("seed", number("a whole number")).map(Declaration::Seed),
         after("controllers", node_numbers).map(Declaration::Controllers),
@@ -46,19 +46,17 @@ fn cluster(input: &mut Input<'_>) -> Parsed<Declaration> {
         clock.map(Declaration::Clock),
         after("random", keyword("delays")).map(|_| Declaration::RandomDelays),
         after("small", after("appends", number("a number"))).map(Declaration::SmallAppends),
-        after("wire", one_of("`on` or `off`", &WIRES)).map(Declaration::Wire),
+        after("wire", one_of("`on` or `off`", &WIRE_MODES)).map(Declaration::Wire),
     ))
     .parse_next(input)
 }
 
-fn settings(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn settings(input: &mut Input<'_>) -> ParseResult<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
-        alt((
-            keyword("strict").value(Declaration::Strict),
-            keyword("pedantic").value(Declaration::Pedantic),
-        )),
+        keyword("strict").value(Declaration::Strict),
+        keyword("pedantic").value(Declaration::Pedantic),
         after("release", release).map(Declaration::Release),
         after(
             "set",
@@ -75,16 +73,13 @@ fn settings(input: &mut Input<'_>) -> Parsed<Declaration> {
 
 /// Parses `quorum static` or `quorum dynamic`. The word `quorum` alone is a different command, which prints the
 /// quorum.
-fn quorum(input: &mut Input<'_>) -> Parsed<QuorumKind> {
+fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
     preceded(keyword("quorum"), one_of("a kind of quorum", &QUORUM_KINDS)).parse_next(input)
 }
 
 /// Parses `clock 2026-12-17`. `clock 2 forward 3s` is a different command, which changes a clock.
-fn clock(input: &mut Input<'_>) -> Parsed<i64> {
-    preceded(keyword("clock"), instant).parse_next(input)
-}
-
-fn instant(input: &mut Input<'_>) -> Parsed<i64> {
+fn clock(input: &mut Input<'_>) -> ParseResult<i64> {
+    keyword("clock").parse_next(input)?;
     Ok(word_of_kind(input, moment::FORM, moment::parse)?.value)
 }
 

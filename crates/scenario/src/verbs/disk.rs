@@ -9,19 +9,19 @@ use crate::action::{DiskAction, Format, FormatVoters, Formatted, Keep};
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
 use crate::grammar::{
-    Input, Parsed, after, feature_level, keyword, node_number, number, refuse, release, spanned,
-    text,
+    Input, ParseResult, abort, after, feature_level, keyword, node_number, number, release,
+    spanned, text,
 };
-use crate::metadata_words::word;
+use crate::metadata_syntax::word;
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
 use crate::{Problem, Spanned};
 
-pub(crate) fn disk(input: &mut Input<'_>) -> Parsed<DiskAction> {
+pub(crate) fn disk(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     alt((whole_disks, files)).parse_next(input)
 }
 
-fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
+fn whole_disks(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     alt((
         after("format", format).map(DiskAction::Format),
         after("load", load),
@@ -37,13 +37,13 @@ fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
     .parse_next(input)
 }
 
-fn load(input: &mut Input<'_>) -> Parsed<DiskAction> {
+fn load(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     let (node, path) = (node_number, after("from", text("a path"))).parse_next(input)?;
     let into = opt(after("into", word("a directory"))).parse_next(input)?;
     Ok(DiskAction::Load { node, path, into })
 }
 
-fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
+fn files(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     let position = preceded(keyword("at"), after("byte", number("a byte position")));
     alt((
         after("copy", (file_ref, after("as", text("a name"))))
@@ -51,7 +51,7 @@ fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
         after("put", (text("a name"), after("at", file_ref)))
             .map(|(name, file)| DiskAction::Put { name, file }),
         after("remove", file_ref).map(DiskAction::Remove),
-        after("truncate", (file_ref, after("to", keep)))
+        after("truncate", (file_ref, after("to", truncation_point)))
             .map(|(file, keep)| DiskAction::Truncate { file, keep }),
         after("corrupt", (file_ref, position))
             .map(|(file, byte)| DiskAction::Corrupt { file, byte }),
@@ -59,7 +59,7 @@ fn files(input: &mut Input<'_>) -> Parsed<DiskAction> {
     .parse_next(input)
 }
 
-fn keep(input: &mut Input<'_>) -> Parsed<Keep> {
+fn truncation_point(input: &mut Input<'_>) -> ParseResult<Keep> {
     let batches = (
         number("a number"),
         keyword("batches"),
@@ -86,7 +86,7 @@ enum FormatOption {
     Scram(String),
 }
 
-fn format(input: &mut Input<'_>) -> Parsed<Format> {
+fn format(input: &mut Input<'_>) -> ParseResult<Format> {
     let voters = alt((
         keyword("standalone").value(FormatVoters::Standalone),
         keyword("initial-controllers").value(FormatVoters::InitialControllers),
@@ -119,7 +119,7 @@ fn format(input: &mut Input<'_>) -> Parsed<Format> {
         ..Format::plain([], release, voters)
     };
     for option in options {
-        let (field, what, given) = match option {
+        let (field, option_name, argument) = match option {
             FormatOption::ClusterId(id) => (&mut format.cluster_id, "cluster id", id),
             FormatOption::MetadataVersion(version) => {
                 (&mut format.metadata_version, "metadata.version", version)
@@ -133,9 +133,9 @@ fn format(input: &mut Input<'_>) -> Parsed<Format> {
                 continue;
             }
         };
-        if field.replace(given.value).is_some() {
-            let problem = Problem::new(given.span, format!("the {what} is given twice"));
-            return refuse(input, problem.suggesting("keep one of them"));
+        if field.replace(argument.value).is_some() {
+            let problem = Problem::new(argument.span, format!("the {option_name} is given twice"));
+            return abort(input, problem.suggesting("keep one of them"));
         }
     }
     Ok(format)

@@ -1,4 +1,4 @@
-//! The commands that check something: `expect CONDITION`, `never CONDITION`, `expect violation ID`, `audit`.
+//! Parses and prints assertions: `expect CONDITION`, `never CONDITION`, `expect violation ID`, `audit`.
 
 use std::fmt;
 
@@ -6,24 +6,25 @@ use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
 use crate::condition_syntax::condition;
-use crate::grammar::{Input, Parsed, after, keyword, text};
+use crate::grammar::{Input, ParseResult, after, keyword, text};
 use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
 /// A command that can make the scenario fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Assertion"]
 pub enum Judging {
     /// `expect CONDITION [else ID]`: the condition must hold now.
     Expect(Condition, Else),
     /// `never CONDITION`: the condition must not hold at any moment from here to the end.
     Never(Condition),
-    /// `expect violation ID`: this invariant, or an invariant that this bug violates, must be violated by the end.
+    /// `expect violation ID`: the run must violate invariant `ID`, or, for a bug id, an invariant that detects the bug.
     Violation(Spanned<String>),
     /// `audit`: all metadata and all snapshots must equal the reference model now.
     Audit,
 }
 
-pub(crate) fn judging(input: &mut Input<'_>) -> Parsed<Judging> {
+pub(crate) fn assertion(input: &mut Input<'_>) -> ParseResult<Judging> {
     let violation = after("violation", text("an invariant, or a KAFKA id"));
     alt((
         after(
@@ -54,9 +55,10 @@ impl fmt::Display for Judging {
 }
 
 /// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
+#[deprecated = "RENAME ElseInvariant"]
 pub type Else = Option<Spanned<String>>;
 
-pub(super) fn else_clause(input: &mut Input<'_>) -> Parsed<Else> {
+pub(super) fn else_clause(input: &mut Input<'_>) -> ParseResult<Else> {
     opt(after("else", text("an invariant"))).parse_next(input)
 }
 

@@ -7,11 +7,12 @@ use winnow::prelude::*;
 
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
-use crate::grammar::{Input, Parsed, after, keyword, number};
+use crate::grammar::{Input, ParseResult, after, keyword, number};
 use crate::nodes::{node, nodes};
 
-/// A command that prints.
+/// A command that prints cluster state without changing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Inspection"]
 pub enum Looking {
     /// `files NODES`: the files in the metadata log directory, with their content.
     Files(Nodes),
@@ -33,7 +34,7 @@ pub enum Looking {
     Versions(Nodes),
 }
 
-pub(crate) fn looking(input: &mut Input<'_>) -> Parsed<Looking> {
+pub(crate) fn inspection(input: &mut Input<'_>) -> ParseResult<Looking> {
     alt((
         after("files", nodes).map(Looking::Files),
         after("log", (nodes, opt(after("from", number("an offset")))))

@@ -8,10 +8,10 @@ use winnow::prelude::*;
 
 use crate::action::{ClockChange, MachineAction};
 use crate::duration;
-use crate::grammar::{Input, Parsed, after, keyword, time};
+use crate::grammar::{Input, ParseResult, after, keyword, time};
 use crate::nodes::nodes;
 
-pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {
+pub(crate) fn machine(input: &mut Input<'_>) -> ParseResult<MachineAction> {
     alt((
         after("clock", (nodes, clock_change))
             .map(|(nodes, change)| MachineAction::Clock(nodes, change)),
@@ -20,7 +20,7 @@ pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {
     .parse_next(input)
 }
 
-fn clock_change(input: &mut Input<'_>) -> Parsed<ClockChange> {
+fn clock_change(input: &mut Input<'_>) -> ParseResult<ClockChange> {
     alt((
         after("forward", time).map(ClockChange::Forward),
         after("back", time).map(ClockChange::Back),
@@ -31,7 +31,7 @@ fn clock_change(input: &mut Input<'_>) -> Parsed<ClockChange> {
     .parse_next(input)
 }
 
-fn disk_state(input: &mut Input<'_>) -> Parsed<DiskState> {
+fn disk_state(input: &mut Input<'_>) -> ParseResult<DiskState> {
     alt((
         keyword("full").value(DiskState::Full),
         keyword("read-only").value(DiskState::ReadOnly),

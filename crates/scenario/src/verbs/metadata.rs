@@ -10,9 +10,9 @@ use winnow::prelude::*;
 
 use crate::action::{ClientAction, Incarnation, MetadataRequest, WrongEpoch};
 use crate::grammar::{
-    Input, Parsed, after, keyword, number, one_of, ordinal, refuse, spanned, text, word_of_kind,
+    Input, ParseResult, abort, after, keyword, number, one_of, ordinal, spanned, text, word_of_kind,
 };
-use crate::metadata_words::{
+use crate::metadata_syntax::{
     ANY, PATTERNS, acl, broker, config_resource, flag, mechanism, operation, partition, permission,
     resource_type, word,
 };
@@ -29,7 +29,7 @@ pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
 const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
 const MAX_DIRECTORIES: u32 = 1000;
 
-pub(super) fn request(input: &mut Input<'_>) -> Parsed<ClientAction> {
+pub(super) fn request(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     alt((
         after("create-topic", new_topic),
         after("broker-heartbeat", heartbeat),
@@ -38,20 +38,20 @@ pub(super) fn request(input: &mut Input<'_>) -> Parsed<ClientAction> {
     .parse_next(input)
 }
 
-pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
+pub(super) fn execution(input: &mut Input<'_>) -> ParseResult<Execution> {
     let dry_run = opt(keyword("dry-run")).parse_next(input)?;
     Ok(dry_run.map_or(Execution::Apply, |_| Execution::ValidateOnly))
 }
 
-fn brokers(input: &mut Input<'_>) -> Parsed<Vec<NodeId>> {
+fn brokers(input: &mut Input<'_>) -> ParseResult<Vec<NodeId>> {
     repeat(1.., broker).parse_next(input)
 }
 
-fn assignments(input: &mut Input<'_>) -> Parsed<Vec<Vec<NodeId>>> {
+fn assignments(input: &mut Input<'_>) -> ParseResult<Vec<Vec<NodeId>>> {
     repeat(0.., after("on", brokers)).parse_next(input)
 }
 
-fn new_topic(input: &mut Input<'_>) -> Parsed<ClientAction> {
+fn new_topic(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let name: Spanned<String> = text("a topic").parse_next(input)?;
     let partitions =
         opt(after("partitions", number("a number of partitions"))).parse_next(input)?;
@@ -82,12 +82,12 @@ fn new_topic(input: &mut Input<'_>) -> Parsed<ClientAction> {
     }))
 }
 
-fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
+fn heartbeat(input: &mut Input<'_>) -> ParseResult<ClientAction> {
     let (broker, fence, shutdown) = (broker, flag("fence"), flag("shutdown")).parse_next(input)?;
     let (is_behind, is_stale) = (flag("behind"), flag("stale")).parse_next(input)?;
     let offline = opt(after("offline", ordinal)).parse_next(input)?;
     let cordoned = opt(after("cordon", repeat(0.., ordinal))).parse_next(input)?;
-    let wish = match (fence, shutdown) {
+    let state = match (fence, shutdown) {
         (true, true) => RequestedBrokerState::FenceAndShutDown,
         (true, false) => RequestedBrokerState::Fence,
         (false, true) => RequestedBrokerState::ShutDown,
@@ -98,7 +98,7 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
     };
     Ok(ClientAction::Metadata(MetadataRequest::Heartbeat {
         broker,
-        wish,
+        wish: state,
         is_behind,
         is_stale,
         offline,
@@ -106,7 +106,7 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
     }))
 }
 
-fn topic_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn topic_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let factor = opt(keyword("same-factor"))
         .map(|same| same.map_or(FactorChange::Allowed, |_| FactorChange::Refused));
     let target = alt((
@@ -136,7 +136,7 @@ fn topic_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     .parse_next(input)
 }
 
-fn create_partitions(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn create_partitions(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     Ok(MetadataRequest::CreatePartitions {
         topic: word("a topic").parse_next(input)?,
         count: number("a number of partitions").parse_next(input)?,
@@ -145,7 +145,7 @@ fn create_partitions(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     })
 }
 
-fn alter_config(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn alter_config(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     Ok(MetadataRequest::AlterConfig {
         resource: config_resource(input)?,
         changes: repeat(1.., config_change).parse_next(input)?,
@@ -153,7 +153,7 @@ fn alter_config(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     })
 }
 
-fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
+fn config_change(input: &mut Input<'_>) -> ParseResult<ConfigChange> {
     let change = |name, operation| {
         after(name, (word("a key"), word("a value")))
             .map(move |(key, value)| ConfigChange::new(key, operation, Some(value)))
@@ -168,7 +168,7 @@ fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
     .parse_next(input)
 }
 
-fn acl_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn acl_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let filter = (
         opt(permission),
         opt(after("principal", word("a principal"))),
@@ -194,7 +194,7 @@ fn acl_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     .parse_next(input)
 }
 
-fn user_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn user_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let value = |input: &mut Input<'_>| {
         let value = word_of_kind(input, "a number", |word| {
             word.parse().ok().filter(|value: &f64| value.is_finite())
@@ -232,7 +232,7 @@ fn user_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     .parse_next(input)
 }
 
-fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
+fn entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
     let component = |kind: &'static str, default| {
         alt((
             after(kind, word("a name")).map(Some),
@@ -251,26 +251,26 @@ fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
         let (kind, name) = value;
         if entity.insert(kind.to_owned(), name).is_some() {
             let problem = Problem::new(span, format!("the quota is for a second `{kind}`"));
-            return refuse(input, problem.suggesting("write one command for each"));
+            return abort(input, problem.suggesting("write one command for each"));
         }
     }
     Ok(entity)
 }
 
-fn directories(input: &mut Input<'_>) -> Parsed<u32> {
+fn directories(input: &mut Input<'_>) -> ParseResult<u32> {
     let Spanned { value, span } =
         spanned(number("a number of log directories")).parse_next(input)?;
     if value <= MAX_DIRECTORIES {
         return Ok(value);
     }
     let problem = Problem::new(span, format!("`{value}` is too large"));
-    refuse(
+    abort(
         input,
         problem.suggesting(format!("the largest number here is {MAX_DIRECTORIES}")),
     )
 }
 
-fn alter_partition(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn alter_partition(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let (topic, partition) = partition(input)?;
     let wrong_epoch = one_of("an epoch such as old-leader-epoch", WRONG_EPOCHS);
     Ok(MetadataRequest::AlterPartition {
@@ -283,7 +283,7 @@ fn alter_partition(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     })
 }
 
-fn assign_directory(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn assign_directory(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let (topic, partition) = partition(input)?;
     Ok(MetadataRequest::AssignDirectory {
         topic,
@@ -293,7 +293,7 @@ fn assign_directory(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     })
 }
 
-fn broker_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn broker_request(input: &mut Input<'_>) -> ParseResult<MetadataRequest> {
     let incarnation = opt(alt((
         keyword("clean").value(Incarnation::AfterShutdown),
         keyword("amend").value(Incarnation::Same),

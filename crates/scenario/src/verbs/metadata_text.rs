@@ -11,14 +11,14 @@ use records::NodeId;
 use super::metadata::WRONG_EPOCHS;
 use crate::action::{Incarnation, MetadataRequest};
 use crate::condition::Entity;
-use crate::metadata_words::{
+use crate::metadata_syntax::{
     ANY, LITERAL, MECHANISMS, OPERATIONS, PATTERNS, PERMISSIONS, RESOURCES,
 };
 use crate::token::word_or_quoted;
 
-/// The words of a command.
+/// Collects the tokens of a printed command.
 #[derive(Default)]
-struct Line(Vec<String>);
+struct LineBuilder(Vec<String>);
 
 fn name_of<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str {
     list.iter()
@@ -26,7 +26,7 @@ fn name_of<T: PartialEq>(list: &[(&'static str, T)], value: &T) -> &'static str 
         .map_or("unknown", |(name, _)| name)
 }
 
-impl Line {
+impl LineBuilder {
     fn word(&mut self, word: impl Display) -> &mut Self {
         self.0.push(format!("{word}"));
         self
@@ -47,11 +47,12 @@ impl Line {
     }
 
     fn list(&mut self, name: &str, items: &[impl Display]) -> &mut Self {
-        items.iter().fold(self.word(name), Line::word)
+        items.iter().fold(self.word(name), LineBuilder::word)
     }
 
-    fn assignments(&mut self, all: &[Vec<NodeId>]) -> &mut Self {
-        all.iter()
+    fn assignments(&mut self, assignments: &[Vec<NodeId>]) -> &mut Self {
+        assignments
+            .iter()
             .fold(self, |line, replicas| line.list("on", replicas))
     }
 
@@ -135,12 +136,10 @@ impl Line {
                     .option("partitions", *partitions);
                 self.option("replication-factor", *replication_factor)
                     .assignments(assignments);
-                configs
-                    .iter()
-                    .fold(self, |line, (key, value)| {
-                        line.word("config").text(key).text(value)
-                    })
-                    .execution(*execution)
+                for (key, value) in configs {
+                    self.word("config").text(key).text(value);
+                }
+                self.execution(*execution)
             }
             MetadataRequest::CreatePartitions {
                 topic,
@@ -238,7 +237,7 @@ impl Line {
             }
             MetadataRequest::Heartbeat {
                 broker,
-                wish,
+                wish: state,
                 is_behind,
                 is_stale,
                 offline,
@@ -247,8 +246,8 @@ impl Line {
                 use RequestedBrokerState::{Fence, FenceAndShutDown, ShutDown};
                 self.word("broker-heartbeat")
                     .word(broker)
-                    .flag("fence", matches!(wish, Fence | FenceAndShutDown))
-                    .flag("shutdown", matches!(wish, ShutDown | FenceAndShutDown))
+                    .flag("fence", matches!(state, Fence | FenceAndShutDown))
+                    .flag("shutdown", matches!(state, ShutDown | FenceAndShutDown))
                     .flag("behind", *is_behind)
                     .flag("stale", *is_stale)
                     .option("offline", *offline);
@@ -270,10 +269,8 @@ impl Line {
                     .list("isr", isr);
                 self.flag("recovering", *is_recovering)
                     .option("from", *sender);
-                self.option(
-                    "with",
-                    wrong_epoch.map(|epoch| name_of(WRONG_EPOCHS, &epoch)),
-                )
+                let epoch = wrong_epoch.map(|epoch| name_of(WRONG_EPOCHS, &epoch));
+                self.option("with", epoch)
             }
             MetadataRequest::AssignDirectory {
                 topic,
@@ -297,13 +294,13 @@ impl Line {
 
 impl Display for MetadataRequest {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&Line::default().request(self).0.join(" "))
+        f.write_str(&LineBuilder::default().request(self).0.join(" "))
     }
 }
 
 impl Display for Entity {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut line = Line::default();
+        let mut line = LineBuilder::default();
         match self {
             Entity::Topic { name, partitions } => line
                 .word("topic")
@@ -343,7 +340,7 @@ impl Display for Entity {
             } => mechanism
                 .iter()
                 .map(|code| name_of(MECHANISMS, code))
-                .fold(line.word("scram-user").text(name), Line::word)
+                .fold(line.word("scram-user").text(name), LineBuilder::word)
                 .option("iterations", *iterations),
         };
         f.write_str(&line.0.join(" "))

@@ -1,7 +1,7 @@
-//! The commands. Each group has its own file with its types, its parser and its text form.
+//! Parsers and printers for scenario commands, with one module per group of commands.
 //!
 //! Reading order: [`declaration`], [`disk`], [`process`], [`time`], [`network`], [`machine`],
-//! [`client`], `metadata` with `metadata_text`, [`looking`], [`judging`].
+//! [`client`], `metadata` with `metadata_text`, [`looking`] (inspection commands), [`judging`] (assertions).
 
 pub mod client;
 pub mod declaration;

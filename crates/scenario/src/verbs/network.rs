@@ -1,5 +1,5 @@
-//! The commands for the network: `cut`, `isolate`, `split`, `heal`, `delay`, `limit`, `drop`, `strand`,
-//! `resolve`.
+//! Parses and prints network faults. `strand` breaks the connection of a message, but still delivers a request late. `mend` is an
+//! alias of `repair`.
 
 use std::fmt;
 
@@ -9,11 +9,11 @@ use winnow::prelude::*;
 use crate::action::{LinkEnds, MessageFate, MessageKind, NetworkAction, Which};
 use crate::duration;
 use crate::grammar::{
-    Input, Parsed, after, after_either, bar, keyword, number, one_of, ordinal, time,
+    Input, ParseResult, after, after_either, bar, keyword, number, one_of, ordinal, time,
 };
 use crate::nodes::{node, nodes};
 
-/// The words for kinds of messages.
+/// The keyword of each message type.
 pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
     ("vote-request", MessageKind::VoteRequest),
     ("vote-response", MessageKind::VoteResponse),
@@ -72,17 +72,17 @@ pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
     ("any", MessageKind::Any),
 ];
 
-pub(crate) fn network(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+pub(crate) fn network(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     alt((links, messages)).parse_next(input)
 }
 
-fn links(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn links(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     alt((
         after("cut", cut),
         after("break", (node, node)).map(|(a, b)| NetworkAction::Break(a, b)),
         after("isolate", nodes).map(NetworkAction::Isolate),
         after_either(["split", "partition"], separated(2.., nodes, bar)).map(NetworkAction::Split),
-        after_either(["repair", "mend"], mend),
+        after_either(["repair", "mend"], repair),
         keyword("heal").value(NetworkAction::Heal),
         after("limit", (link, after("to", bytes_per_second)))
             .map(|(link, bytes)| NetworkAction::Limit(link, bytes)),
@@ -91,16 +91,16 @@ fn links(input: &mut Input<'_>) -> Parsed<NetworkAction> {
     .parse_next(input)
 }
 
-fn messages(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn messages(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     alt((
-        after("delay", alt((delay_of_link, message_rule(delayed)))),
+        after("delay", alt((link_delay, message_rule(delay_argument)))),
         after("drop", message_rule(|_| Ok(MessageFate::Dropped))),
-        after("strand", message_rule(stranded)),
+        after("strand", message_rule(strand_argument)),
     ))
     .parse_next(input)
 }
 
-fn cut(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn cut(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     (node, opt(keyword("to")), node)
         .map(|(from, one_way, to)| match one_way {
             Some(_) => NetworkAction::CutOneWay(LinkEnds { from, to }),
@@ -109,7 +109,7 @@ fn cut(input: &mut Input<'_>) -> Parsed<NetworkAction> {
         .parse_next(input)
 }
 
-fn mend(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn repair(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     (node, opt(keyword("to")), node)
         .map(|(from, one_way, to)| match one_way {
             Some(_) => NetworkAction::MendOneWay(LinkEnds { from, to }),
@@ -118,37 +118,37 @@ fn mend(input: &mut Input<'_>) -> Parsed<NetworkAction> {
         .parse_next(input)
 }
 
-fn link(input: &mut Input<'_>) -> Parsed<LinkEnds> {
+fn link(input: &mut Input<'_>) -> ParseResult<LinkEnds> {
     (node, after("to", node))
         .map(|(from, to)| LinkEnds { from, to })
         .parse_next(input)
 }
 
-fn delay_of_link(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn link_delay(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     (link, after("by", time))
-        .map(|(link, by)| NetworkAction::Delay(link, by))
+        .map(|(link, delay)| NetworkAction::Delay(link, delay))
         .parse_next(input)
 }
 
-fn bytes_per_second(input: &mut Input<'_>) -> Parsed<u64> {
+fn bytes_per_second(input: &mut Input<'_>) -> ParseResult<u64> {
     let unit = (keyword("bytes"), keyword("per"), keyword("second"));
     terminated(number("a number"), unit).parse_next(input)
 }
 
-fn delayed(input: &mut Input<'_>) -> Parsed<MessageFate> {
-    let by = after("by", time);
-    by.map(MessageFate::Delayed).parse_next(input)
+fn delay_argument(input: &mut Input<'_>) -> ParseResult<MessageFate> {
+    let delay = after("by", time);
+    delay.map(MessageFate::Delayed).parse_next(input)
 }
 
-fn stranded(input: &mut Input<'_>) -> Parsed<MessageFate> {
-    let by = after("for", time);
-    by.map(MessageFate::Stranded).parse_next(input)
+fn strand_argument(input: &mut Input<'_>) -> ParseResult<MessageFate> {
+    let delay = after("for", time);
+    delay.map(MessageFate::Stranded).parse_next(input)
 }
 
-/// The messages of `delay`, `drop` and `strand`, and what happens to them.
+/// Parses the arguments of `delay`, `drop` or `strand`. `fate` parses the effect on the matching messages.
 fn message_rule<'i>(
-    mut fate: impl FnMut(&mut Input<'i>) -> Parsed<MessageFate>,
-) -> impl FnMut(&mut Input<'i>) -> Parsed<NetworkAction> {
+    mut fate: impl FnMut(&mut Input<'i>) -> ParseResult<MessageFate>,
+) -> impl FnMut(&mut Input<'i>) -> ParseResult<NetworkAction> {
     move |input| {
         Ok(NetworkAction::Single {
             kind: one_of("a kind of message", &MESSAGE_KINDS).parse_next(input)?,
@@ -159,7 +159,7 @@ fn message_rule<'i>(
     }
 }
 
-fn resolve(input: &mut Input<'_>) -> Parsed<NetworkAction> {
+fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
     let target = alt((keyword("nothing").value(None), node.map(Some)));
     (node, after("to", target), opt(after("on", nodes)))
         .map(|(name, to, on)| NetworkAction::Resolve { name, to, on })
@@ -167,7 +167,7 @@ fn resolve(input: &mut Input<'_>) -> Parsed<NetworkAction> {
 }
 
 /// Parses `next N [after K]` or `number K`. Without either, the rule applies to all messages.
-fn message_range(input: &mut Input<'_>) -> Parsed<Which> {
+fn message_range(input: &mut Input<'_>) -> ParseResult<Which> {
     let skipped = opt(after("after", number("a number"))).map(Option::unwrap_or_default);
     let next = after("next", (number("a number"), skipped));
     let single = after("number", ordinal).map(|number| (1, number - 1));
@@ -205,7 +205,9 @@ impl fmt::Display for NetworkAction {
             NetworkAction::Mend(a, b) => write!(f, "mend {a} {b}"),
             NetworkAction::MendOneWay(link) => write!(f, "mend {link}"),
             NetworkAction::Heal => f.write_str("heal"),
-            NetworkAction::Delay(link, by) => write!(f, "delay {link} by {}", duration::print(*by)),
+            NetworkAction::Delay(link, delay) => {
+                write!(f, "delay {link} by {}", duration::print(*delay))
+            }
             NetworkAction::Resolve { name, to, on } => {
                 write!(f, "resolve {name} to ")?;
                 match to {
@@ -223,17 +225,17 @@ impl fmt::Display for NetworkAction {
                 link,
                 which,
             } => {
-                let (verb, by) = match fate {
+                let (verb, delay) = match fate {
                     MessageFate::Dropped => ("drop", None),
-                    MessageFate::Delayed(by) => ("delay", Some(("by", by))),
-                    MessageFate::Stranded(by) => ("strand", Some(("for", by))),
+                    MessageFate::Delayed(delay) => ("delay", Some(("by", delay))),
+                    MessageFate::Stranded(delay) => ("strand", Some(("for", delay))),
                 };
                 write!(f, "{verb} {}", kind.name())?;
                 if let Some(link) = link {
                     write!(f, " {link}")?;
                 }
-                if let Some((word, by)) = by {
-                    write!(f, " {word} {}", duration::print(*by))?;
+                if let Some((word, delay)) = delay {
+                    write!(f, " {word} {}", duration::print(*delay))?;
                 }
                 which.fmt(f)
             }

@@ -10,7 +10,7 @@ use winnow::prelude::*;
 use crate::action::{DiskPoint, PowerLoss, ProcessAction};
 use crate::duration;
 use crate::grammar::{
-    Input, Parsed, after, after_either, number, one_of, ordinal, release, text, time,
+    Input, ParseResult, after, after_either, number, one_of, ordinal, release, text, time,
 };
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
@@ -30,11 +30,11 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
     ("set-read-only", Operation::SetReadOnly),
 ];
 
-pub(crate) fn process(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+pub(crate) fn process(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((lifecycle, faults)).parse_next(input)
 }
 
-fn lifecycle(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+fn lifecycle(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((
         after("start", (nodes, on_release))
             .map(|(nodes, release)| ProcessAction::Start(nodes, release)),
@@ -53,7 +53,7 @@ fn lifecycle(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     .parse_next(input)
 }
 
-fn faults(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+fn faults(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     alt((
         after("fail", (nodes, after("at", disk_point)))
             .map(|(nodes, point)| ProcessAction::FailAt(nodes, point)),
@@ -67,18 +67,18 @@ fn faults(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     .parse_next(input)
 }
 
-pub(super) fn on_release(input: &mut Input<'_>) -> Parsed<Option<Release>> {
+pub(super) fn on_release(input: &mut Input<'_>) -> ParseResult<Option<Release>> {
     opt(after("on", release)).parse_next(input)
 }
 
-fn power_loss(input: &mut Input<'_>) -> Parsed<PowerLoss> {
+fn power_loss(input: &mut Input<'_>) -> ParseResult<PowerLoss> {
     let torn = opt(after("torn", number("a whole number")));
     (opt(after("at", disk_point)), torn)
         .map(|(at, torn)| PowerLoss { at, torn })
         .parse_next(input)
 }
 
-fn flip(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+fn flip(input: &mut Input<'_>) -> ParseResult<ProcessAction> {
     let bit = opt(after("bit", number("a number")));
     (nodes, after("at", disk_point), bit)
         .map(|(nodes, at, bit)| ProcessAction::Flip {
@@ -89,7 +89,7 @@ fn flip(input: &mut Input<'_>) -> Parsed<ProcessAction> {
         .parse_next(input)
 }
 
-fn disk_point(input: &mut Input<'_>) -> Parsed<DiskPoint> {
+fn disk_point(input: &mut Input<'_>) -> ParseResult<DiskPoint> {
     let on_file = (
         one_of("a disk operation", &OPERATIONS),
         opt(ordinal),

@@ -11,13 +11,13 @@ use crate::{Action, Condition, Spanned};
 /// One command of the language.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Describes the world.
+    /// Configures the simulated cluster.
     Declaration(Declaration),
-    /// Changes the world at one moment.
+    /// Changes the cluster instantaneously.
     Action(Action),
-    /// Takes time, or waits for a moment.
+    /// Advances simulated time, or schedules another command.
     Timing(Timing),
-    /// Prints state.
+    /// An inspection command, which prints cluster state.
     Looking(Looking),
     /// An assertion.
     Judging(Judging),
@@ -44,8 +44,7 @@ pub enum Timing {
     Restart(Nodes, Option<Release>),
     /// `upgrade NODES to RELEASE`: a clean stop, and a start on another release.
     Upgrade(Nodes, Release),
-    /// `write PATH [uncommitted]`: writes the batches from this path one after the other. The caller's loader
-    /// provides them.
+    /// `write PATH [uncommitted]`: appends the record batches from `PATH` to the log, one at a time.
     Write {
         path: Spanned<String>,
         /// The state for which the command waits after each batch.
@@ -53,7 +52,7 @@ pub enum Timing {
     },
     /// `roll [NODES] [to RELEASE]`: restarts one node after the other, and waits until each has caught up.
     Roll(Nodes, Option<Release>),
-    /// `roll [NODES] [to RELEASE] until CONDITION`: after each node, it waits for the condition instead of the ISRs.
+    /// `roll [NODES] [to RELEASE] until CONDITION`: a rolling restart that waits for the condition after each node.
     RollUntil(Nodes, Option<Release>, Condition),
     /// `mark-leader`: records the leader and the epoch that `leader-unchanged` compares with.
     MarkLeader,
@@ -85,21 +84,21 @@ pub struct Statement {
     pub command: Spanned<Command>,
     /// The text after `#` on the same line.
     pub comment: Option<String>,
-    /// The lines that begin with `|`, without this character. The span is their position, or the position where they
-    /// would be.
+    /// The expected output lines, without their `|` prefix. If there are none, the span is the insertion point.
     pub expected: Spanned<Vec<String>>,
     /// The `try` or `refused` prefix. Its span ends where the command begins.
     pub demand: Spanned<Demand>,
 }
 
-/// What a statement demands of its command.
+/// The expected outcome of a statement's command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[deprecated = "RENAME ExpectedOutcome"]
 pub enum Demand {
-    /// It must have its effect.
+    /// The command must take effect.
     #[default]
     Effect,
-    /// `try COMMAND`: it may be refused, or have no effect.
+    /// `try COMMAND`: the command may be rejected or have no effect.
     Any,
     /// `refused COMMAND`: the format, start or request must be refused.
     Refusal,

@@ -14,7 +14,7 @@ use super::process::on_release;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
 use crate::grammar::{
-    Input, Parsed, after, after_either, keyword, nested, number, refuse, release, text, time,
+    Input, ParseResult, abort, after, after_either, keyword, nested, number, release, text, time,
 };
 use crate::nodes::nodes;
 use crate::token::{optional, word_or_quoted};
@@ -22,11 +22,11 @@ use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
 use crate::{Problem, duration};
 
-/// Parses a command of this group; `command` parses the one inside it. A `repeat` is returned without its body, which is on the following lines.
+/// Parses a timing command, using `command` for a nested command. The caller parses the body of a `repeat`.
 pub(crate) fn timing(
     input: &mut Input<'_>,
-    command: fn(&mut Input<'_>) -> Parsed<Command>,
-) -> Parsed<Timing> {
+    command: fn(&mut Input<'_>) -> ParseResult<Command>,
+) -> ParseResult<Timing> {
     alt((
         after("run", run),
         after("at", (time, nested(command)))
@@ -55,7 +55,7 @@ pub(crate) fn timing(
     .parse_next(input)
 }
 
-fn run(input: &mut Input<'_>) -> Parsed<Timing> {
+fn run(input: &mut Input<'_>) -> ParseResult<Timing> {
     alt((
         (after("until", condition), within, else_clause)
             .map(|(condition, within, invariant)| Timing::RunUntil(condition, within, invariant)),
@@ -66,20 +66,20 @@ fn run(input: &mut Input<'_>) -> Parsed<Timing> {
     .parse_next(input)
 }
 
-fn within(input: &mut Input<'_>) -> Parsed<Time> {
+fn within(input: &mut Input<'_>) -> ParseResult<Time> {
     let end = input
         .previous_tokens()
         .next()
         .map_or(0, |last| last.span.end);
     if input.is_empty() {
         let problem = Problem::new(end..end, "`run until` needs a time limit");
-        return refuse(input, problem.suggesting("add one, such as `within 10s`"));
+        return abort(input, problem.suggesting("add one, such as `within 10s`"));
     }
     after("within", time).parse_next(input)
 }
 
-fn roll(input: &mut Input<'_>) -> Parsed<Timing> {
-    let chosen = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
+fn roll(input: &mut Input<'_>) -> ParseResult<Timing> {
+    let targets = opt(nodes).parse_next(input)?.unwrap_or_else(Nodes::all);
     let has_condition = opt(peek(keyword("until"))).parse_next(input)?.is_some();
     let to = if input.is_empty() || has_condition {
         None
@@ -87,13 +87,13 @@ fn roll(input: &mut Input<'_>) -> Parsed<Timing> {
         Some(alt((after_either(["to", "on"], release), release)).parse_next(input)?)
     };
     Ok(match opt(after("until", condition)).parse_next(input)? {
-        Some(until) => Timing::RollUntil(chosen, to, until),
-        None => Timing::Roll(chosen, to),
+        Some(until) => Timing::RollUntil(targets, to, until),
+        None => Timing::Roll(targets, to),
     })
 }
 
 /// Parses the `end` of a `repeat`.
-pub(crate) fn end(input: &mut Input<'_>) -> Parsed<()> {
+pub(crate) fn end(input: &mut Input<'_>) -> ParseResult<()> {
     keyword("end").void().parse_next(input)
 }
 

@@ -9,16 +9,16 @@ const MAX_CHANGES: usize = 16;
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     recent: VecDeque<Change>,
-    /// The list is complete for the operations after this many.
-    from: u64,
+    /// The operation count after which every change is in `recent`.
+    complete_after: u64,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     pub(super) path: Arc<str>,
     /// The disk's operation count after the last change to this path.
-    last: u64,
-    /// Like `last`, but ignoring appends and syncs.
+    last_operation: u64,
+    /// Like `last_operation`, but ignoring appends and syncs.
     pub(super) last_non_append: u64,
 }
 
@@ -28,17 +28,20 @@ impl Changes {
         let newest = self.recent.back();
         if newest.is_none_or(|change| !Arc::ptr_eq(&change.path, path)) {
             if self.recent.len() == MAX_CHANGES {
-                let evicted = self.recent.pop_front().map_or(0, |oldest| oldest.last);
-                self.from = self.from.max(evicted);
+                let evicted = self
+                    .recent
+                    .pop_front()
+                    .map_or(0, |oldest| oldest.last_operation);
+                self.complete_after = self.complete_after.max(evicted);
             }
             self.recent.push_back(Change {
                 path: path.clone(),
-                last: 0,
+                last_operation: 0,
                 last_non_append: 0,
             });
         }
         if let Some(change) = self.recent.back_mut() {
-            change.last = operations;
+            change.last_operation = operations;
             if !is_append {
                 change.last_non_append = operations;
             }
@@ -47,16 +50,16 @@ impl Changes {
 
     /// Records an untracked change, which makes the list incomplete up to this operation.
     pub(super) fn invalidate(&mut self, operations: u64) {
-        self.from = operations + 1;
+        self.complete_after = operations + 1;
     }
 
-    /// `None` if the list is not complete.
+    /// The changes after the given operation count, newest first; `None` if some were evicted or not tracked.
     pub(super) fn since(&self, operations: u64) -> Option<impl Iterator<Item = &Change>> {
-        (self.from <= operations).then(|| {
+        (self.complete_after <= operations).then(|| {
             self.recent
                 .iter()
                 .rev()
-                .take_while(move |change| change.last > operations)
+                .take_while(move |change| change.last_operation > operations)
         })
     }
 }

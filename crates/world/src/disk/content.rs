@@ -10,7 +10,7 @@ pub(super) struct FileContent {
 }
 
 impl FileContent {
-    pub(super) fn of(bytes: Bytes) -> Self {
+    pub(super) fn new(bytes: Bytes) -> Self {
         let mut content = FileContent::default();
         content.append(bytes);
         content
@@ -27,7 +27,7 @@ impl FileContent {
         }
     }
 
-    /// Appends bytes. If they continue a slice of a shared file, as fetched bytes do, this slice grows.
+    /// Appends bytes. If they directly follow the last extent in one of the `shared` buffers, that extent grows instead.
     pub(super) fn append_shared(&mut self, bytes: &Bytes, shared: &SharedFiles) {
         if let Some(last) = self.extents.last_mut()
             && let Some((2, joined)) = shared.join([&*last, bytes])
@@ -51,34 +51,34 @@ impl FileContent {
         }
     }
 
-    /// All bytes: the slices of shared files at the start, and then the rest. The rest is joined, so that the next reader can share it.
+    /// Returns all extents. Leading slices of `shared` buffers are kept; the rest are merged, so later reads need no copy.
     pub(super) fn read_extents(&mut self, shared: &SharedFiles) -> &[Bytes] {
-        let kept = self
+        let shared_count = self
             .extents
             .iter()
             .take_while(|extent| shared.find(extent).is_some())
             .count();
-        if self.extents.len() > kept + 1 {
-            let rest = self.extents.split_off(kept);
-            self.extents.push(joined(&rest));
+        if self.extents.len() > shared_count + 1 {
+            let rest = self.extents.split_off(shared_count);
+            self.extents.push(concat(&rest));
         }
         &self.extents
     }
 
-    /// The content in one piece. This copies a shared file to which something was appended.
+    /// Returns the content as one buffer, which requires a copy if several extents remain.
     pub(super) fn read(&mut self, shared: &SharedFiles) -> Bytes {
-        joined(self.read_extents(shared))
+        concat(self.read_extents(shared))
     }
 
-    /// Up to `length` bytes from position `at`. Bytes are copied only if the range covers several byte strings.
-    pub(super) fn read_at(&self, at: u64, length: u64) -> Bytes {
-        joined(&self.extents_at(at, length))
+    /// Up to `length` bytes from position `position`. Bytes are copied only if the range covers several byte strings.
+    pub(super) fn read_at(&self, position: u64, length: u64) -> Bytes {
+        concat(&self.extents_at(position, length))
     }
 
-    /// Up to `length` bytes from position `at`, without a copy.
-    pub(super) fn extents_at(&self, at: u64, length: u64) -> Vec<Bytes> {
-        let end = at.saturating_add(length).min(self.size);
-        let mut from = at.min(end);
+    /// Up to `length` bytes from position `position`, without a copy.
+    pub(super) fn extents_at(&self, position: u64, length: u64) -> Vec<Bytes> {
+        let end = position.saturating_add(length).min(self.size);
+        let mut from = position.min(end);
         let mut parts = Vec::new();
         let mut base = self.size;
         let mut first = self.extents.len();
@@ -99,24 +99,24 @@ impl FileContent {
         parts
     }
 
-    /// Whether the content begins with `prefix`. Bytes that both have at the same place in memory are not compared.
+    /// Whether the content begins with `prefix`. Bytes that both have at the same address are not compared.
     pub(super) fn starts_with(&self, prefix: &FileContent) -> bool {
-        let mut at = 0;
-        for (own, other) in self.extents.iter().zip(&prefix.extents) {
-            if own.as_ptr() != other.as_ptr() {
+        let mut position = 0;
+        for (extent, other) in self.extents.iter().zip(&prefix.extents) {
+            if extent.as_ptr() != other.as_ptr() {
                 break;
             }
-            at += own.len().min(other.len()) as u64;
-            if own.len() != other.len() {
+            position += extent.len().min(other.len()) as u64;
+            if extent.len() != other.len() {
                 break;
             }
         }
         self.size >= prefix.size
-            && self.read_at(at, prefix.size - at) == prefix.read_at(at, u64::MAX)
+            && self.read_at(position, prefix.size - position) == prefix.read_at(position, u64::MAX)
     }
 }
 
-fn joined(extents: &[Bytes]) -> Bytes {
+fn concat(extents: &[Bytes]) -> Bytes {
     match extents {
         [only] => only.clone(),
         several => several.concat().into(),
@@ -130,29 +130,26 @@ mod tests {
     use super::FileContent;
 
     #[test]
-    fn every_range_and_every_cut_equals_the_plain_vector() {
+    fn reads_and_truncations_match_a_vec() {
         let mut content = FileContent::default();
-        let mut plain = Vec::new();
+        let mut reference = Vec::new();
         for part in [&b"abc"[..], b"d", b"", b"efgh"] {
             content.append(Bytes::copy_from_slice(part));
-            plain.extend_from_slice(part);
+            reference.extend_from_slice(part);
         }
-        for at in 0..12_usize {
+        for position in 0..12_usize {
             for length in 0..12_usize {
-                let (from, to) = (at.min(8), (at + length).min(8));
-                assert_eq!(
-                    content.read_at(at as u64, length as u64),
-                    plain[from..to],
-                    "{at} {length}"
-                );
+                let (from, to) = (position.min(8), (position + length).min(8));
+                let bytes = content.read_at(position as u64, length as u64);
+                assert_eq!(bytes, reference[from..to], "{position} {length}");
             }
         }
         for size in 0..10_usize {
-            let mut cut = content.clone();
-            cut.truncate(size as u64);
-            let expected = &plain[..size.min(8)];
-            assert_eq!(cut.size(), expected.len() as u64);
-            assert_eq!(cut.read(&disk::SharedFiles::default()), expected);
+            let mut truncated = content.clone();
+            truncated.truncate(size as u64);
+            let expected = &reference[..size.min(8)];
+            assert_eq!(truncated.size(), expected.len() as u64);
+            assert_eq!(truncated.read(&disk::SharedFiles::default()), expected);
         }
     }
 }

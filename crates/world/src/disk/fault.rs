@@ -5,8 +5,8 @@ use disk::{NamePattern, Operation};
 pub enum FaultEffect {
     /// The process dies just before the operation.
     Crash,
-    /// The machine loses power just before the operation: see [`crate::SimDisk::power_loss`] and
-    /// [`crate::SimDisk::torn_power_loss`], which takes the number.
+    /// The machine loses power just before the operation. `Some` holds the seed for [`crate::SimDisk::torn_power_loss`];
+    /// `None` loses all unsynced data.
     PowerLoss(Option<u64>),
     /// The file system returns an error with this message.
     Fail(String),
@@ -42,12 +42,12 @@ pub struct DiskFault {
 }
 
 impl DiskFault {
-    /// Whether this fault counts `operation` on `path`.
-    pub(super) fn concerns(&self, operation: Operation, path: &str) -> bool {
-        let kind = match self.operation {
-            Some(wanted) => wanted == operation,
+    /// Whether the fault applies to `operation` on `path`.
+    pub(super) fn matches(&self, operation: Operation, path: &str) -> bool {
+        let operation_matches = match self.operation {
+            Some(target) => target == operation,
             None => operation.changes_disk(),
         };
-        kind && self.name.matches(path)
+        operation_matches && self.name.matches(path)
     }
 }

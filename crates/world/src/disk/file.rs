@@ -11,7 +11,7 @@ pub(super) type FileId = u32;
 #[derive(Clone, Debug, Default)]
 pub(super) struct File {
     pub(super) written: FileContent,
-    durable: Durable,
+    durable: DurableContent,
     pub(super) mode: Mode,
     /// Every name that the file has had.
     pub(super) paths: Vec<Arc<str>>,
@@ -19,7 +19,7 @@ pub(super) struct File {
 
 /// The content of a file that survives a power loss.
 #[derive(Clone, Debug)]
-pub(super) enum Durable {
+pub(super) enum DurableContent {
     /// The first bytes of the current content, because data was only appended since the last sync.
     Prefix(u64),
     /// The content at the last sync. The file has since been truncated to `min_size` bytes.
@@ -29,25 +29,25 @@ pub(super) enum Durable {
     },
 }
 
-impl Default for Durable {
+impl Default for DurableContent {
     fn default() -> Self {
-        Durable::Prefix(0)
+        DurableContent::Prefix(0)
     }
 }
 
 impl File {
     pub(super) fn fingerprint_durable(&self, into: &mut determinism::Fingerprint) {
         match &self.durable {
-            Durable::Prefix(synced) => into.add(synced),
-            Durable::Truncated { min_size, .. } => into.add(&(min_size, self.durable())),
+            DurableContent::Prefix(synced) => into.add(synced),
+            DurableContent::Truncated { min_size, .. } => into.add(&(min_size, self.durable())),
         }
     }
 
     /// A file whose content is completely durable.
     pub(super) fn new_durable(bytes: Bytes) -> Self {
-        let durable = Durable::Prefix(bytes.len() as u64);
+        let durable = DurableContent::Prefix(bytes.len() as u64);
         File {
-            written: FileContent::of(bytes),
+            written: FileContent::new(bytes),
             durable,
             mode: Mode::Writable,
             paths: Vec::new(),
@@ -55,16 +55,16 @@ impl File {
     }
 
     pub(super) fn truncate(&mut self, size: u64) {
-        if let Durable::Prefix(synced) = self.durable
+        if let DurableContent::Prefix(synced) = self.durable
             && size < synced
         {
             let mut old_content = self.written.clone();
             old_content.truncate(synced);
-            self.durable = Durable::Truncated {
+            self.durable = DurableContent::Truncated {
                 old_content,
                 min_size: size,
             };
-        } else if let Durable::Truncated { min_size, .. } = &mut self.durable {
+        } else if let DurableContent::Truncated { min_size, .. } = &mut self.durable {
             *min_size = size.min(*min_size);
         }
         self.written.truncate(size);
@@ -72,48 +72,48 @@ impl File {
 
     /// Whether the file was truncated since the last sync.
     pub(super) fn is_truncated(&self) -> bool {
-        matches!(self.durable, Durable::Truncated { .. })
+        matches!(self.durable, DurableContent::Truncated { .. })
     }
 
     /// Makes a pending truncation durable.
     pub(super) fn sync_size(&mut self) {
-        if let Durable::Truncated { min_size, .. } = self.durable {
-            self.durable = Durable::Prefix(min_size);
+        if let DurableContent::Truncated { min_size, .. } = self.durable {
+            self.durable = DurableContent::Prefix(min_size);
         }
     }
 
     pub(super) fn sync(&mut self) {
-        self.durable = Durable::Prefix(self.written.size());
+        self.durable = DurableContent::Prefix(self.written.size());
     }
 
     /// The content after a power loss.
     pub(super) fn durable(&self) -> Bytes {
         match &self.durable {
-            Durable::Prefix(synced) => self.written.read_at(0, *synced),
-            Durable::Truncated { old_content, .. } => old_content.read_at(0, u64::MAX),
+            DurableContent::Prefix(synced) => self.written.read_at(0, *synced),
+            DurableContent::Truncated { old_content, .. } => old_content.read_at(0, u64::MAX),
         }
     }
 
     /// Whether the whole current content would survive a power loss.
     pub(super) fn is_durable(&self) -> bool {
         match &self.durable {
-            Durable::Prefix(synced) => *synced == self.written.size(),
-            Durable::Truncated { old_content, .. } => old_content.starts_with(&self.written),
+            DurableContent::Prefix(synced) => *synced == self.written.size(),
+            DurableContent::Truncated { old_content, .. } => old_content.starts_with(&self.written),
         }
     }
 
     /// Discards unsynced data. In a torn power loss a random part survives: a prefix of the appended bytes, or a truncation with
     /// everything appended after it. File system metadata is written in order, so a truncation survives only if all directory changes do.
-    pub(super) fn lose_unsynced(&mut self, draws: Option<&mut Rng>, all_names_survive: bool) {
-        match (std::mem::take(&mut self.durable), draws) {
-            (Durable::Prefix(synced), None) => self.written.truncate(synced),
-            (Durable::Prefix(synced), Some(draws)) => {
+    pub(super) fn lose_unsynced(&mut self, rng: Option<&mut Rng>, all_names_survive: bool) {
+        match (std::mem::take(&mut self.durable), rng) {
+            (DurableContent::Prefix(synced), None) => self.written.truncate(synced),
+            (DurableContent::Prefix(synced), Some(rng)) => {
                 let appended = self.written.size() - synced;
-                self.written.truncate(synced + draws.below(appended + 1));
+                self.written.truncate(synced + rng.below(appended + 1));
             }
-            (Durable::Truncated { old_content, .. }, draws) => {
+            (DurableContent::Truncated { old_content, .. }, rng) => {
                 let truncation_survives =
-                    all_names_survive && draws.is_some_and(|draws| draws.chance(1, 2));
+                    all_names_survive && rng.is_some_and(|rng| rng.chance(1, 2));
                 if !truncation_survives {
                     self.written = old_content;
                 }

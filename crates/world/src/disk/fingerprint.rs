@@ -1,7 +1,7 @@
 use determinism::Fingerprint;
 
 use super::file::FileId;
-use super::names::Name;
+use super::names::DirEntry;
 use super::sim_disk::SimDisk;
 
 impl SimDisk {
@@ -28,17 +28,17 @@ impl SimDisk {
             next_file: _,
             changes: _,
             fired_faults: _,
-            hindered: _,
-            wasted_flips: _,
+            degraded_operations: _,
+            ineffective_flips: _,
             operations,
-            kept: _,
+            operation_log: _,
         } = self;
-        let mut order: Vec<FileId> = Vec::new();
+        let mut file_ids: Vec<FileId> = Vec::new();
         let changes = unsynced_names
             .iter()
             .flatten()
             .map(|(path, name)| (path, *name));
-        let all = names
+        let entries = names
             .iter()
             .chain(durable_names)
             .map(|(path, name)| (path, Some(*name)));
@@ -47,27 +47,28 @@ impl SimDisk {
             durable_names.len(),
             unsynced_names.iter().map(Vec::len).collect::<Vec<_>>(),
         ));
-        for (path, name) in all.chain(changes) {
+        for (path, name) in entries.chain(changes) {
             into.add_bytes(path.as_bytes());
             match name {
-                Some(Name::File(id)) => {
-                    let place = order.iter().position(|known| *known == id);
-                    into.add(&place);
-                    order.extend(place.is_none().then_some(id));
+                Some(DirEntry::File(id)) => {
+                    let index = file_ids.iter().position(|known| *known == id);
+                    into.add(&index);
+                    file_ids.extend(index.is_none().then_some(id));
                 }
                 other => into.add(&other),
             }
         }
-        for (id, file) in order.iter().filter_map(|id| Some((id, files.get(id)?))) {
+        for (id, file) in file_ids.iter().filter_map(|id| Some((id, files.get(id)?))) {
             into.add_bytes(&file.written.read_at(0, u64::MAX));
             into.add(&(file.mode, file.is_truncated() && truncated.contains(id)));
             file.fingerprint_durable(into);
         }
-        let crash_in = crash_at_operation.map(|number| number.wrapping_sub(*operations));
+        let operations_until_crash =
+            crash_at_operation.map(|number| number.wrapping_sub(*operations));
         into.add(&(
             faults,
             errors,
-            crash_in,
+            operations_until_crash,
             state,
             ignores_sync,
             pending_flip,

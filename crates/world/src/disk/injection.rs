@@ -5,18 +5,20 @@ use determinism::Rng;
 use disk::{DiskError, DiskState, Operation, Result};
 
 use super::fault::FaultEffect;
-use super::sim_disk::{Power, SimDisk, failed};
+use super::sim_disk::{CrashState, SimDisk, io_error};
 
 pub(super) const NO_SPACE: &str = "no space left on device";
 
 /// Why a disk in this state refuses an operation; `None` if it does not. [`SimDisk`] handles an append to a full disk itself, as a
 /// partial write.
-fn refusal(state: DiskState, operation: Operation) -> Option<&'static str> {
+fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str> {
     match (state, operation) {
         // The directories of a controller exist after its first start.
         (_, Operation::CreateDirectory) => None,
         (DiskState::Full, Operation::Create) => Some(NO_SPACE),
-        (DiskState::ReadOnly, changes) if changes.changes_disk() => Some("read-only file system"),
+        (DiskState::ReadOnly, operation) if operation.changes_disk() => {
+            Some("read-only file system")
+        }
         _ => None,
     }
 }
@@ -27,44 +29,44 @@ impl SimDisk {
         self.check_names(operation, path, None)
     }
 
-    /// Like `check`. For a rename, `old` is the source path, and a fault can match either name.
+    /// Like `check`. For a rename, `source` is the source path, and a fault can match either name.
     pub(super) fn check_names(
         &mut self,
         operation: Operation,
         path: &str,
-        old: Option<&str>,
+        source: Option<&str>,
     ) -> Result<()> {
-        if self.state == Power::Crashed {
+        if self.state == CrashState::Crashed {
             return Err(DiskError::Crash);
         }
-        if let Some(kept) = &mut self.kept {
-            kept.push((operation, path.into()));
+        if let Some(operation_log) = &mut self.operation_log {
+            operation_log.push((operation, path.into()));
         }
         if operation.changes_disk() {
             let number = self.operations;
             self.operations += 1;
             if self.crash_at_operation == Some(number) {
                 self.crash_at_operation = None;
-                self.state = Power::Crashed;
+                self.state = CrashState::Crashed;
                 return Err(DiskError::Crash);
             }
         }
         if self.disk_state != DiskState::Works {
-            if let DiskState::Slow(by) = self.disk_state {
-                self.lag += by;
-                self.hindered += 1;
+            if let DiskState::Slow(latency) = self.disk_state {
+                self.lag += latency;
+                self.degraded_operations += 1;
             }
-            if let Some(reason) = refusal(self.disk_state, operation) {
+            if let Some(reason) = failure_reason(self.disk_state, operation) {
                 self.errors += 1;
-                self.hindered += 1;
+                self.degraded_operations += 1;
                 self.record_fault(reason, operation);
-                return Err(failed(operation, path, reason));
+                return Err(io_error(operation, path, reason));
             }
         }
         if self.faults.is_empty() {
             return Ok(());
         }
-        self.fire_due_fault(operation, path, old)
+        self.fire_due_fault(operation, path, source)
     }
 
     /// Like `check`, for a sync. Returns false if a fault turns the sync into a no-op.
@@ -78,8 +80,8 @@ impl SimDisk {
         let Some(bit) = self.pending_flip.take() else {
             return bytes;
         };
-        // A running node has its log in memory, and reads one byte only to see whether that fails.
-        self.wasted_flips += u64::from(bytes.len() <= 1);
+        // A running node has its log in memory, and its one-byte reads only probe for I/O errors, so a flip has no effect.
+        self.ineffective_flips += u64::from(bytes.len() <= 1);
         let mut bytes = bytes.to_vec();
         let bits = bytes.len() as u64 * 8;
         if let Some(bit) = bit.checked_rem(bits) {
@@ -92,21 +94,23 @@ impl SimDisk {
         &mut self,
         operation: Operation,
         path: &str,
-        old: Option<&str>,
+        source: Option<&str>,
     ) -> Result<()> {
         let mut due_fault = None;
-        for (at, fault) in self.faults.iter_mut().enumerate() {
-            let concerns = |path| fault.concerns(operation, path);
-            if concerns(path) || old.is_some_and(concerns) {
+        for (index, fault) in self.faults.iter_mut().enumerate() {
+            let matches = |path| fault.matches(operation, path);
+            if matches(path) || source.is_some_and(matches) {
                 if fault.after == 0 {
-                    due_fault = due_fault.or(Some(at));
+                    due_fault = due_fault.or(Some(index));
                 } else {
                     fault.after -= 1;
                 }
             }
         }
-        let Some(at) = due_fault else { return Ok(()) };
-        let effect = self.faults.remove(at).effect;
+        let Some(index) = due_fault else {
+            return Ok(());
+        };
+        let effect = self.faults.remove(index).effect;
         self.errors += u64::from(!matches!(
             effect,
             FaultEffect::Crash | FaultEffect::PowerLoss(_)
@@ -114,12 +118,12 @@ impl SimDisk {
         self.record_fault(effect.name(), operation);
         match effect {
             FaultEffect::Crash => {
-                self.state = Power::Crashed;
+                self.state = CrashState::Crashed;
                 Err(DiskError::Crash)
             }
-            FaultEffect::PowerLoss(draw) => {
-                self.lose_unsynced(draw.map(Rng::from_seed));
-                self.state = Power::Crashed;
+            FaultEffect::PowerLoss(seed) => {
+                self.lose_unsynced(seed.map(Rng::from_seed));
+                self.state = CrashState::Crashed;
                 Err(DiskError::Crash)
             }
             FaultEffect::IgnoreSync => {
@@ -130,7 +134,7 @@ impl SimDisk {
                 self.pending_flip = Some(bit);
                 Ok(())
             }
-            FaultEffect::Fail(reason) => Err(failed(operation, path, &reason)),
+            FaultEffect::Fail(reason) => Err(io_error(operation, path, &reason)),
         }
     }
 }

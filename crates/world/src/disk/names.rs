@@ -1,4 +1,4 @@
-//! The names on a disk. They are the keys of one sorted map.
+//! Helpers for the directory tree of a simulated disk, which is a sorted map from normalized paths to entries.
 
 use std::borrow::Cow;
 use std::ops::Bound;
@@ -10,13 +10,13 @@ use imbl::OrdMap;
 use super::file::FileId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Name {
+pub(super) enum DirEntry {
     Directory,
     File(FileId),
 }
 
-/// The path in the form of the map keys.
-pub(super) fn key(path: &str) -> Cow<'_, str> {
+/// Normalizes a path for use as a map key.
+pub(super) fn normalize(path: &str) -> Cow<'_, str> {
     // This runs for every operation, so a single pass detects the paths that need normalizing.
     let bytes = path.as_bytes();
     // A fold without short-circuiting can be vectorized.
@@ -45,10 +45,10 @@ pub(super) fn is_root(dir: &str) -> bool {
     dir.is_empty() || dir == "/"
 }
 
-pub(super) fn below<'a>(
-    names: &'a OrdMap<Arc<str>, Name>,
+pub(super) fn descendants<'a>(
+    names: &'a OrdMap<Arc<str>, DirEntry>,
     prefix: &'a str,
-) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
+) -> impl Iterator<Item = (&'a Arc<str>, &'a DirEntry)> {
     names
         .range::<_, str>((Bound::Included(prefix), Bound::Unbounded))
         .take_while(move |(path, _)| path.starts_with(prefix))
@@ -56,13 +56,13 @@ pub(super) fn below<'a>(
 
 /// The direct entries of a directory. `prefix` is its path with a `/` at the end.
 pub(super) fn children<'a>(
-    names: &'a OrdMap<Arc<str>, Name>,
+    names: &'a OrdMap<Arc<str>, DirEntry>,
     prefix: &'a str,
-) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {
-    below(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))
+) -> impl Iterator<Item = (&'a Arc<str>, &'a DirEntry)> {
+    descendants(names, prefix).filter(move |(path, _)| !path[prefix.len()..].contains('/'))
 }
 
-/// Whether the file is a segment or a checkpoint.
+/// Whether the file is a segment or a checkpoint, whose content several disks can share in memory.
 pub(super) fn is_shareable(path: &str) -> bool {
     matches!(path.rsplit_once('.'), Some((_, "log" | "checkpoint")))
 }

@@ -5,60 +5,64 @@ use disk::{Disk, DiskState, Entry, EntryKind, Operation, Result, SharedFiles, Vi
 
 use super::file::{File, Mode};
 use super::injection::NO_SPACE;
-use super::names::{Name, below, children, is_root, key, prefix_of};
-use super::sim_disk::{SimDisk, failed, not_found};
+use super::names::{DirEntry, children, descendants, is_root, normalize, prefix_of};
+use super::sim_disk::{SimDisk, io_error, not_found};
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
-        let dir = &*key(dir);
+        let dir = &*normalize(dir);
         self.check(Operation::List, dir)?;
-        self.directory(Operation::List, dir)?;
+        self.require_directory(Operation::List, dir)?;
         let prefix = prefix_of(dir);
         let entries = children(&self.names, &prefix).map(|(path, name)| Entry {
             name: path[prefix.len()..].to_owned(),
             kind: match name {
-                Name::Directory => EntryKind::Directory,
-                Name::File(id) => EntryKind::File {
+                DirEntry::Directory => EntryKind::Directory,
+                DirEntry::File(id) => EntryKind::File {
                     size: self.files.get(id).map_or(0, |file| file.written.size()),
                 },
             },
-            via: Via::Name,
+            via: Via::DirEntry,
         });
         Ok(entries.collect())
     }
 
     fn create_dir_all(&mut self, dir: &str) -> Result<()> {
-        let dir = &*key(dir);
+        let dir = &*normalize(dir);
         self.check(Operation::CreateDirectory, dir)?;
-        let mut at = dir;
-        while !is_root(at) {
-            if let Some(Name::File(_)) = self.names.get(at) {
-                return Err(failed(Operation::CreateDirectory, at, "not a directory"));
+        let mut ancestor = dir;
+        while !is_root(ancestor) {
+            if let Some(DirEntry::File(_)) = self.names.get(ancestor) {
+                return Err(io_error(
+                    Operation::CreateDirectory,
+                    ancestor,
+                    "not a directory",
+                ));
             }
-            at = paths::parent(at);
+            ancestor = paths::parent(ancestor);
         }
         self.make_directories(dir);
         Ok(())
     }
 
     fn create(&mut self, path: &str) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Create, path)?;
         if is_root(path) || self.names.contains_key(path) {
             let id = self.writable_file(Operation::Create, path)?;
             self.truncate_file(id, 0);
             return Ok(());
         }
-        self.directory(Operation::Create, paths::parent(path))?;
+        self.require_directory(Operation::Create, paths::parent(path))?;
         let id = self.new_file(File::default());
         let path: Arc<str> = path.into();
         self.link(&path, id);
-        self.names_changed(vec![(path, Some(Name::File(id)))]);
+        self.record_entry_change(vec![(path, Some(DirEntry::File(id)))]);
         Ok(())
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Append, path)?;
         let id = self.writable_file(Operation::Append, path)?;
         if self.disk_state() == DiskState::Full {
@@ -66,8 +70,8 @@ impl Disk for SimDisk {
             self.file_mut(id).written.append(partial);
             self.content_changed(id, false);
             self.errors += 1;
-            self.hindered += 1;
-            return Err(failed(Operation::Append, path, NO_SPACE));
+            self.degraded_operations += 1;
+            return Err(io_error(Operation::Append, path, NO_SPACE));
         }
         let (content, shared) = self.content_mut(id);
         content.append_shared(bytes, shared);
@@ -76,7 +80,7 @@ impl Disk for SimDisk {
     }
 
     fn sync(&mut self, path: &str) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         let takes_effect = self.check_sync(Operation::Sync, path)?;
         let id = self.existing_file(Operation::Sync, path)?;
         if takes_effect {
@@ -88,20 +92,22 @@ impl Disk for SimDisk {
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
-        let (from, to) = (&*key(from), &*key(to));
+        let (from, to) = (&*normalize(from), &*normalize(to));
         self.check_names(Operation::Rename, to, Some(from))?;
         match self.names.get(from).copied() {
             None => return Err(not_found(Operation::Rename, from)),
-            Some(Name::Directory) => return Err(failed(Operation::Rename, from, "is a directory")),
-            Some(Name::File(id)) => {
-                if is_root(to) || self.names.get(to) == Some(&Name::Directory) {
-                    return Err(failed(Operation::Rename, to, "is a directory"));
+            Some(DirEntry::Directory) => {
+                return Err(io_error(Operation::Rename, from, "is a directory"));
+            }
+            Some(DirEntry::File(id)) => {
+                if is_root(to) || self.names.get(to) == Some(&DirEntry::Directory) {
+                    return Err(io_error(Operation::Rename, to, "is a directory"));
                 }
-                self.directory(Operation::Rename, paths::parent(to))?;
+                self.require_directory(Operation::Rename, paths::parent(to))?;
                 let to: Arc<str> = to.into();
                 self.names.remove(from);
                 self.link(&to, id);
-                self.names_changed(vec![(from.into(), None), (to, Some(Name::File(id)))]);
+                self.record_entry_change(vec![(from.into(), None), (to, Some(DirEntry::File(id)))]);
             }
         }
         self.drop_unnamed_files();
@@ -109,63 +115,60 @@ impl Disk for SimDisk {
     }
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
-        let dir = &*key(dir);
+        let dir = &*normalize(dir);
         let takes_effect = self.check_sync(Operation::SyncDirectory, dir)?;
-        self.directory(Operation::SyncDirectory, dir)?;
+        self.require_directory(Operation::SyncDirectory, dir)?;
         if !takes_effect {
             return Ok(());
         }
-        self.names_synced(dir);
+        self.sync_entries(dir);
         self.sync_sizes();
         self.drop_unnamed_files();
         Ok(())
     }
 
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Truncate, path)?;
         let id = self.writable_file(Operation::Truncate, path)?;
         if size > self.file_mut(id).written.size() {
-            return Err(failed(
-                Operation::Truncate,
-                path,
-                "the file is shorter than that",
-            ));
+            let reason = "the file is shorter than that";
+            return Err(io_error(Operation::Truncate, path, reason));
         }
         self.truncate_file(id, size);
         Ok(())
     }
 
     fn remove(&mut self, path: &str) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Remove, path)?;
         self.existing_file(Operation::Remove, path)?;
         self.unlink(path);
-        self.names_changed(vec![(path.into(), None)]);
+        self.record_entry_change(vec![(path.into(), None)]);
         self.drop_unnamed_files();
         Ok(())
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<()> {
-        let dir = &*key(dir);
+        let dir = &*normalize(dir);
         self.check(Operation::Remove, dir)?;
-        self.directory(Operation::Remove, dir)?;
+        self.require_directory(Operation::Remove, dir)?;
         let prefix = prefix_of(dir);
-        let removed: Vec<Arc<str>> = below(&self.names, &prefix)
+        let removed: Vec<Arc<str>> = descendants(&self.names, &prefix)
             .map(|(path, _)| path.clone())
             .collect();
         let removed = removed.into_iter().chain([Arc::from(dir)]);
-        let change: Vec<(Arc<str>, Option<Name>)> = removed.map(|path| (path, None)).collect();
+        let change: Vec<(Arc<str>, Option<DirEntry>)> = removed.map(|path| (path, None)).collect();
         for (path, _) in &change {
             self.unlink(path);
         }
-        self.names_changed(change);
+        self.record_entry_change(change);
         self.drop_unnamed_files();
         Ok(())
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
         let bytes = self.read_file(id);
@@ -173,7 +176,7 @@ impl Disk for SimDisk {
     }
 
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
         if self.pending_flip.is_some() {
@@ -188,35 +191,35 @@ impl Disk for SimDisk {
         self.shared.clone()
     }
 
-    fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
-        let path = &*key(path);
+    fn read_at(&mut self, path: &str, ancestor: u64, length: u64) -> Result<Bytes> {
+        let path = &*normalize(path);
         self.check(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
-        let bytes = self.file_mut(id).written.read_at(at, length);
+        let bytes = self.file_mut(id).written.read_at(ancestor, length);
         Ok(self.apply_flip(bytes))
     }
 
     fn writes_may_fail(&self) -> bool {
-        self.has_faults()
+        !self.faults.is_empty()
             || self.crash_at_operation.is_some()
             || self.disk_state != DiskState::Works
     }
 
     fn reads_may_fail(&self) -> bool {
-        self.has_faults()
+        !self.faults.is_empty()
     }
 
     fn size(&mut self, path: &str) -> Result<Option<u64>> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::Read, path)?;
         match self.names.get(path).copied() {
-            Some(Name::File(id)) => Ok(Some(self.file_mut(id).written.size())),
-            Some(Name::Directory) | None => Ok(None),
+            Some(DirEntry::File(id)) => Ok(Some(self.file_mut(id).written.size())),
+            Some(DirEntry::Directory) | None => Ok(None),
         }
     }
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.check(Operation::SetReadOnly, path)?;
         let id = self.existing_file(Operation::SetReadOnly, path)?;
         self.file_mut(id).mode = Mode::ReadOnly;

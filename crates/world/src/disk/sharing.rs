@@ -7,45 +7,45 @@ use bytes::Bytes;
 use disk::{SharedFiles, path};
 
 use super::content::FileContent;
-use super::names::{Name, is_shareable};
+use super::names::{DirEntry, is_shareable};
 use super::sim_disk::SimDisk;
 
 impl SimDisk {
     /// Makes all segments and checkpoints of these disks [shared files](SharedFiles). A file that is equal to another one of the
     /// same name, or a prefix of it, becomes a slice of that file, so it needs no memory and no index of its own. Call this before
-    /// the first run, because it discards what was derived so far.
+    /// the first run, because it discards the cached indexes of the files.
     pub fn share_files<'a>(disks: impl IntoIterator<Item = &'a mut SimDisk>) {
         let mut disks: Vec<&mut SimDisk> = disks.into_iter().collect();
         let mut files = Vec::new();
-        for (number, disk) in disks.iter().enumerate() {
+        for (disk_index, disk) in disks.iter().enumerate() {
             for (path, name) in disk.names.iter().filter(|(path, _)| is_shareable(path)) {
-                if let (Name::File(id), Some(content)) = (name, disk.look(path)) {
-                    files.push((path::file_name(path).to_owned(), number, *id, content));
+                if let (DirEntry::File(id), Some(content)) = (name, disk.look(path)) {
+                    files.push((path::file_name(path).to_owned(), disk_index, *id, content));
                 }
             }
         }
         files.sort_by_key(|(.., content)| Reverse(content.len()));
         let mut shared = SharedFiles::default();
         let mut distinct: BTreeMap<String, Vec<Bytes>> = BTreeMap::new();
-        for (name, number, id, mut content) in files {
-            let known = distinct.entry(name).or_default();
+        for (name, disk_index, id, mut content) in files {
+            let buffers = distinct.entry(name).or_default();
             let contains = |longer: &&Bytes| {
                 longer.as_ptr() == content.as_ptr() || longer.starts_with(&content)
             };
-            if let Some(longer) = known.iter().find(contains) {
+            if let Some(longer) = buffers.iter().find(contains) {
                 content = longer.slice(..content.len());
             } else {
                 shared.insert(&content);
-                known.push(content.clone());
+                buffers.push(content.clone());
             }
-            disks[number].file_mut(id).written = FileContent::of(content);
+            disks[disk_index].file_mut(id).written = FileContent::new(content);
         }
         for disk in disks {
             disk.shared = shared.clone();
         }
     }
 
-    /// A copy on which every process and observer reads each of the present files anew. Runs have the same results, only slower.
+    /// Returns a copy without shared files, so every reader decodes each file itself. Results are the same, but runs are slower.
     #[must_use]
     pub fn without_sharing(&self) -> SimDisk {
         let mut disk = self.clone();
@@ -58,7 +58,7 @@ impl SimDisk {
         self.names.ptr_eq(&other.names) && self.files.ptr_eq(&other.files)
     }
 
-    /// Recognizes these files too, when their bytes are copied or fetched to this disk.
+    /// Registers more shared files, so that bytes copied or fetched from them to this disk stay shared.
     pub fn add_shared_files(&mut self, files: &SharedFiles) {
         self.shared.extend(files);
     }

@@ -9,7 +9,7 @@ use super::changes::Changes;
 use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
-use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
+use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, prefix_of};
 
 /// The disk of a machine, in memory.
 ///
@@ -23,14 +23,14 @@ use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
     // The maps are persistent, because the disk of a combined node has a folder for each partition.
-    pub(super) names: OrdMap<Arc<str>, Name>,
-    pub(super) durable_names: OrdMap<Arc<str>, Name>,
+    pub(super) names: OrdMap<Arc<str>, DirEntry>,
+    pub(super) durable_names: OrdMap<Arc<str>, DirEntry>,
     pub(super) files: OrdMap<FileId, File>,
     /// The unlinked files that a power loss may restore.
     pub(super) unlinked: Vec<FileId>,
     pub(super) shared: SharedFiles,
     /// The changes of names since the last `sync_dir` of their directory, in order.
-    pub(super) unsynced_names: Vec<NameChange>,
+    pub(super) unsynced_names: Vec<EntryChange>,
     /// The paths whose durable entry may differ from the current one.
     pub(super) changed_paths: Vec<Arc<str>>,
     pub(super) next_file: FileId,
@@ -38,17 +38,17 @@ pub struct SimDisk {
     pub(super) fired_faults: Vec<(&'static str, Operation)>,
     pub(super) errors: u64,
     /// The number of operations that `disk_state` has delayed or refused.
-    pub(super) hindered: u64,
+    pub(super) degraded_operations: u64,
     /// The number of flipped bits that no reader has seen.
-    pub(super) wasted_flips: u64,
+    pub(super) ineffective_flips: u64,
     pub(super) operations: u64,
     pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
     pub(super) truncated: Vec<FileId>,
     /// The recorded operations since the last call of `take_kept`, if recording is enabled.
-    pub(super) kept: Option<Vec<(Operation, Arc<str>)>>,
+    pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
     pub(super) crash_at_operation: Option<u64>,
-    pub(super) state: Power,
+    pub(super) state: CrashState,
     /// Whether the current sync does nothing.
     pub(super) ignores_sync: bool,
     /// The bit that the current read flips.
@@ -59,14 +59,14 @@ pub struct SimDisk {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Power {
+pub(super) enum CrashState {
     #[default]
     Up,
     Crashed,
 }
 
 /// One atomic change of directory entries. `None` removes an entry.
-pub(super) type NameChange = Vec<(Arc<str>, Option<Name>)>;
+pub(super) type EntryChange = Vec<(Arc<str>, Option<DirEntry>)>;
 
 impl SimDisk {
     pub fn new() -> Self {
@@ -80,28 +80,31 @@ impl SimDisk {
 
     /// Whether this fault has not happened yet. Its number of remaining operations is not compared.
     pub fn is_armed(&self, fault: &DiskFault) -> bool {
-        let same = |waiting: &DiskFault| {
-            waiting.operation == fault.operation && waiting.name == fault.name
-        };
-        self.faults.iter().any(same)
+        let has_same_target =
+            |armed: &DiskFault| armed.operation == fault.operation && armed.name == fault.name;
+        self.faults.iter().any(has_same_target)
     }
 
     /// The faults that have not happened yet, in the order of [`Self::arm`].
+    #[deprecated = "RENAME armed_faults"]
     pub fn armed(&self) -> &[DiskFault] {
         &self.faults
     }
 
     /// The number of injected bit flips since the last call that had no effect, because they hit a read of at most one byte.
+    #[deprecated = "RENAME take_ineffective_flips"]
     pub fn take_wasted_flips(&mut self) -> u64 {
-        std::mem::take(&mut self.wasted_flips)
+        std::mem::take(&mut self.ineffective_flips)
     }
 
-    /// How many operations the state of the disk has delayed or refused.
+    /// The number of operations that were delayed or failed because the disk was slow, full or read-only.
+    #[deprecated = "RENAME degraded_operations"]
     pub fn hindered_operations(&self) -> u64 {
-        self.hindered
+        self.degraded_operations
     }
 
     /// The kinds of faults that have changed the result of an operation, each with this operation.
+    #[deprecated = "RENAME fired_faults"]
     pub fn faults_that_happened(&self) -> &[(&'static str, Operation)] {
         &self.fired_faults
     }
@@ -117,10 +120,6 @@ impl SimDisk {
         }
     }
 
-    pub(super) fn has_faults(&self) -> bool {
-        !self.faults.is_empty()
-    }
-
     /// Sets the state of the whole disk.
     pub fn set_disk_state(&mut self, disk_state: DiskState) {
         self.disk_state = disk_state;
@@ -131,6 +130,7 @@ impl SimDisk {
     }
 
     /// How long the operations since the last call took. Only a slow disk needs time.
+    #[deprecated = "RENAME take_latency"]
     pub fn take_lag(&mut self) -> Time {
         std::mem::take(&mut self.lag)
     }
@@ -141,19 +141,24 @@ impl SimDisk {
         self.crash_at_operation = None;
     }
 
-    /// Number of operations so far that changed the disk or tried to. A sweep can crash at each of them.
+    /// Number of operations so far that changed the disk or tried to.
     pub fn operations(&self) -> u64 {
         self.operations
     }
 
     /// Records all operations from now on, for [`Self::take_kept`].
+    #[deprecated = "RENAME record_operations"]
     pub fn keep_operations(&mut self) {
-        self.kept.get_or_insert_default();
+        self.operation_log.get_or_insert_default();
     }
 
     /// The recorded operations since the last call, with their paths.
+    #[deprecated = "RENAME take_recorded_operations"]
     pub fn take_kept(&mut self) -> Vec<(Operation, Arc<str>)> {
-        self.kept.as_mut().map(std::mem::take).unwrap_or_default()
+        self.operation_log
+            .as_mut()
+            .map(std::mem::take)
+            .unwrap_or_default()
     }
 
     /// Crashes at the mutating operation with this number. The numbers begin at 0 and count all such operations of
@@ -164,7 +169,7 @@ impl SimDisk {
 
     /// Allows operations again after a crash.
     pub fn recover(&mut self) {
-        self.state = Power::Up;
+        self.state = CrashState::Up;
     }
 
     /// Simulates a power loss: only durable data stays.
@@ -172,18 +177,18 @@ impl SimDisk {
         self.lose_unsynced(None);
     }
 
-    /// Simulates a power loss during which the disk had already written a part of the other data. `draw` decides which
-    /// part: for each file any number of the appended bytes, and a prefix of the directory changes.
-    pub fn torn_power_loss(&mut self, draw: u64) {
-        self.lose_unsynced(Some(Rng::from_seed(draw)));
+    /// Simulates a power loss in which some unsynced data survives. `seed` selects a prefix of the bytes appended to each file,
+    /// and a prefix of the directory changes.
+    pub fn torn_power_loss(&mut self, seed: u64) {
+        self.lose_unsynced(Some(Rng::from_seed(seed)));
     }
 
-    pub(super) fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
+    pub(super) fn lose_unsynced(&mut self, mut rng: Option<Rng>) {
         self.changes.invalidate(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut all_names_survive = changes.is_empty();
-        if let Some(draws) = &mut draws {
-            let written = draws.below(changes.len() as u64 + 1) as usize;
+        if let Some(rng) = &mut rng {
+            let written = rng.descendants(changes.len() as u64 + 1) as usize;
             all_names_survive = written == changes.len();
             self.persist_names(changes.into_iter().take(written));
         }
@@ -193,12 +198,12 @@ impl SimDisk {
         self.drop_unnamed_files();
         for id in self.file_ids() {
             self.file_mut(id)
-                .lose_unsynced(draws.as_mut(), all_names_survive);
+                .lose_unsynced(rng.as_mut(), all_names_survive);
         }
     }
 
     /// Records a change of names, which is not durable yet.
-    pub(super) fn names_changed(&mut self, change: NameChange) {
+    pub(super) fn record_entry_change(&mut self, change: EntryChange) {
         for (path, _) in &change {
             self.changes.record(path, self.operations, false);
         }
@@ -207,8 +212,8 @@ impl SimDisk {
         self.unsynced_names.push(change);
     }
 
-    /// The names in a directory are durable now.
-    pub(super) fn names_synced(&mut self, dir: &str) {
+    /// Makes the entries of `dir` durable.
+    pub(super) fn sync_entries(&mut self, dir: &str) {
         for path in self
             .changed_paths
             .extract_if(.., |path| paths::parent(path) == dir)
@@ -216,10 +221,10 @@ impl SimDisk {
             self.changes.record(&path, self.operations, false);
             if let Some(name) = self.names.get(&path) {
                 self.durable_names.insert(path, *name);
-            } else if self.durable_names.remove(&path) == Some(Name::Directory) {
-                // No file outlasts its directory.
-                for inside in below(&self.durable_names.clone(), &prefix_of(&path)) {
-                    self.durable_names.remove(inside.0);
+            } else if self.durable_names.remove(&path) == Some(DirEntry::Directory) {
+                // Removing a directory also removes its contents.
+                for entry in descendants(&self.durable_names.clone(), &prefix_of(&path)) {
+                    self.durable_names.remove(entry.0);
                 }
             }
         }
@@ -229,8 +234,8 @@ impl SimDisk {
         self.unsynced_names.retain(|change| !change.is_empty());
     }
 
-    /// Something was synced, so all earlier truncations are durable. A file system with a journal writes names and sizes in order, so the
-    /// changes of names before a durable truncation are durable, too.
+    /// Makes pending truncations durable after any sync. A journaling file system writes metadata in order, so pending
+    /// directory changes become durable with them.
     pub(super) fn sync_sizes(&mut self) {
         let mut pending = std::mem::take(&mut self.truncated);
         pending.retain(|id| self.files.get(id).is_some_and(File::is_truncated));
@@ -244,12 +249,12 @@ impl SimDisk {
         }
     }
 
-    fn persist_names(&mut self, changes: impl IntoIterator<Item = NameChange>) {
+    fn persist_names(&mut self, changes: impl IntoIterator<Item = EntryChange>) {
         for (path, name) in changes.into_iter().flatten() {
-            // Its directory may have been removed and created again, and only the removal is among the changes.
+            // The parent directory may have been removed and created again, and only the removal is among the changes.
             let dir = paths::parent(&path);
             if name.is_some() && !is_root(dir) && !self.durable_names.contains_key(dir) {
-                self.durable_names.insert(dir.into(), Name::Directory);
+                self.durable_names.insert(dir.into(), DirEntry::Directory);
             }
             match name {
                 Some(name) => self.durable_names.insert(path, name),
@@ -259,6 +264,7 @@ impl SimDisk {
     }
 
     /// Makes all written data durable. This is used after loading files from outside.
+    #[deprecated = "RENAME sync_all"]
     pub fn settle(&mut self) {
         self.changes.invalidate(self.operations);
         self.durable_names = self.names.clone();
@@ -276,10 +282,10 @@ impl SimDisk {
     }
 
     /// Creates a durable file with its directories. This is for preparing a simulation, not for processes. A segment or a
-    /// checkpoint becomes a [shared file](SharedFiles): all clones of the disk together check and decode it once.
+    /// checkpoint becomes a [shared file](SharedFiles): it is validated and decoded once for all clones of the disk.
     pub fn put(&mut self, path: &str, bytes: Bytes) {
         self.changes.invalidate(self.operations);
-        let path = &*key(path);
+        let path = &*normalize(path);
         self.make_directories(paths::parent(path));
         if is_shareable(path) {
             self.shared.insert(&bytes);
@@ -287,20 +293,20 @@ impl SimDisk {
         let id = self.new_file(File::new_durable(bytes));
         let path: Arc<str> = path.into();
         self.link(&path, id);
-        self.durable_names.insert(path, Name::File(id));
+        self.durable_names.insert(path, DirEntry::File(id));
         self.drop_unnamed_files();
     }
 
     /// All files below `dir` with their relative paths and contents, sorted by path.
     pub fn files_below(&mut self, dir: &str) -> Vec<(String, Bytes)> {
-        let prefix = prefix_of(&key(dir));
-        let found: Vec<(String, FileId)> = below(&self.names, &prefix)
+        let prefix = prefix_of(&normalize(dir));
+        let files: Vec<(String, FileId)> = descendants(&self.names, &prefix)
             .filter_map(|(path, name)| match name {
-                Name::File(id) => Some((path[prefix.len()..].to_owned(), *id)),
-                Name::Directory => None,
+                DirEntry::File(id) => Some((path[prefix.len()..].to_owned(), *id)),
+                DirEntry::Directory => None,
             })
             .collect();
-        found
+        files
             .into_iter()
             .map(|(path, id)| (path, self.read_file(id)))
             .collect()
@@ -339,22 +345,23 @@ impl SimDisk {
     /// Links a file at a path, replacing any file that is there.
     pub(super) fn link(&mut self, path: &Arc<str>, id: FileId) {
         self.file_mut(id).paths.push(path.clone());
-        if let Some(Name::File(replaced)) = self.names.insert(path.clone(), Name::File(id)) {
+        if let Some(DirEntry::File(replaced)) = self.names.insert(path.clone(), DirEntry::File(id))
+        {
             self.unlinked.push(replaced);
         }
     }
 
     pub(super) fn unlink(&mut self, path: &str) {
-        if let Some(Name::File(id)) = self.names.remove(path) {
+        if let Some(DirEntry::File(id)) = self.names.remove(path) {
             self.unlinked.push(id);
         }
     }
 
     pub(super) fn drop_unnamed_files(&mut self) {
         for id in std::mem::take(&mut self.unlinked) {
-            let name = Some(Name::File(id));
+            let name = Some(DirEntry::File(id));
             let paths = self.files.get(&id).map_or(&[][..], |file| &file.paths);
-            let is_in = |names: &OrdMap<Arc<str>, Name>| {
+            let is_in = |names: &OrdMap<Arc<str>, DirEntry>| {
                 paths.iter().any(|path| names.get(path).copied() == name)
             };
             if is_in(&self.names) {
@@ -383,19 +390,20 @@ impl SimDisk {
     }
 
     pub(super) fn make_directories(&mut self, dir: &str) {
-        let mut at = dir;
-        while !is_root(at) && !self.names.contains_key(at) {
-            self.names.insert(at.into(), Name::Directory);
-            self.durable_names.insert(at.into(), Name::Directory);
-            at = paths::parent(at);
+        let mut ancestor = dir;
+        while !is_root(ancestor) && !self.names.contains_key(ancestor) {
+            self.names.insert(ancestor.into(), DirEntry::Directory);
+            self.durable_names
+                .insert(ancestor.into(), DirEntry::Directory);
+            ancestor = paths::parent(ancestor);
         }
     }
 
     pub(super) fn existing_file(&mut self, operation: Operation, path: &str) -> Result<FileId> {
         match self.names.get(path) {
-            Some(Name::File(id)) => Ok(*id),
-            Some(Name::Directory) => Err(failed(operation, path, "is a directory")),
-            None if is_root(path) => Err(failed(operation, path, "is a directory")),
+            Some(DirEntry::File(id)) => Ok(*id),
+            Some(DirEntry::Directory) => Err(io_error(operation, path, "is a directory")),
+            None if is_root(path) => Err(io_error(operation, path, "is a directory")),
             None => Err(not_found(operation, path)),
         }
     }
@@ -404,14 +412,14 @@ impl SimDisk {
         let id = self.existing_file(operation, path)?;
         match self.file_mut(id).mode {
             Mode::Writable => Ok(id),
-            Mode::ReadOnly => Err(failed(operation, path, "permission denied")),
+            Mode::ReadOnly => Err(io_error(operation, path, "permission denied")),
         }
     }
 
-    pub(super) fn directory(&self, operation: Operation, path: &str) -> Result<()> {
+    pub(super) fn require_directory(&self, operation: Operation, path: &str) -> Result<()> {
         match self.names.get(path) {
-            Some(Name::Directory) => Ok(()),
-            Some(Name::File(_)) => Err(failed(operation, path, "not a directory")),
+            Some(DirEntry::Directory) => Ok(()),
+            Some(DirEntry::File(_)) => Err(io_error(operation, path, "not a directory")),
             None if is_root(path) => Ok(()),
             None => Err(not_found(operation, path)),
         }
@@ -423,7 +431,7 @@ pub(super) fn not_found(operation: Operation, path: &str) -> DiskError {
     DiskError::NotFound { operation, path }
 }
 
-pub(super) fn failed(operation: Operation, path: &str, reason: &str) -> DiskError {
+pub(super) fn io_error(operation: Operation, path: &str, reason: &str) -> DiskError {
     DiskError::Failed {
         operation,
         path: path.to_owned(),

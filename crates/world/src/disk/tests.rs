@@ -28,7 +28,7 @@ fn disk() -> SimDisk {
 }
 
 #[test]
-fn a_machine_keeps_only_what_was_synced() {
+fn a_power_loss_discards_unsynced_data() {
     let mut d = disk();
     d.create("/d/a").unwrap();
     d.append("/d/a", &Bytes::from_static(b"one")).unwrap();
@@ -45,34 +45,34 @@ fn a_machine_keeps_only_what_was_synced() {
     assert_eq!(d.size("/d/b").unwrap(), None);
 }
 
-/// Over many draws, every number of unsynced bytes stays, and the file has its old name, or its new one.
+/// Across seeds, every prefix of the unsynced bytes occurs with every prefix of the directory changes.
 #[test]
-fn a_torn_power_loss_keeps_any_part() {
+fn a_torn_power_loss_can_keep_any_prefix() {
     let mut d = disk();
     d.put("/d/a", Bytes::from_static(b"one"));
     d.append("/d/a", &Bytes::from_static(b"two")).unwrap();
     d.rename("/d/a", "/d/b").unwrap();
     d.create("/d/c").unwrap();
-    let mut seen = BTreeSet::new();
-    for draw in 0..200 {
+    let mut outcomes = BTreeSet::new();
+    for seed in 0..200 {
         let mut torn = d.clone();
-        torn.torn_power_loss(draw);
-        let mut again = d.clone();
-        again.torn_power_loss(draw);
+        torn.torn_power_loss(seed);
+        let mut replay = d.clone();
+        replay.torn_power_loss(seed);
         let files = torn.files_below("/d");
-        assert_eq!(files, again.files_below("/d"));
+        assert_eq!(files, replay.files_below("/d"));
         let (name, content) = files[0].clone();
         assert!(b"onetwo".starts_with(&content) && content.len() >= 3);
         assert!(name == "b" || files.len() == 1, "c is newer than b");
-        seen.insert((name, content.len(), files.len()));
+        outcomes.insert((name, content.len(), files.len()));
         torn.power_loss();
         assert_eq!(torn.files_below("/d"), files, "all that stayed is durable");
     }
-    assert_eq!(seen.len(), 4 * 3);
+    assert_eq!(outcomes.len(), 4 * 3);
 }
 
 #[test]
-fn a_power_loss_at_an_operation() {
+fn a_power_loss_before_a_sync_loses_the_append() {
     let mut d = disk();
     let pattern = NamePattern::any();
     d.arm(fault(
@@ -104,7 +104,7 @@ fn an_unsynced_truncation_is_undone() {
 }
 
 #[test]
-fn the_third_sync_crashes_and_everything_after_it() {
+fn operations_fail_after_a_crash_until_recovery() {
     let mut d = disk();
     d.create("/d/quorum-state.tmp").unwrap();
     d.create("/d/other").unwrap();
@@ -120,7 +120,7 @@ fn the_third_sync_crashes_and_everything_after_it() {
 }
 
 #[test]
-fn operations_are_counted_and_one_can_be_chosen() {
+fn crashes_at_the_chosen_operation_number() {
     let mut d = disk();
     let before = d.operations();
     d.crash_at_operation(before + 1);
@@ -143,7 +143,7 @@ fn a_truncation_is_durable_after_the_sync_of_another_file() {
 }
 
 #[test]
-fn a_full_disk_takes_half_of_an_append_and_no_new_file() {
+fn a_full_disk_writes_partially_and_rejects_new_files() {
     let mut disk = disk();
     disk.put("/d/log", Bytes::from_static(b"old."));
     disk.set_disk_state(DiskState::Full);
@@ -236,13 +236,13 @@ fn durably_removing_a_directory_removes_its_files() {
 
 #[test]
 fn a_torn_power_loss_leaves_no_file_without_its_directory() {
-    for draw in 0..20 {
+    for seed in 0..20 {
         let mut d = disk();
         d.put("/d/a/b", Bytes::new());
         d.remove_dir("/d/a").unwrap();
         d.create_dir_all("/d/a").unwrap();
         d.create("/d/a/c").unwrap();
-        d.torn_power_loss(draw);
+        d.torn_power_loss(seed);
         assert!(d.look("/d/a/c").is_none() || d.list("/d/a").is_ok());
     }
 }

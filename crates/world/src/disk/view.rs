@@ -7,7 +7,7 @@ use bytes::Bytes;
 use disk::SharedFiles;
 
 use super::file::FileId;
-use super::names::{Name, is_root, key};
+use super::names::{DirEntry, is_root, normalize};
 use super::sim_disk::SimDisk;
 
 /// A file on the disk, as [`SimDisk::files_in`] finds it.
@@ -47,9 +47,10 @@ impl FileView<'_> {
     }
 
     /// Whether the whole current content would survive a power loss.
+    #[deprecated = "RENAME is_durable"]
     pub fn is_kept(&self) -> bool {
         let has_durable_name =
-            || self.disk.durable_names.get(self.path) == Some(&Name::File(self.id));
+            || self.disk.durable_names.get(self.path) == Some(&DirEntry::File(self.id));
         let file = self.disk.files.get(&self.id);
         file.is_none_or(|file| {
             file.written.size() == 0 || (file.is_durable() && has_durable_name())
@@ -60,46 +61,48 @@ impl FileView<'_> {
 impl SimDisk {
     /// The file at a path.
     pub fn file(&self, path: &str) -> Option<FileView<'_>> {
-        match self.names.get_key_value(&*key(path))? {
-            (path, Name::File(id)) => Some(FileView {
+        match self.names.get_key_value(&*normalize(path))? {
+            (path, DirEntry::File(id)) => Some(FileView {
                 name: path,
                 disk: self,
                 path,
                 id: *id,
             }),
-            (_, Name::Directory) => None,
+            (_, DirEntry::Directory) => None,
         }
     }
 
     /// The current content of a file; `None` if it does not exist. This read triggers no fault.
+    #[deprecated = "RENAME peek"]
     pub fn look(&self, path: &str) -> Option<Bytes> {
         self.look_at(path, 0)
     }
 
     /// The content of this file after a power loss.
+    #[deprecated = "RENAME peek_durable"]
     pub fn look_durable(&self, path: &str) -> Option<Bytes> {
-        match self.durable_names.get(&*key(path))? {
-            Name::File(id) => Some(self.files.get(id)?.durable()),
-            Name::Directory => None,
+        match self.durable_names.get(&*normalize(path))? {
+            DirEntry::File(id) => Some(self.files.get(id)?.durable()),
+            DirEntry::Directory => None,
         }
     }
 
     /// Whether the whole current content of this file would survive a power loss. Also true if the file does not
     /// exist.
+    #[deprecated = "RENAME is_durable"]
     pub fn keeps(&self, path: &str) -> bool {
         self.file(path).is_none_or(|file| file.is_kept())
     }
 
     /// The content of a file from byte `at` on.
+    #[deprecated = "RENAME peek_from"]
     pub fn look_at(&self, path: &str, at: u64) -> Option<Bytes> {
-        match self.names.get(&*key(path))? {
-            Name::File(id) => Some(self.files.get(id)?.written.read_at(at, u64::MAX)),
-            Name::Directory => None,
-        }
+        let file = self.files.get(&self.file(path)?.id)?;
+        Some(file.written.read_at(at, u64::MAX))
     }
 
-    /// The file at this path, if the disk has changed only by appends to it and syncs of it, `since` it had this many
-    /// [operations](Self::operations).
+    /// Returns the file at `path` if appends to it and syncs of it are the only changes after [operation](Self::operations)
+    /// count `since`. Returns `None` if there were no changes, other changes, or if the history is incomplete.
     pub fn only_appended_to(&self, path: &str, since: u64) -> Option<FileView<'_>> {
         let mut changes = self.changes.since(since)?.peekable();
         changes.peek()?;
@@ -108,20 +111,20 @@ impl SimDisk {
             .then(|| self.file(path))?
     }
 
-    /// The paths whose content, existence or durability has changed `since` the disk had this many [operations](Self::operations),
-    /// some of them twice; `None` if that is too long ago, or if the disk was changed from outside.
+    /// The paths whose content, existence or durability changed after [operation](Self::operations) count `since`, possibly with
+    /// duplicates. Returns `None` if the change history is incomplete.
     pub fn changed_paths(&self, since: u64) -> Option<impl Iterator<Item = &Arc<str>>> {
         Some(self.changes.since(since)?.map(|change| &change.path))
     }
 
     /// Whether a file or a directory has this path.
     pub fn has_entry(&self, path: &str) -> bool {
-        self.names.contains_key(&*key(path))
+        self.names.contains_key(&*normalize(path))
     }
 
     /// All files below `dir`, sorted by path.
     pub fn files_in<'a>(&'a self, dir: &'a str) -> impl Iterator<Item = FileView<'a>> {
-        let dir = key(dir);
+        let dir = normalize(dir);
         let prefix = if is_root(&dir) { 0 } else { dir.len() };
         let names = self
             .names
@@ -129,18 +132,18 @@ impl SimDisk {
         names
             .take_while(move |(path, _)| path.starts_with(&*dir))
             .filter_map(move |(path, name)| {
-                let below = &path[prefix..];
+                let relative_path = &path[prefix..];
                 Some(FileView {
                     disk: self,
                     path,
                     name: if prefix == 0 {
-                        below
+                        relative_path
                     } else {
-                        below.strip_prefix('/')?
+                        relative_path.strip_prefix('/')?
                     },
                     id: match name {
-                        Name::File(id) => *id,
-                        Name::Directory => return None,
+                        DirEntry::File(id) => *id,
+                        DirEntry::Directory => return None,
                     },
                 })
             })

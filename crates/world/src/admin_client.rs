@@ -1,4 +1,4 @@
-//! Carries the requests of an administrator to a node, and the responses back.
+//! The simulated admin client, which sends requests to nodes and collects the responses.
 
 use node::{Destination, Payload, RequestId};
 use protocol::delivery::Wire;
@@ -10,20 +10,21 @@ use super::World;
 use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_BROKER_REQUEST};
 use super::pending_message::{Delivery, Envelope};
 
-/// Sends requests like the tools of an administrator.
 impl World {
-    /// Sends a request to a node, with tools of the same release. Returns its number, which the response also has.
+    /// Sends an admin request, using the receiver's Kafka release as the client version. Returns the request's correlation number.
+    #[deprecated = "RENAME send_admin_request"]
     pub fn ask(&mut self, to: NodeId, admin_request: AdminRequest) -> u32 {
-        self.administrator.asked += 1;
-        self.send_numbered(to, admin_request, self.administrator.asked)
+        self.administrator.request_count += 1;
+        self.send_numbered(to, admin_request, self.administrator.request_count)
     }
 
     /// The number that [`Self::ask`] returns next.
     pub fn next_request_number(&self) -> u32 {
-        self.administrator.asked + 1
+        self.administrator.request_count + 1
     }
 
-    /// Like [`Self::ask`], for a broker without a machine. Its requests do not count as [unanswered](Self::unanswered).
+    /// Sends a request on behalf of a broker that has no simulated machine. The request does not count as a pending admin request.
+    #[deprecated = "RENAME send_broker_request"]
     pub fn ask_as_broker(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
         self.administrator.broker_requests += 1;
         let number = FIRST_BROKER_REQUEST + self.administrator.broker_requests;
@@ -50,14 +51,16 @@ impl World {
         number
     }
 
-    /// The new responses since the last call, in the order of arrival.
+    /// Takes the responses received since the last call, each with its request number, in order of arrival.
+    #[deprecated = "RENAME take_admin_responses"]
     pub fn take_answers(&mut self) -> Vec<(u32, AdminResponse)> {
-        std::mem::take(&mut self.administrator.answers)
+        std::mem::take(&mut self.administrator.responses)
     }
 
     /// Number of requests without a response.
+    #[deprecated = "RENAME pending_admin_requests"]
     pub fn unanswered(&self) -> u32 {
-        self.administrator.asked - self.administrator.answered
+        self.administrator.request_count - self.administrator.response_count
     }
 
     pub(super) fn receive_admin_response(&mut self, message: u32) {
@@ -72,8 +75,10 @@ impl World {
             return;
         }
         self.hash_event("answer", direction.from);
-        let answer = match content {
-            Delivery::Failed(request, _) => Some((number_of(request), AdminResponse::Disconnected)),
+        let response = match content {
+            Delivery::Failed(request, _) => {
+                Some((request_number(request), AdminResponse::Disconnected))
+            }
             Delivery::Message(payload) => {
                 payload.digest(&mut self.digest);
                 let rules = &*sender;
@@ -83,16 +88,16 @@ impl World {
                 };
                 match decoded {
                     Ok(payload) => to_admin_response(payload),
-                    Err(fault) => {
-                        self.wire_faults.push(fault.to_string());
+                    Err(error) => {
+                        self.wire_faults.push(error.to_string());
                         return;
                     }
                 }
             }
         };
-        let is_for_broker = matches!(answer, Some((FIRST_BROKER_REQUEST.., _)));
-        self.administrator.answered += u32::from(!is_for_broker);
-        self.administrator.answers.extend(answer);
+        let is_for_broker = matches!(response, Some((FIRST_BROKER_REQUEST.., _)));
+        self.administrator.response_count += u32::from(!is_for_broker);
+        self.administrator.responses.extend(response);
     }
 }
 
@@ -121,7 +126,7 @@ fn to_admin_response(payload: Payload) -> Option<(u32, AdminResponse)> {
     }
 }
 
-fn number_of(request: RequestId) -> u32 {
+fn request_number(request: RequestId) -> u32 {
     match request {
         RequestId::Raft(correlation_id) => correlation_id.cast_unsigned(),
         RequestId::Registration(number)

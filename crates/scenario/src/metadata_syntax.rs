@@ -1,11 +1,11 @@
-//! The words for partitions, config resources, ACLs and credentials, which requests and conditions share.
+//! Parsers for partitions, config resources, ACLs and credentials, shared by requests and conditions.
 
 use protocol::controller::{Acl, ConfigResource, ResourceKind};
 use records::NodeId;
 use winnow::combinator::{alt, opt};
 use winnow::prelude::*;
 
-use crate::grammar::{Input, Parsed, after, keyword, node_number, number, one_of, text};
+use crate::grammar::{Input, ParseResult, after, keyword, node_number, number, one_of, text};
 
 // The codes of `4.4:clients/…/common/acl` and `common/resource`.
 pub(crate) const ANY: i8 = 1;
@@ -40,23 +40,23 @@ pub(crate) const OPERATIONS: &[(&str, i8)] = &[
 ];
 pub(crate) const MECHANISMS: &[(&str, i8)] = &[("SCRAM-SHA-256", 1), ("SCRAM-SHA-512", 2)];
 
-pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<String> {
+pub(crate) fn word<'t>(kind: &'static str) -> impl FnMut(&mut Input<'t>) -> ParseResult<String> {
     move |input| Ok(text(kind).parse_next(input)?.value)
 }
 
-pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> Parsed<bool> {
+pub(crate) fn flag<'t>(name: &'static str) -> impl FnMut(&mut Input<'t>) -> ParseResult<bool> {
     move |input| Ok(opt(keyword(name)).parse_next(input)?.is_some())
 }
 
-pub(crate) fn broker(input: &mut Input<'_>) -> Parsed<NodeId> {
+pub(crate) fn broker(input: &mut Input<'_>) -> ParseResult<NodeId> {
     Ok(node_number(input)?.value)
 }
 
-pub(crate) fn partition(input: &mut Input<'_>) -> Parsed<(String, i32)> {
+pub(crate) fn partition(input: &mut Input<'_>) -> ParseResult<(String, i32)> {
     (word("a topic"), number("the number of a partition")).parse_next(input)
 }
 
-pub(crate) fn config_resource(input: &mut Input<'_>) -> Parsed<ConfigResource> {
+pub(crate) fn config_resource(input: &mut Input<'_>) -> ParseResult<ConfigResource> {
     let resource = |kind| move |name| ConfigResource { kind, name };
     alt((
         after("topic", word("a topic")).map(resource(ResourceKind::Topic)),
@@ -70,23 +70,23 @@ pub(crate) fn config_resource(input: &mut Input<'_>) -> Parsed<ConfigResource> {
     .parse_next(input)
 }
 
-pub(crate) fn permission(input: &mut Input<'_>) -> Parsed<i8> {
+pub(crate) fn permission(input: &mut Input<'_>) -> ParseResult<i8> {
     one_of("`allow` or `deny`", PERMISSIONS).parse_next(input)
 }
 
-pub(crate) fn operation(input: &mut Input<'_>) -> Parsed<i8> {
+pub(crate) fn operation(input: &mut Input<'_>) -> ParseResult<i8> {
     one_of("an operation such as read", OPERATIONS).parse_next(input)
 }
 
-pub(crate) fn resource_type(input: &mut Input<'_>) -> Parsed<i8> {
+pub(crate) fn resource_type(input: &mut Input<'_>) -> ParseResult<i8> {
     one_of("a resource type such as topic", RESOURCES).parse_next(input)
 }
 
-pub(crate) fn mechanism(input: &mut Input<'_>) -> Parsed<i8> {
+pub(crate) fn mechanism(input: &mut Input<'_>) -> ParseResult<i8> {
     one_of("SCRAM-SHA-256 or SCRAM-SHA-512", MECHANISMS).parse_next(input)
 }
 
-pub(crate) fn acl(input: &mut Input<'_>) -> Parsed<Acl<String>> {
+pub(crate) fn acl(input: &mut Input<'_>) -> ParseResult<Acl<String>> {
     let (permission, principal, operation) =
         (permission, word("a principal"), operation).parse_next(input)?;
     let (resource, name, is_prefixed) =

@@ -1,4 +1,4 @@
-//! Makes the random words of commands and conditions.
+//! Proptest strategies for the arguments of commands and conditions.
 
 use determinism::Time;
 use proptest::collection::vec;
@@ -74,15 +74,15 @@ pub(super) fn file() -> Gen<Spanned<FileRef>> {
         .boxed()
 }
 
-pub(super) fn among(words: impl Iterator<Item = &'static str>) -> Gen<String> {
+pub(super) fn one_of(words: impl Iterator<Item = &'static str>) -> Gen<String> {
     let words: Vec<String> = words.map(str::to_owned).collect();
     select(words).boxed()
 }
 
 pub(super) fn version() -> Gen<String> {
-    among(known::metadata_versions())
+    one_of(known::metadata_versions())
 }
 
 pub(super) fn feature() -> Gen<(String, i16)> {
-    (among(known::features()), any::<i16>()).boxed()
+    (one_of(known::features()), any::<i16>()).boxed()
 }
