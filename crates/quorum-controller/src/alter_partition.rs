@@ -97,10 +97,8 @@ fn alter_isr(
                     AlterPartitionForm::ById => ErrorCode::NewLeaderElected,
                 };
                 records.push(record);
-                return Ok(refuse(
-                    error,
-                    "the end of a reassignment brought another leader",
-                ));
+                let text = "the end of a reassignment brought another leader";
+                return Ok(refuse(error, text));
             }
         }
         records.push(record);

@@ -9,7 +9,7 @@ use releases::replication::{IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote
 
 use crate::broker_partitions::{NO_LEADER, TopicPartition};
 use crate::control_state::elr;
-use crate::reassignment::Reassignment;
+use crate::reassignment::{Reassignment, is_subset};
 
 /// Value of `leader` in a record that does not change the leader.
 pub(crate) const NO_LEADER_CHANGE: i32 = -2;
@@ -119,11 +119,7 @@ impl<'a> PartitionChange<'a> {
         self.complete_reassignment();
         self.populate_elr();
         self.elect(&mut record);
-        let lost_replica = self
-            .partition
-            .replicas
-            .iter()
-            .any(|replica| !self.replicas.contains(replica));
+        let lost_replica = !is_subset(&self.partition.replicas, &self.replicas);
         if record.leader == NO_LEADER_CHANGE && lost_replica {
             record.leader = self.partition.leader;
         }
@@ -269,11 +265,7 @@ impl<'a> PartitionChange<'a> {
             (Some(isr), IsrShrinkEpoch::WhenWritten) => isr,
             (None, IsrShrinkEpoch::WhenWritten) => return,
         };
-        let shrinks = self
-            .partition
-            .isr
-            .iter()
-            .any(|replica| !isr.contains(replica));
+        let shrinks = !is_subset(&self.partition.isr, isr);
         if self.context.bump_on_isr_shrink && record.leader == NO_LEADER_CHANGE && shrinks {
             record.leader = self.partition.leader;
         }

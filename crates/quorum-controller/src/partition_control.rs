@@ -27,12 +27,8 @@ pub(crate) fn create_partitions(
     let (topics, mut results) = without_duplicates(&request.topics, |spec| &spec.topic);
     if AdminRules::of(view.rules.release).limits_new_partitions {
         check_partition_count(topics.iter().filter_map(|spec| {
-            let current_count = view
-                .image()
-                .topics()
-                .named(&spec.topic)?
-                .partitions()
-                .count();
+            let topic = view.image().topics().named(&spec.topic)?;
+            let current_count = topic.partitions().count();
             Some((i64::from(spec.count) - current_count as i64).max(0))
         }))?;
     }
@@ -116,12 +112,8 @@ fn add_partitions(
 
 /// The topic's replication factor. Kafka takes it from the first partition of its hash table, which is not always partition 0.
 fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
-    if view
-        .rules
-        .safeguards
-        .factor_is_of_partition_zero
-        .is_present()
-    {
+    let safeguards = &view.rules.safeguards;
+    if safeguards.factor_is_of_partition_zero.is_present() {
         return Some(topic.partition(0)?.replicas.len());
     }
     let mut table = TimelineTable::new(|index: &i32| *index);

@@ -24,7 +24,7 @@ fn without(replicas: &[i32], removed: &[i32]) -> Vec<i32> {
     kept.copied().collect()
 }
 
-fn is_subset(replicas: &[i32], superset: &[i32]) -> bool {
+pub(crate) fn is_subset(replicas: &[i32], superset: &[i32]) -> bool {
     replicas.iter().all(|replica| superset.contains(replica))
 }
 

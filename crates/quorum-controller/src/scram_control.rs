@@ -67,13 +67,8 @@ pub(crate) fn alter_credentials(
     for (user, upsertion) in upsertions.into_ordered() {
         // Java's HMAC throws an exception for an empty key.
         if upsertion.salted_password.is_empty() {
-            errors.insert(
-                user,
-                ApiError::new(
-                    ErrorCode::UnknownServerError,
-                    "the salted password is empty",
-                ),
-            );
+            let text = "the salted password is empty";
+            errors.insert(user, ApiError::new(ErrorCode::UnknownServerError, text));
         } else {
             records.push(credential(upsertion));
             results.push((user.to_owned(), Ok(())));

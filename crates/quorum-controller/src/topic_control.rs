@@ -225,12 +225,9 @@ pub(crate) fn place_partitions(
     factor: i32,
 ) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
     let code = ErrorCode::InvalidReplicationFactor;
-    let placement = place(
-        count.min(MAX_PLACED_PARTITIONS),
-        factor,
-        usable_brokers(view, heartbeats),
-        &mut rng.placer,
-    );
+    let brokers = usable_brokers(view, heartbeats);
+    let count = count.min(MAX_PLACED_PARTITIONS);
+    let placement = place(count, factor, brokers, &mut rng.placer);
     let placement = placement.map_err(|error| ApiError::new(code, error.to_string()))?;
     let partition = |replicas| {
         new_partition(view, replicas).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))

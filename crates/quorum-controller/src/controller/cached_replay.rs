@@ -155,37 +155,31 @@ mod tests {
         let mut records = vec![image::feature_record("metadata.version", 21)];
         for number in 0..40 {
             let (name, topic_id) = (format!("topic.{number}"), Uuid::from_bytes(rng.bytes16()));
-            records.push(VersionedRecord::new(
-                0,
-                AccessControlEntryRecord {
-                    id: topic_id,
-                    resource_name: name.clone(),
-                    ..Default::default()
-                },
-            ));
-            records.push(VersionedRecord::new(
-                0,
-                TopicRecord {
-                    name,
-                    topic_id,
-                    ..Default::default()
-                },
-            ));
+            let record = AccessControlEntryRecord {
+                id: topic_id,
+                resource_name: name.clone(),
+                ..Default::default()
+            };
+            records.push(VersionedRecord::new(0, record));
+            let record = TopicRecord {
+                name,
+                topic_id,
+                ..Default::default()
+            };
+            records.push(VersionedRecord::new(0, record));
             for partition_id in [3, 0, 2, 1] {
                 let replicas: Vec<i32> = (0..3).map(|_| 1 + rng.below(5) as i32).collect();
-                records.push(VersionedRecord::new(
-                    2,
-                    PartitionRecord {
-                        partition_id,
-                        topic_id,
-                        leader: [replicas[0], replicas[1], -1][rng.below(3) as usize],
-                        isr: replicas[..2].to_vec(),
-                        eligible_leader_replicas: Some(replicas[2..].to_vec()),
-                        directories: replicas.iter().copied().map(directory).collect(),
-                        replicas,
-                        ..Default::default()
-                    },
-                ));
+                let record = PartitionRecord {
+                    partition_id,
+                    topic_id,
+                    leader: [replicas[0], replicas[1], -1][rng.below(3) as usize],
+                    isr: replicas[..2].to_vec(),
+                    eligible_leader_replicas: Some(replicas[2..].to_vec()),
+                    directories: replicas.iter().copied().map(directory).collect(),
+                    replicas,
+                    ..Default::default()
+                };
+                records.push(VersionedRecord::new(2, record));
             }
         }
         let snapshot_id = OffsetAndEpoch::new(500, 1);

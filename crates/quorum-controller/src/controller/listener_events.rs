@@ -57,26 +57,18 @@ impl Controller {
             Ok(records) => records,
             Err(error) => return Ok(Err(error.to_string())),
         };
+        let safeguards = &self.rules.safeguards;
+        let is_replay_error_fatal = safeguards.standby_ends_at_bad_record.is_present();
         // Control batches never change the offsets (KAFKA-17608). Therefore a revert cannot return to the end of a
         // control batch.
-        if records.is_empty()
-            && self
-                .rules
-                .safeguards
-                .control_batches_are_skipped
-                .is_present()
-        {
+        if records.is_empty() && safeguards.control_batches_are_skipped.is_present() {
             return Ok(Ok(()));
         }
         if !active {
             for (index, record) in records.iter().enumerate() {
                 let offset = batch.base_offset() + index as i64;
                 if let Err(reason) = self.replay(now, record, offset)
-                    && self
-                        .rules
-                        .safeguards
-                        .standby_ends_at_bad_record
-                        .is_present()
+                    && is_replay_error_fatal
                 {
                     return Err(FatalFault::CommittedRecord {
                         record: record.record.name(),

@@ -164,13 +164,8 @@ fn the_stable_offset_stays_before_an_open_transaction() {
     env.raft.replicate(1, &[feature_record("group.version", 1)]);
     env.commit_all().unwrap();
     let offsets = env.controller.offsets();
-    assert_eq!(
-        (
-            offsets.last_committed_offset(),
-            offsets.last_stable_offset()
-        ),
-        (2, 0)
-    );
+    assert_eq!(offsets.last_committed_offset(), 2);
+    assert_eq!(offsets.last_stable_offset(), 0);
     assert_eq!(offsets.transaction_start_offset(), Some(1));
     env.raft.replicate(
         1,
@@ -178,13 +173,8 @@ fn the_stable_offset_stays_before_an_open_transaction() {
     );
     env.commit_all().unwrap();
     let offsets = env.controller.offsets();
-    assert_eq!(
-        (
-            offsets.last_stable_offset(),
-            offsets.transaction_start_offset()
-        ),
-        (3, None)
-    );
+    assert_eq!(offsets.last_stable_offset(), 3);
+    assert_eq!(offsets.transaction_start_offset(), None);
 }
 
 #[test]
@@ -250,13 +240,8 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
     env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(30)])));
     env.run().unwrap();
     let offsets = env.controller.offsets();
-    assert_eq!(
-        (
-            offsets.last_committed_offset(),
-            offsets.last_committed_epoch()
-        ),
-        (9, 4)
-    );
+    assert_eq!(offsets.last_committed_offset(), 9);
+    assert_eq!(offsets.last_committed_epoch(), 4);
     assert_eq!(offsets.last_stable_offset(), 9);
     assert_eq!(env.controller.image().features().level("group.version"), 0);
     assert_eq!(
