@@ -12,7 +12,7 @@ pub const FORM: &str =
 /// Reads a time and returns it in ms since 1970.
 ///
 /// ```
-/// use scenario::timestamp::{parse, shown};
+/// use scenario::moment::{parse, shown};
 ///
 /// assert_eq!(parse("2026-12-17"), Some(1_797_465_600_000));
 /// assert_eq!(parse("2026-12-17T01:00:00+01:00"), parse("2026-12-17"));

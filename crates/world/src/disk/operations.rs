@@ -22,7 +22,7 @@ impl Disk for SimDisk {
                     size: self.files.get(id).map_or(0, |file| file.written.size()),
                 },
             },
-            via: Via::DirEntry,
+            via: Via::Name,
         });
         Ok(entries.collect())
     }
