@@ -130,8 +130,8 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     Ok(DynamicVoter::new(NodeId(id), host, port, directory_id))
 }
 
-/// Normalizes a host like Java, which keeps a host name as it is, and replaces an empty one by `localhost`. It converts a numeric address to its
-/// own form. For an IPv6 address, this form has all eight groups, and the number of the zone.
+/// Normalizes a host like Java. A host name is unchanged, and an empty host becomes `localhost`. A numeric address is
+/// reformatted: an IPv6 address gets all eight groups, followed by its zone number.
 fn normalize_host(host: &str) -> String {
     if host.is_empty() {
         return "localhost".to_owned();
