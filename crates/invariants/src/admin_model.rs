@@ -45,8 +45,8 @@ pub enum Request {
         id: NodeId,
         epoch: i64,
     },
-    /// A topic creation or config change as a full controller request. A custom invariant sees [`Self::CreateTopic`] or [`Self::SetTopicConfig`]
-    /// for its first item instead.
+    /// A topic creation or config change as a full controller request. A custom invariant sees [`Self::CreateTopic`] or
+    /// [`Self::SetTopicConfig`] for its first item instead.
     Controller(ControllerRequest),
 }
 

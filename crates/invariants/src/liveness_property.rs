@@ -5,7 +5,6 @@ pub struct LivenessProperty {
     pub id: &'static str,
     /// Description of the rule in one sentence.
     pub sentence: &'static str,
-    /// Source of the rule.
     pub source: &'static str,
 }
 

@@ -93,7 +93,6 @@ impl LogMatching {
             return Ok(());
         };
         coverage.mark();
-
         let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
         if first.identity == new.identity && !prefixes_differ {
             return Ok(());
@@ -130,7 +129,6 @@ impl LogMatching {
             existing.stored.is_same(stored) && existing.starts_at_zero == new.starts_at_zero
         }) {
             coverage.mark();
-
             return Ok(());
         }
         let mut offsets: Vec<i64> = self
