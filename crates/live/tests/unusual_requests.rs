@@ -25,7 +25,7 @@ use server::{Input, Output, Server};
 const UNSUPPORTED_VERSION: i16 = 35;
 const ENVELOPE: i16 = 58;
 const DESCRIBE_CLUSTER: i16 = 60;
-/// Fields that are not compared: messages, timestamps, the served APIs, and values that depend on the offset at which a record was written.
+/// Ignored fields: messages, timestamps, the served APIs, and values that depend on the offset at which a record was written.
 const IGNORED_FIELDS: [&str; 6] = [
     "errorMessage",
     "lastFetchTimestamp",

@@ -124,7 +124,7 @@ fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
     require_default("topics.configs.isSensitive", form.is_sensitive)?;
     let known = Line::ALL
         .iter()
-        .find_map(|line| TopicConfig::requested_topic(*line, &form.name))
+        .find_map(|line| TopicConfig::named(*line, &form.name))
         .ok_or_else(|| unexpected("topics.configs.name", "a known topic config", &form.name))?;
     let source = match form.config_source {
         1 => ConfigSource::Topic,
