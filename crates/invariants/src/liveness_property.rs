@@ -5,6 +5,7 @@ pub struct LivenessProperty {
     pub id: &'static str,
     /// Description of the rule in one sentence.
     pub sentence: &'static str,
+    /// Where Kafka or its documents state the rule.
     pub source: &'static str,
 }
 

@@ -113,7 +113,7 @@ fn visit_credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>)
         &record.server_key,
         record.iterations,
     );
-    let key = Key::Credential(record.mechanism, &record.name);
+    let key = Key::Credential(record.mechanism, record.name.as_str());
     emit(key, value, visit);
 }
 

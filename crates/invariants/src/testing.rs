@@ -106,12 +106,12 @@ impl<I: Checker> Harness<I> {
 
     #[track_caller]
     pub(super) fn accept(&mut self, node: i32, event: Observed<'_>) {
-        self.accept(node, event);
+        assert_eq!(self.observe(node, event), Ok(()));
     }
 
     #[track_caller]
     pub(super) fn reject(&mut self, node: i32, event: Observed<'_>) {
-        self.reject(node, event);
+        assert!(self.observe(node, event).is_err());
     }
 
     pub(super) fn observe(&mut self, node: i32, event: Observed<'_>) -> Result<(), String> {

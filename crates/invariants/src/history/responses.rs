@@ -328,11 +328,8 @@ impl Responses {
         let before = std::mem::replace(&mut self.epoch, batch.leader_epoch());
         if before != self.epoch {
             self.final_states.insert(before, model.state.clone());
-            self.final_states.retain(|epoch, _| {
-                self.leader_epoch
-                    .values()
-                    .any(|leader_epoch| leader_epoch == epoch)
-            });
+            self.final_states
+                .retain(|epoch, _| self.leader_epoch.values().any(|other| other == epoch));
         }
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
@@ -413,8 +410,8 @@ impl Responses {
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
         expected.entry(cluster_key).or_insert(written);
         let mut keys = expected.keys().chain(actual.keys());
-        let differs = |key| expected.get(key) != actual.get(key);
-        let mismatch = keys.find(|key| differs(*key) && !self.concurrent_configs.contains(*key));
+        let differs = |key: &(String, String)| expected.get(key) != actual.get(key);
+        let mismatch = keys.find(|key| differs(key) && !self.concurrent_configs.contains(*key));
         match mismatch.cloned() {
             Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),
             None => Ok(()),
