@@ -1,3 +1,3 @@
-//! Names of earlier releases.
+//! Aliases that keep the names of earlier kraftsim releases compiling.
 
 pub use crate::ContractViolation as BrokenContract;

@@ -22,8 +22,10 @@ pub struct Contract {
     /// The offset after the last one that the listener received; `None` before the first event with an offset.
     position: Option<i64>,
     /// Whether the last event with an offset was a load. The next load must then have a higher offset.
-    loaded_last: bool,
-    leading: Option<i32>,
+    last_event_was_load: bool,
+    /// The epoch that the local replica leads, according to the delivered events.
+    leader_epoch: Option<i32>,
+    /// The epoch that raft leads without an active controller, and the time when this was first observed.
     inactive_since: Option<(i32, Time)>,
     violation: Option<ContractViolation>,
 }
@@ -37,30 +39,29 @@ impl Contract {
         Contract {
             local,
             position: None,
-            loaded_last: false,
-            leading: None,
+            last_event_was_load: false,
+            leader_epoch: None,
             inactive_since: None,
             violation: None,
         }
     }
 
-    /// The dispatcher queued a leadership notification. `acknowledged` is the position of the listener at this
-    /// moment.
+    /// Checks a leader change when the dispatcher queues it. `position` is the offset after the last acknowledged record.
     pub(crate) fn on_leader_announced(
         &mut self,
         leader: LeaderAndEpoch,
         epoch_start_offset: Option<i64>,
-        acknowledged: i64,
+        position: i64,
     ) {
         if !leader.is_leader(self.local) {
             return;
         }
         match epoch_start_offset {
-            Some(start) if acknowledged > start => {}
+            Some(start) if position > start => {}
             start => self.record_violation(ContractViolation::LedBeforeCaughtUp {
                 epoch: leader.epoch,
                 epoch_start_offset: start,
-                position: acknowledged,
+                position,
             }),
         }
     }
@@ -70,21 +71,21 @@ impl Contract {
         match event {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
                 let end = reader.snapshot_id.offset;
-                if let Some(epoch) = self.leading {
+                if let Some(epoch) = self.leader_epoch {
                     self.record_violation(ContractViolation::LoadWhileActive {
                         epoch,
                         end_offset: end,
                     });
                 }
-                let behind = self.position.is_some_and(|position| end < position);
-                if behind || self.loaded_last && self.position == Some(end) {
+                let is_behind = self.position.is_some_and(|position| end < position);
+                if is_behind || self.last_event_was_load && self.position == Some(end) {
                     self.record_violation(ContractViolation::LoadWithoutJump {
                         position: self.position.unwrap_or(-1),
                         end_offset: end,
                     });
                 }
                 self.position = Some(end);
-                self.loaded_last = true;
+                self.last_event_was_load = true;
             }
             Event::Commit(committed) => {
                 let expected = self.position.unwrap_or(0);
@@ -106,19 +107,25 @@ impl Contract {
                     next_offset = batch.last_offset() + 1;
                 }
                 self.position = Some(next_offset);
-                self.loaded_last = false;
+                self.last_event_was_load = false;
             }
             Event::LeaderChange(leader) => {
-                self.leading = leader.is_leader(self.local).then_some(leader.epoch);
+                self.leader_epoch = leader.is_leader(self.local).then_some(leader.epoch);
             }
-            Event::BeginShutdown => self.leading = None,
+            Event::BeginShutdown => self.leader_epoch = None,
         }
     }
 
-    /// Reports the state of both sides: the epoch that raft leads (without having resigned), and the epoch in which
-    /// the controller is active.
-    pub fn observe_sides(&mut self, now: Time, raft_leads: Option<i32>, active_in: Option<i32>) {
-        let Some(epoch) = raft_leads.filter(|epoch| active_in != Some(*epoch)) else {
+    /// Checks CB-3. The arguments are the epoch that raft leads (without having resigned), and the epoch in which
+    /// the controller is active. `None` means not leading and not active, respectively.
+    #[deprecated = "RENAME observe_leadership"]
+    pub fn observe_sides(
+        &mut self,
+        now: Time,
+        raft_leader_epoch: Option<i32>,
+        active_epoch: Option<i32>,
+    ) {
+        let Some(epoch) = raft_leader_epoch.filter(|epoch| active_epoch != Some(*epoch)) else {
             self.inactive_since = None;
             return;
         };
@@ -136,14 +143,15 @@ impl Contract {
         self.violation.get_or_insert(violation);
     }
 
-    /// Returns the first violation, only once.
+    /// Removes and returns the first recorded violation.
     pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.violation.take()
     }
 }
 
-/// A violation of the promises of `RaftClient.Listener`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// A violation of the contract of `RaftClient.Listener`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}: {}", self.id(), self.description())]
 pub enum ContractViolation {
     /// CB-1: the committed batches do not continue at the position of the listener.
     Gap {
@@ -178,31 +186,23 @@ impl ContractViolation {
         }
     }
 
-    /// What happened, without the id.
+    /// Describes the violation, without the invariant id.
     pub fn description(self) -> impl fmt::Display {
-        fmt::from_fn(move |f| self.describe(f))
-    }
-
-    fn describe(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
+        fmt::from_fn(move |f| match self {
             ContractViolation::Gap {
                 expected,
                 base_offset,
-            } => {
-                write!(
-                    f,
-                    "committed batches begin at {base_offset}, the listener stood at {expected}"
-                )
-            }
+            } => write!(
+                f,
+                "committed batches begin at {base_offset}, the listener stood at {expected}"
+            ),
             ContractViolation::LoadWithoutJump {
                 position,
                 end_offset,
-            } => {
-                write!(
-                    f,
-                    "a checkpoint up to {end_offset} for a listener that stood at {position}"
-                )
-            }
+            } => write!(
+                f,
+                "a checkpoint up to {end_offset} for a listener that stood at {position}"
+            ),
             ContractViolation::LedBeforeCaughtUp {
                 epoch,
                 epoch_start_offset,
@@ -212,26 +212,14 @@ impl ContractViolation {
                 "leadership of epoch {epoch}, which starts at {}, announced at position {position}",
                 epoch_start_offset.map_or_else(|| "an unknown offset".into(), |o| o.to_string()),
             ),
-            ContractViolation::LoadWhileActive { epoch, end_offset } => {
-                write!(
-                    f,
-                    "a checkpoint up to {end_offset} for the active listener of epoch {epoch}"
-                )
-            }
-            ContractViolation::LeaderWithoutController { epoch } => {
-                write!(
-                    f,
-                    "raft leads epoch {epoch}, the controller is not active and raft did not resign"
-                )
-            }
-        }
+            ContractViolation::LoadWhileActive { epoch, end_offset } => write!(
+                f,
+                "a checkpoint up to {end_offset} for the active listener of epoch {epoch}"
+            ),
+            ContractViolation::LeaderWithoutController { epoch } => write!(
+                f,
+                "raft leads epoch {epoch}, the controller is not active and raft did not resign"
+            ),
+        })
     }
 }
-
-impl fmt::Display for ContractViolation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.id(), self.description())
-    }
-}
-
-impl std::error::Error for ContractViolation {}

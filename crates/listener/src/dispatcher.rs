@@ -1,18 +1,13 @@
 use std::collections::VecDeque;
 
 use raft_log::batch::Batch;
-use records::{NodeId, OffsetAndEpoch};
+use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
+use records::NodeId;
 use releases::listener::ZeroCheckpointCallback;
 
 use crate::{
     CommitSource, CommittedBatches, Contract, ContractViolation, Event, LeaderAndEpoch,
     SnapshotReader,
-};
-
-/// The id of the zero checkpoint, which `kafka-storage format` writes.
-const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch {
-    offset: 0,
-    epoch: 0,
 };
 
 /// The position of one listener, and the events that it has not received yet.
@@ -26,12 +21,12 @@ pub struct Dispatcher {
     /// The offset after the last one that the listener acknowledged; −1 before its first event.
     next_offset: i64,
     /// Commits that were sent but not acknowledged, oldest first.
-    outstanding: VecDeque<Sent>,
+    outstanding: VecDeque<PendingCommit>,
     /// Whether the next expected offset depends on the newest commit in `outstanding`.
-    awaiting_last: bool,
+    awaits_last_commit: bool,
     last_announced: LeaderAndEpoch,
     queue: VecDeque<Event>,
-    reading: ReadMode,
+    read_mode: ReadMode,
     contract: Contract,
 }
 
@@ -45,7 +40,7 @@ pub enum ReadMode {
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Sent {
+struct PendingCommit {
     last_offset: i64,
     source: CommitSource,
 }
@@ -58,29 +53,29 @@ impl Dispatcher {
         Dispatcher {
             next_offset: Self::STARTING_NEXT_OFFSET,
             outstanding: VecDeque::new(),
-            awaiting_last: false,
+            awaits_last_commit: false,
             last_announced: LeaderAndEpoch::UNKNOWN,
             queue: VecDeque::new(),
-            reading: ReadMode::Later,
+            read_mode: ReadMode::Later,
             contract: Contract::new(local),
         }
     }
 
     /// Sets when the listener reads its events.
     #[must_use]
-    pub fn reading(mut self, reading: ReadMode) -> Self {
-        self.reading = reading;
+    pub fn with_read_mode(mut self, read_mode: ReadMode) -> Self {
+        self.read_mode = read_mode;
         self
     }
 
     /// When the listener reads its events.
-    pub fn reads(&self) -> ReadMode {
-        self.reading
+    pub fn read_mode(&self) -> ReadMode {
+        self.read_mode
     }
 
     /// The offset of the next records for the listener; `None` while this depends on how far the listener reads.
     pub fn next_expected_offset(&self) -> Option<i64> {
-        if !self.awaiting_last {
+        if !self.awaits_last_commit {
             return Some(self.next_offset);
         }
         let last = self.outstanding.back()?;
@@ -100,13 +95,11 @@ impl Dispatcher {
     /// Sends a checkpoint. The listener then continues at its end offset.
     pub fn load(&mut self, rule: ZeroCheckpointCallback, reader: SnapshotReader) {
         self.next_offset = reader.snapshot_id.offset;
-        self.awaiting_last = false;
-        let is_zero = reader.snapshot_id == BOOTSTRAP_SNAPSHOT_ID;
-        let event = match (rule, is_zero) {
-            (ZeroCheckpointCallback::LoadBootstrap, true) => Event::LoadBootstrap(reader),
-            (ZeroCheckpointCallback::LoadBootstrap | ZeroCheckpointCallback::LoadSnapshot, _) => {
-                Event::LoadSnapshot(reader)
-            }
+        self.awaits_last_commit = false;
+        let is_bootstrap = reader.snapshot_id == BOOTSTRAP_SNAPSHOT_ID;
+        let event = match rule {
+            ZeroCheckpointCallback::LoadBootstrap if is_bootstrap => Event::LoadBootstrap(reader),
+            _ => Event::LoadSnapshot(reader),
         };
         self.queue.push_back(event);
     }
@@ -136,14 +129,14 @@ impl Dispatcher {
     }
 
     fn commit(&mut self, committed: CommittedBatches) {
-        self.outstanding.push_back(Sent {
+        self.outstanding.push_back(PendingCommit {
             last_offset: committed.last_offset(),
             source: committed.source,
         });
-        self.awaiting_last = true;
+        self.awaits_last_commit = true;
         let next_offset = committed.next_offset();
         self.queue.push_back(Event::Commit(committed));
-        if self.reading == ReadMode::AtOnce {
+        if self.read_mode == ReadMode::AtOnce {
             self.close_reader(next_offset);
         }
     }
@@ -155,9 +148,8 @@ impl Dispatcher {
         }
     }
 
-    /// Reports that the local replica leads since `epoch_start_offset`, if this is new and the position of the
-    /// listener is at least `min_position`. Normally this is the offset after the start of the epoch. The listener then knows
-    /// all earlier committed records before it begins to write.
+    /// Announces the local replica as the leader, once the listener has reached `min_position`. Normally `min_position` is
+    /// `epoch_start_offset + 1`, so that the listener has read all records of earlier epochs before it writes.
     pub fn local_leader_changed(
         &mut self,
         leader: LeaderAndEpoch,
@@ -197,30 +189,25 @@ impl Dispatcher {
         Some(event)
     }
 
-    /// The listener has read a commit up to `next_offset`. Returns true if raft should check immediately whether
+    /// Acknowledges the records before `next_offset`. Returns true if raft should check immediately whether
     /// there are more records.
     pub fn close_reader(&mut self, next_offset: i64) -> bool {
-        let before = self.outstanding.len();
-        while self
-            .outstanding
-            .front()
-            .is_some_and(|sent| sent.last_offset < next_offset)
-        {
-            self.outstanding.pop_front();
-        }
-        if self.outstanding.len() == before {
+        let pending_count = self.outstanding.len();
+        let is_read = |commit: &mut PendingCommit| commit.last_offset < next_offset;
+        while self.outstanding.pop_front_if(is_read).is_some() {}
+        if self.outstanding.len() == pending_count {
             // The listener closed the commit before its end. It will receive the remaining records again.
             self.outstanding.pop_front();
         }
         self.next_offset = next_offset;
-        let done = self.awaiting_last && self.outstanding.is_empty();
-        if done {
-            self.awaiting_last = false;
+        let is_caught_up = self.awaits_last_commit && self.outstanding.is_empty();
+        if is_caught_up {
+            self.awaits_last_commit = false;
         }
-        done
+        is_caught_up
     }
 
-    /// Returns the first violation of the contract, only once.
+    /// Removes and returns the first recorded violation of the contract.
     pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.contract.take_violation()
     }

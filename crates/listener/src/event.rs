@@ -15,7 +15,7 @@ pub struct ListenerId(pub usize);
 pub enum Event {
     /// `handleLoadSnapshot`: the listener must discard its state and load this checkpoint.
     LoadSnapshot(SnapshotReader),
-    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, whose records are not committed.
+    /// `handleLoadBootstrap` (4.3+): the zero checkpoint, which `kafka-storage format` writes. Its records are not committed.
     LoadBootstrap(SnapshotReader),
     /// `handleCommit`: these batches are committed. The listener must call [`crate::RaftClient::close_reader`]
     /// afterwards.
@@ -57,7 +57,7 @@ pub struct CommittedBatches {
 /// The source of committed batches.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CommitSource {
-    /// The leader's memory. Raft knows the end of the batches immediately, and continues from there.
+    /// The leader's memory. Raft knows the end of the batches immediately, and can send the next batch without an acknowledgement.
     Memory,
     /// The log on disk. Raft continues when the listener has read all batches.
     Log,

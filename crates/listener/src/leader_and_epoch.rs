@@ -12,13 +12,13 @@ pub struct LeaderAndEpoch {
 }
 
 impl LeaderAndEpoch {
-    /// No leader and epoch 0: the initial knowledge of a replica and of a listener.
+    /// No leader and epoch 0: the initial state of a replica and of a listener.
     pub const UNKNOWN: LeaderAndEpoch = LeaderAndEpoch {
         leader: None,
         epoch: 0,
     };
 
-    /// The leader is `None` while it is not known.
+    /// Creates the pair. `leader` is `None` if the leader is unknown.
     pub const fn new(leader: Option<NodeId>, epoch: i32) -> Self {
         LeaderAndEpoch { leader, epoch }
     }

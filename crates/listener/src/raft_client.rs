@@ -23,7 +23,7 @@ pub trait RaftClient {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError>;
 
-    /// Like [`Self::prepare_append`], but refused unless the first record gets `base_offset`. This default cannot check that.
+    /// Like [`Self::prepare_append`], but refused unless the first record gets `base_offset`. The default omits the check.
     fn prepare_append_at(
         &mut self,
         now: Time,

@@ -13,6 +13,7 @@ pub enum Damage {
 
 /// A kind of corruption for which Kafka throws a specific exception.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME CorruptionKind"]
 pub enum Flaw {
     /// The length, the magic or the checksum of a batch is wrong.
     Batch,
@@ -32,11 +33,12 @@ pub struct Corrupt {
     pub expected: String,
     pub found: String,
     pub damage: Damage,
+    /// Selects the exception that Kafka throws; `None` if there is no specific one.
     pub flaw: Option<Flaw>,
 }
 
 impl Corrupt {
-    /// The bytes at `position` are wrong.
+    /// Creates an error for invalid bytes at `position`.
     pub fn invalid(
         file: &str,
         position: u64,
@@ -54,7 +56,7 @@ impl Corrupt {
         }
     }
 
-    /// The file ends before the end of the expected content at `position`.
+    /// Creates an error for a file that ends prematurely at `position`.
     pub fn torn(
         file: &str,
         position: u64,
@@ -75,7 +77,7 @@ impl Corrupt {
 
 #[expect(
     clippy::missing_fields_in_debug,
-    reason = "this text enters fingerprints, and the flaw has no effect on a run"
+    reason = "this output is hashed into run fingerprints, which must not depend on `flaw`"
 )]
 impl fmt::Debug for Corrupt {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -1,4 +1,4 @@
-//! Small files that are read and replaced as a whole.
+//! Helpers that read, remove and atomically replace small files.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError};
@@ -66,10 +66,13 @@ fn remove_empty_directory(
 
 /// Whether the `.tmp` file is removed when replacing a file fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME TempFileCleanup"]
 pub enum Leftover {
     /// The file stays, for `leader-epoch-checkpoint` and `partition.metadata`.
+    #[deprecated = "RENAME Keep"]
     Stays,
     /// The file is removed, for `quorum-state` and `meta.properties`.
+    #[deprecated = "RENAME Remove"]
     Removed,
 }
 
@@ -79,18 +82,18 @@ pub fn replace(
     disk: &mut dyn Disk,
     path: &str,
     content: &Bytes,
-    leftover: Leftover,
+    cleanup: Leftover,
 ) -> Result<(), DiskError> {
-    replace_syncing(disk, path, content, leftover, Step::Done)
+    replace_with_optional_sync(disk, path, content, cleanup, Step::Done)
 }
 
 /// Like [`replace`], but can leave out the sync of the new file (KAFKA-16541). After a power loss, the file can then
 /// be empty.
-pub(crate) fn replace_syncing(
+pub(crate) fn replace_with_optional_sync(
     disk: &mut dyn Disk,
     path: &str,
     content: &Bytes,
-    leftover: Leftover,
+    cleanup: Leftover,
     sync: Step,
 ) -> Result<(), DiskError> {
     let temporary = format!("{path}.tmp");
@@ -100,7 +103,7 @@ pub(crate) fn replace_syncing(
         disk.sync(&temporary)?;
     }
     match rename_over(disk, &temporary, path) {
-        Err(error @ DiskError::Failed { .. }) if leftover == Leftover::Removed => {
+        Err(error @ DiskError::Failed { .. }) if cleanup == Leftover::Removed => {
             remove_if_exists(disk, &temporary)?;
             Err(error)
         }

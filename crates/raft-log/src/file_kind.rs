@@ -18,7 +18,7 @@ pub enum FileKind {
     Properties,
     /// `<offset>.snapshot`: the producer state.
     Producers,
-    /// `.index`, `.timeindex` and `.txnindex`; every start creates them again.
+    /// `.index`, `.timeindex` and `.txnindex`; Kafka rebuilds them at startup.
     Index,
     Lock,
     /// A small text file of a broker: an offset checkpoint, or the marker of a clean shutdown.
@@ -48,6 +48,7 @@ impl FileKind {
     }
 
     /// The kind of the file with this name.
+    #[deprecated = "RENAME from_name"]
     pub fn of_name(name: &str) -> FileKind {
         match name {
             "bootstrap.checkpoint" => return FileKind::Legacy,
@@ -66,8 +67,7 @@ impl FileKind {
         // The suffixes for deletion and renaming do not change the kind of a file.
         let suffixes = [".deleted", ".part", ".tmp", ".swap", ".cleaned"];
         let stem = suffixes.iter().find_map(|suffix| name.strip_suffix(suffix));
-        let stem = stem.unwrap_or(name);
-        if stem != name && !matches!(FileKind::of_name(stem), FileKind::Unknown) {
+        if let Some(stem) = stem {
             return FileKind::of_name(stem);
         }
         match name.rsplit_once('.').map(|(_, extension)| extension) {
@@ -80,8 +80,8 @@ impl FileKind {
         }
     }
 
-    /// Whether a name in a partition folder has the extension of a file with an offset, but no offset. Kafka cannot load such a
-    /// folder (`offsetFromFileName` in `4.4:storage/…/log/LogFileUtils.java`).
+    /// Whether a segment, index or producer snapshot lacks the offset in its file name. Kafka cannot load such a
+    /// partition (`offsetFromFileName` in `4.4:storage/…/log/LogFileUtils.java`).
     pub fn is_misnamed(name: &str) -> bool {
         let has_offset = name
             .split_once('.')
@@ -94,6 +94,7 @@ impl FileKind {
     }
 
     /// The kind of a file without a known name, recognized by its first bytes.
+    #[deprecated = "RENAME from_content"]
     pub fn of_content(content: &[u8]) -> FileKind {
         // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit.
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;

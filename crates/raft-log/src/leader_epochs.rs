@@ -19,8 +19,8 @@ pub struct EpochEntry {
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<EpochEntry>, Corrupt> {
     checkpoint_entries(file, bytes, |at, line| {
         let invalid = |expected| Corrupt::invalid(file, at as u64, expected, quoted(line));
-        let words: Vec<&str> = line.split_ascii_whitespace().collect();
-        let [epoch, offset] = words[..] else {
+        let fields: Vec<&str> = line.split_ascii_whitespace().collect();
+        let [epoch, offset] = fields[..] else {
             return Err(invalid("an epoch and its start offset"));
         };
         let epoch = number(file, at, "the epoch", epoch)?;
@@ -60,6 +60,12 @@ pub struct LeaderEpochs {
 pub enum Changed {
     Yes,
     No,
+}
+
+impl From<bool> for Changed {
+    fn from(changed: bool) -> Self {
+        if changed { Self::Yes } else { Self::No }
+    }
 }
 
 impl LeaderEpochs {
@@ -113,29 +119,21 @@ impl LeaderEpochs {
     pub fn truncate_from_end(&mut self, end_offset: i64) -> Changed {
         let before = self.entries.len();
         self.entries.retain(|entry| entry.start_offset < end_offset);
-        if self.entries.len() == before {
-            Changed::No
-        } else {
-            Changed::Yes
-        }
+        Changed::from(self.entries.len() != before)
     }
 
     /// Removes the epochs that ended before `start_offset`. The epoch that contains `start_offset` then begins there.
     pub fn truncate_from_start(&mut self, start_offset: i64) -> Changed {
-        let ended = self
+        let started_count = self
             .entries
             .partition_point(|entry| entry.start_offset <= start_offset);
-        if ended == 0 {
+        if started_count == 0 {
             return Changed::No;
         }
         let before = self.entries[0];
-        self.entries.drain(..ended - 1);
+        self.entries.drain(..started_count - 1);
         self.entries[0].start_offset = start_offset;
-        if ended == 1 && self.entries[0] == before {
-            Changed::No
-        } else {
-            Changed::Yes
-        }
+        Changed::from(started_count > 1 || self.entries[0] != before)
     }
 
     pub fn clear(&mut self) -> Changed {
@@ -155,23 +153,23 @@ impl LeaderEpochs {
                 end_offset: log_end_offset,
             });
         }
-        let above = self.entries.partition_point(|entry| entry.epoch <= epoch);
-        let end_offset = self.entries.get(above)?.start_offset;
-        let found = above
+        let next_index = self.entries.partition_point(|entry| entry.epoch <= epoch);
+        let end_offset = self.entries.get(next_index)?.start_offset;
+        let floor_epoch = next_index
             .checked_sub(1)
             .map_or(epoch, |at| self.entries[at].epoch);
         Some(EpochEnd {
-            epoch: found,
+            epoch: floor_epoch,
             end_offset,
         })
     }
 
     /// The epoch of the record at `offset`; `None` if `offset` is before the first known epoch.
     pub fn epoch_at(&self, offset: i64) -> Option<i32> {
-        let above = self
+        let next_index = self
             .entries
             .partition_point(|entry| entry.start_offset <= offset);
-        above.checked_sub(1).map(|at| self.entries[at].epoch)
+        next_index.checked_sub(1).map(|at| self.entries[at].epoch)
     }
 }
 
@@ -275,12 +273,12 @@ mod tests {
             let mut log: Vec<i32> = Vec::new();
             let mut epochs = LeaderEpochs::default();
             let mut epoch = 0;
-            for (epoch_bump, appended, cut) in steps {
+            for (epoch_bump, append_count, truncate_count) in steps {
                 epoch += epoch_bump;
-                log.truncate(log.len() - cut.min(log.len()));
+                log.truncate(log.len() - truncate_count.min(log.len()));
                 let _ = epochs.truncate_from_end(log.len() as i64);
                 let _ = epochs.assign(epoch, log.len() as i64);
-                log.resize(log.len() + appended, epoch);
+                log.resize(log.len() + append_count, epoch);
             }
             for (offset, epoch) in log.iter().enumerate() {
                 prop_assert_eq!(epochs.epoch_at(offset as i64), Some(*epoch));

@@ -50,32 +50,30 @@ impl LegacyFile {
                     parsed.torn = Some(error);
                     return Ok(parsed);
                 }
-                Some(batch) => parsed.batches.push(records_of(file, position, &batch?)?),
+                Some(batch) => parsed.batches.push(decode_batch(file, position, &batch?)?),
             }
         }
     }
 
     /// The bootstrap records in order.
     pub fn records(&self) -> impl Iterator<Item = &VersionedRecord> {
-        let data = self.batches.iter().filter_map(|batch| match batch {
-            LegacyBatch::Data(records) => Some(records),
-            LegacyBatch::Control(_) => None,
-        });
-        data.flatten()
+        self.batches.iter().flat_map(|batch| match batch {
+            LegacyBatch::Data(records) => records.as_slice(),
+            LegacyBatch::Control(_) => &[],
+        })
     }
 
     /// The control records in order. The allowed types differ between releases: 4.4 accepts all types, and earlier
     /// releases accept only leader change, header and footer.
     pub fn control_records(&self) -> impl Iterator<Item = &ControlRecord> {
-        let control = self.batches.iter().filter_map(|batch| match batch {
-            LegacyBatch::Control(records) => Some(records),
-            LegacyBatch::Data(_) => None,
-        });
-        control.flatten()
+        self.batches.iter().flat_map(|batch| match batch {
+            LegacyBatch::Control(records) => records.as_slice(),
+            LegacyBatch::Data(_) => &[],
+        })
     }
 }
 
-fn records_of(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch, Corrupt> {
+fn decode_batch(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch, Corrupt> {
     let views = batch.records_with(RecordRules::Plain);
     let parsed = if batch.is_control() {
         views
@@ -102,22 +100,22 @@ pub fn to_bytes(
     let header = SnapshotHeaderRecord::default().into();
     let mut batches = vec![control_batch(&header, 0, clock())?];
     let mut next_offset = 1;
-    let mut open: Option<BatchBuilder> = None;
+    let mut open_batch: Option<BatchBuilder> = None;
     for record in records {
         let mut value = Vec::new();
         record.encode(&mut value)?;
-        let full = |builder: &BatchBuilder| {
+        let is_full = |builder: &BatchBuilder| {
             let size = builder.size() + BatchBuilder::record_size(builder.count(), value.len());
             size > MAX_BATCH_SIZE_BYTES
         };
-        if open.as_ref().is_some_and(full) {
-            batches.extend(open.take().map(BatchBuilder::finish));
+        if open_batch.as_ref().is_some_and(is_full) {
+            batches.extend(open_batch.take().map(BatchBuilder::finish));
         }
-        let builder = open.get_or_insert_with(|| BatchBuilder::data(next_offset, 0, clock()));
+        let builder = open_batch.get_or_insert_with(|| BatchBuilder::data(next_offset, 0, clock()));
         builder.append_value(&value);
         next_offset = builder.next_offset();
     }
-    batches.extend(open.map(BatchBuilder::finish));
+    batches.extend(open_batch.map(BatchBuilder::finish));
     let footer = SnapshotFooterRecord::default().into();
     batches.push(control_batch(&footer, next_offset, clock())?);
     let bytes: Vec<&[u8]> = batches.iter().map(|batch| &batch.bytes()[..]).collect();
@@ -186,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn a_corrupt_level_is_not_detected() {
+    fn a_corrupt_feature_level_is_not_detected() {
         let mut bytes = sample_file().to_vec();
         let index = bytes.windows(2).position(|pair| pair == [0, 21]).unwrap();
         bytes[index] = 0xff;
@@ -196,11 +194,11 @@ mod tests {
 
     #[test]
     fn a_truncated_file_yields_its_complete_batches() {
-        let whole = sample_file();
-        for (cut, batches) in [(0, 0), (10, 0), (83, 1), (100, 1), (174, 2), (200, 2)] {
-            let file = LegacyFile::parse("f", &whole.slice(..cut)).unwrap();
+        let content = sample_file();
+        for (length, batches) in [(0, 0), (10, 0), (83, 1), (100, 1), (174, 2), (200, 2)] {
+            let file = LegacyFile::parse("f", &content.slice(..length)).unwrap();
             assert_eq!(file.batches.len(), batches);
-            assert_eq!(file.torn.is_some(), ![0, 83, 174].contains(&cut));
+            assert_eq!(file.torn.is_some(), ![0, 83, 174].contains(&length));
         }
     }
 

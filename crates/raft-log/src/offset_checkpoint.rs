@@ -1,4 +1,4 @@
-//! The offset checkpoints of a broker's log directory: a version, a count, and a topic, a partition and an offset on each line
+//! Parses a broker's offset checkpoint files. A version line and a count line are followed by `topic partition offset` lines
 //! (`4.4:storage/…/checkpoint/OffsetCheckpointFile.java`).
 
 use bytes::Bytes;
@@ -9,15 +9,16 @@ use crate::text::{checkpoint_entries, number, quoted};
 pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
+#[deprecated = "RENAME CLEANER_OFFSETS"]
 pub const CLEANED: &str = "cleaner-offset-checkpoint";
 /// The names of all four files.
 pub const FILE_NAMES: [&str; 4] = [HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS, CLEANED];
 
-/// The offsets in the file, each with the folder name of its partition.
+/// The offsets in the file, each with the directory name of its partition.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<(String, i64)>, Corrupt> {
     checkpoint_entries(file, bytes, |at, line| {
-        let words: Vec<&str> = line.split_ascii_whitespace().collect();
-        let [topic, partition, offset] = words[..] else {
+        let fields: Vec<&str> = line.split_ascii_whitespace().collect();
+        let [topic, partition, offset] = fields[..] else {
             let expected = "a topic, a partition and an offset";
             return Err(Corrupt::invalid(file, at as u64, expected, quoted(line)));
         };

@@ -1,6 +1,6 @@
 use crate::file::Step;
 
-/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do injected bugs.
+/// The syncs and checks that keep a log consistent. Each can be omitted, to model an early Kafka release or to inject a bug.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SafetySteps {
     /// After a new segment was created, a flush syncs the directory (KAFKA-3968).
@@ -27,7 +27,7 @@ pub struct SafetySteps {
     pub keep_first_segment: Step,
     /// The start of a new epoch is added to the leader epoch cache.
     pub note_epochs: Step,
-    /// At the start, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
+    /// At startup, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
     pub complete_epochs: Step,
     /// A follower with a diverging log receives the point of divergence.
     pub find_divergence: Step,

@@ -1,26 +1,26 @@
-//! [`SegmentOffsets`]: what the batch headers of a partition folder show.
+//! [`SegmentOffsets`]: a summary of the batch headers in a partition directory.
 
 use std::ops::Range;
 
-/// The offsets in the segments of a partition folder.
+/// The offsets in the segments of a partition directory.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct SegmentOffsets {
-    /// From the base offset of the first segment to the end of the last whole batch.
+    /// The range from the base offset of the first segment to the end of the last whole batch.
     pub offsets: Range<i64>,
-    /// From the end of a segment to the base offset of the next one. Compaction leaves such gaps too.
+    /// The offsets that are missing between consecutive segments, because of data loss or compaction.
     pub gaps: Vec<Range<i64>>,
-    /// The parts of `gaps` that a torn batch or a time index shows to have had records. Compaction does not explain them.
+    /// The parts of `gaps` that were lost rather than compacted, as proven by a torn batch or a time index.
     pub truncated: Vec<Range<i64>>,
-    /// A later offset that an incomplete last batch, an index or a producer snapshot shows.
+    /// An offset above `offsets.end` that a torn last batch, an index or a producer snapshot refers to; `None` if there is none.
     pub torn_end: Option<i64>,
     /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,
-    /// The segments with bytes after their last whole batch: the name, the number of these bytes, and whether it is the last segment.
+    /// The segments with trailing bytes after their last complete batch, as `(file name, trailing byte count, is last segment)`.
     pub excess: Vec<(String, u64, bool)>,
     /// Whether offsets are missing before a batch inside a segment, as after a compaction.
     pub skips_offsets: bool,
-    /// The first and the last batch: the base offset and the leader epoch, and 16 bits of the checksum.
+    /// Fingerprints of the first and the last batch, as `((base offset, leader epoch), 16 bits of the checksum)`.
     pub samples: Vec<((i64, i32), u16)>,
 }
 

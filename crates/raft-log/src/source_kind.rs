@@ -1,6 +1,6 @@
 use std::fmt;
 
-/// The source of the bootstrap records of an activation.
+/// The source from which a controller takes the bootstrap records when it becomes active.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SourceKind {
     /// `bootstrap.checkpoint`
@@ -28,8 +28,8 @@ impl SourceKind {
     /// The name in scenarios and reports.
     pub fn name(self) -> &'static str {
         let mut names = Self::NAMES.iter();
-        let found = names.find(|(_, source)| *source == self);
-        found.map_or("none", |(name, _)| name)
+        let entry = names.find(|(_, source)| *source == self);
+        entry.map_or("none", |(name, _)| name)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Reads lines and numbers like Java.
+//! Parses lines and numbers in text files with the semantics of Java's standard library.
 
 use crate::Corrupt;
 
@@ -26,12 +26,12 @@ pub(crate) fn lines<'a>(file: &str, bytes: &'a [u8]) -> Result<Vec<TextLine<'a>>
             position,
             text: &rest[..end],
         });
-        let ending = if rest[end..].starts_with("\r\n") {
+        let terminator_len = if rest[end..].starts_with("\r\n") {
             2
         } else {
             1
         };
-        position += end + ending;
+        position += end + terminator_len;
     }
     Ok(lines)
 }
@@ -41,7 +41,7 @@ pub fn quoted(text: &str) -> String {
     const MAX_CHARS: usize = 60;
     match text.char_indices().nth(MAX_CHARS) {
         None => format!("`{text}`"),
-        Some((cut, _)) => format!("`{}…`", &text[..cut]),
+        Some((end, _)) => format!("`{}…`", &text[..end]),
     }
 }
 
@@ -49,11 +49,11 @@ pub fn quoted(text: &str) -> String {
 pub(crate) fn number<N: std::str::FromStr>(
     file: &str,
     position: usize,
-    what: &str,
+    field_name: &str,
     text: &str,
 ) -> Result<N, Corrupt> {
     text.parse().map_err(|_| {
-        let expected = format!("{what} as a number");
+        let expected = format!("{field_name} as a number");
         Corrupt::invalid(file, position as u64, expected, quoted(text))
     })
 }
@@ -66,12 +66,12 @@ pub(crate) fn padded(number: i64, width: usize) -> String {
     [sign, &"00000000000000000000"[..zeros], &digits].concat()
 }
 
-/// The entries of a checkpoint file, which follow a version and a count (`4.4:server-common/…/CheckpointFile.java`). `entry` gets
+/// The entries of a checkpoint file, which follow a version and a count (`4.4:server-common/…/CheckpointFile.java`). `parse_entry` gets
 /// the position and the text of a line.
 pub(crate) fn checkpoint_entries<T>(
     file: &str,
     bytes: &[u8],
-    entry: impl Fn(usize, &str) -> Result<T, Corrupt>,
+    parse_entry: impl Fn(usize, &str) -> Result<T, Corrupt>,
 ) -> Result<Vec<T>, Corrupt> {
     let mut lines = lines(file, bytes)?.into_iter();
     let Some(version) = lines.next() else {
@@ -85,8 +85,9 @@ pub(crate) fn checkpoint_entries<T>(
         return Ok(Vec::new());
     };
     let expected: i32 = number(file, count.position, "the number of entries", count.text)?;
-    let entries: Result<Vec<T>, Corrupt> =
-        lines.map(|line| entry(line.position, line.text)).collect();
+    let entries: Result<Vec<T>, Corrupt> = lines
+        .map(|line| parse_entry(line.position, line.text))
+        .collect();
     let entries = entries?;
     if i32::try_from(entries.len()) != Ok(expected) {
         let expected = format!("the {} entries that follow", entries.len());

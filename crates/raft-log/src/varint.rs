@@ -2,15 +2,15 @@
 
 /// Returns a varint and its size in bytes; `None` if it is truncated or longer than 5 bytes.
 pub(crate) fn read_varint(bytes: &[u8]) -> Option<(i32, usize)> {
-    let (raw, used) = read_unsigned(bytes, 5)?;
+    let (raw, size) = read_unsigned(bytes, 5)?;
     let raw = u32::try_from(raw & 0xffff_ffff).ok()?;
-    Some((((raw >> 1) as i32) ^ -((raw & 1) as i32), used))
+    Some((((raw >> 1) as i32) ^ -((raw & 1) as i32), size))
 }
 
 /// Returns a varlong and its size in bytes; `None` if it is truncated or longer than 10 bytes.
 pub(crate) fn read_varlong(bytes: &[u8]) -> Option<(i64, usize)> {
-    let (raw, used) = read_unsigned(bytes, 10)?;
-    Some((((raw >> 1) as i64) ^ -((raw & 1) as i64), used))
+    let (raw, size) = read_unsigned(bytes, 10)?;
+    Some((((raw >> 1) as i64) ^ -((raw & 1) as i64), size))
 }
 
 fn read_unsigned(bytes: &[u8], max_bytes: usize) -> Option<(u64, usize)> {

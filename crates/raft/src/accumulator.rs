@@ -1,13 +1,17 @@
 use std::collections::VecDeque;
 
 use listener::AppendError;
-use raft_log::batch::{BATCH_OVERHEAD, Batch, BatchBuilder};
+use raft_log::batch::{BATCH_OVERHEAD, Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
 use records::EncodeError;
+use records::control::ControlRecord;
 use records::metadata::{USUAL_SIZE, VersionedRecord};
 use releases::raft::BatchDrain;
 
-use crate::SharedBatches;
 use crate::buffer_pool::{BufferId, BufferPool};
+use crate::{SharedBatches, control_batch};
+
+/// Maximum number of completed batches that may wait to be drained.
+const MAX_NUMBER_OF_BATCHES: usize = 10;
 
 /// The batches that the leader of an epoch will append: one open batch, and the completed ones.
 ///
@@ -20,17 +24,15 @@ use crate::buffer_pool::{BufferId, BufferPool};
 pub(crate) struct Accumulator {
     epoch: i32,
     linger_ms: i64,
-    max_batch_bytes: usize,
-    max_batches: usize,
     shared_batches: SharedBatches,
-    rule: BatchDrain,
+    drain_rule: BatchDrain,
     next_offset: i64,
     current: Option<OpenBatch>,
     completed: VecDeque<CompletedBatch>,
     /// Batches that reach this offset cannot be drained yet.
     drain_offset: i64,
     linger_deadline_ms: Option<i64>,
-    drain: Drain,
+    drain: DrainState,
 }
 
 /// The batch that receives the next records.
@@ -42,7 +44,7 @@ struct OpenBatch {
 
 /// Whether the next drain must complete the open batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Drain {
+enum DrainState {
     ClosesOpenBatch,
     /// A control batch completed the previous batch. Later appends have their own linger time.
     AlreadyClosed,
@@ -77,36 +79,21 @@ impl Accumulator {
         epoch: i32,
         base_offset: i64,
         linger_ms: i32,
-        max_batch_bytes: usize,
-        max_batches: usize,
+        shared_batches: SharedBatches,
+        drain_rule: BatchDrain,
     ) -> Self {
         Accumulator {
             epoch,
             linger_ms: i64::from(linger_ms),
-            max_batch_bytes,
-            max_batches,
-            shared_batches: SharedBatches::UntilDrain,
-            rule: BatchDrain::WhenComplete,
+            shared_batches,
+            drain_rule,
             next_offset: base_offset,
             current: None,
             completed: VecDeque::new(),
             drain_offset: i64::MAX,
             linger_deadline_ms: None,
-            drain: Drain::ClosesOpenBatch,
+            drain: DrainState::ClosesOpenBatch,
         }
-    }
-
-    #[must_use]
-    pub(crate) fn with_shared_batches(self, shared_batches: SharedBatches) -> Self {
-        Accumulator {
-            shared_batches,
-            ..self
-        }
-    }
-
-    #[must_use]
-    pub(crate) fn with_drain_rule(self, rule: BatchDrain) -> Self {
-        Accumulator { rule, ..self }
     }
 
     pub(crate) fn next_offset(&self) -> i64 {
@@ -131,7 +118,9 @@ impl Accumulator {
                 current: self.epoch,
             });
         }
-        if self.rule == BatchDrain::WhenComplete && self.completed.len() >= self.max_batches {
+        if self.drain_rule == BatchDrain::WhenComplete
+            && self.completed.len() >= MAX_NUMBER_OF_BATCHES
+        {
             return Err(AppendError::TooManyBatches {
                 waiting: self.completed.len(),
             });
@@ -174,23 +163,24 @@ impl Accumulator {
         values: &[Vec<u8>],
         buffers: &mut BufferPool,
     ) -> Result<(), AppendError> {
-        let bytes_after = |count: i32| -> usize {
+        let size_from_index = |count: i32| -> usize {
             let indexed = (count..).zip(values);
             indexed
                 .map(|(index, value)| BatchBuilder::record_size(index, value.len()))
                 .sum()
         };
         let open = self.current.as_ref().map(|open| &open.builder);
-        let Some((size, bytes)) = open.map(|open| (open.size(), bytes_after(open.count()))) else {
+        let Some((size, bytes)) = open.map(|open| (open.size(), size_from_index(open.count())))
+        else {
             return Ok(());
         };
-        if self.max_batch_bytes.saturating_sub(size) >= bytes {
+        if MAX_BATCH_SIZE_BYTES.saturating_sub(size) >= bytes {
             return Ok(());
         }
-        if BATCH_OVERHEAD + bytes > self.max_batch_bytes {
+        if BATCH_OVERHEAD + bytes > MAX_BATCH_SIZE_BYTES {
             return Err(AppendError::BatchTooLarge {
                 bytes: (BATCH_OVERHEAD + bytes) as u64,
-                max_bytes: self.max_batch_bytes as u64,
+                max_bytes: MAX_BATCH_SIZE_BYTES as u64,
             });
         }
         self.complete_current(buffers);
@@ -216,20 +206,17 @@ impl Accumulator {
         self.drain_offset = i64::MAX;
     }
 
-    /// Completes the open batch and adds a control batch; `build` adds its records. Returns the offset of the last
-    /// record.
+    /// Completes the open batch and adds a control batch with `records`. Returns the offset of the last record.
     pub(crate) fn append_control(
         &mut self,
         now_ms: i64,
         buffers: &mut BufferPool,
-        build: impl FnOnce(&mut BatchBuilder),
+        records: &[ControlRecord],
     ) -> i64 {
         let buffer = buffers.take();
         self.complete_current_and_stop_linger(buffers);
-        self.drain = Drain::AlreadyClosed;
-        let mut builder = BatchBuilder::control(self.next_offset, self.epoch, now_ms);
-        build(&mut builder);
-        let batch = builder.finish();
+        self.drain = DrainState::AlreadyClosed;
+        let batch = control_batch::build(self.next_offset, self.epoch, now_ms, records);
         self.next_offset = batch.last_offset() + 1;
         buffers.record_batch(buffer, &batch);
         let origin = BatchOrigin::Control;
@@ -250,8 +237,8 @@ impl Accumulator {
     /// drain.
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
         let first = self.completed.front();
-        let is_due = match self.rule {
-            BatchDrain::AfterLinger => self.drain == Drain::AlreadyClosed,
+        let is_due = match self.drain_rule {
+            BatchDrain::AfterLinger => self.drain == DrainState::AlreadyClosed,
             BatchDrain::WhenComplete => {
                 first.is_some_and(|batch| batch.is_drainable(self.drain_offset))
             }
@@ -269,18 +256,12 @@ impl Accumulator {
 
     /// Completes the open batch and returns all batches that can be drained.
     pub(crate) fn drain(&mut self, buffers: &mut BufferPool) -> Vec<CompletedBatch> {
-        match std::mem::replace(&mut self.drain, Drain::ClosesOpenBatch) {
-            Drain::ClosesOpenBatch => self.complete_current_and_stop_linger(buffers),
-            Drain::AlreadyClosed => {}
+        match std::mem::replace(&mut self.drain, DrainState::ClosesOpenBatch) {
+            DrainState::ClosesOpenBatch => self.complete_current_and_stop_linger(buffers),
+            DrainState::AlreadyClosed => {}
         }
-        let mut drained = Vec::new();
-        while let Some(batch) = self.completed.front() {
-            if !batch.is_drainable(self.drain_offset) {
-                break;
-            }
-            drained.extend(self.completed.pop_front());
-        }
-        drained
+        let is_drainable = |batch: &mut CompletedBatch| batch.is_drainable(self.drain_offset);
+        std::iter::from_fn(|| self.completed.pop_front_if(is_drainable)).collect()
     }
 
     /// Closes the accumulator at the end of the epoch. Batches that were not appended are lost.
@@ -297,7 +278,7 @@ impl Accumulator {
     }
 }
 
-fn unwritable(index: usize, error: &EncodeError) -> AppendError {
+fn to_append_error(index: usize, error: &EncodeError) -> AppendError {
     let reason = error.to_string();
     match error {
         EncodeError::StringTooLong { .. } | EncodeError::TooLong { .. } => {
@@ -313,7 +294,7 @@ fn encode(records: &[VersionedRecord]) -> Result<Vec<Vec<u8>>, AppendError> {
         let mut value = Vec::with_capacity(USUAL_SIZE);
         record
             .encode(&mut value)
-            .map_err(|error| unwritable(index, &error))?;
+            .map_err(|error| to_append_error(index, &error))?;
         values.push(value);
     }
     Ok(values)

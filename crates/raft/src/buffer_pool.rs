@@ -10,11 +10,11 @@ use raft_log::checkpoint::BufferStep;
 /// this read fails silently, and the listener reads the batch from the log instead.
 ///
 /// Source: `4.4:raft/…/internals/BatchMemoryPool.java`, `appendBatch` in `4.4:raft/…/KafkaRaftClient.java`.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct BufferPool {
     free: VecDeque<BufferId>,
     /// For each buffer, the size of the batch that was last built in it.
-    built_bytes: Vec<usize>,
+    batch_sizes: Vec<usize>,
 }
 
 /// Index of a buffer in the pool.
@@ -25,42 +25,35 @@ impl BufferPool {
     /// Maximum number of free buffers that the pool keeps.
     const MAX_RETAINED: usize = 5;
 
-    pub(crate) fn new() -> Self {
-        BufferPool {
-            free: VecDeque::new(),
-            built_bytes: Vec::new(),
-        }
-    }
-
     /// Returns the buffer that has been free for the longest time, or a new one.
     pub(crate) fn take(&mut self) -> BufferId {
         self.free.pop_front().unwrap_or_else(|| {
-            self.built_bytes.push(0);
-            BufferId(self.built_bytes.len() - 1)
+            self.batch_sizes.push(0);
+            BufferId(self.batch_sizes.len() - 1)
         })
     }
 
     /// Records that a batch was built in a buffer.
     pub(crate) fn record_batch(&mut self, buffer: BufferId, batch: &Batch) {
-        self.built_bytes[buffer.0] = batch.size();
+        self.batch_sizes[buffer.0] = batch.size();
     }
 
     /// Records the use of buffers by the batches of a checkpoint. A buffer that a checkpoint does not release is lost
     /// to the pool.
     pub(crate) fn record_snapshot_use(&mut self, steps: &[BufferStep]) {
-        let mut taken = BTreeMap::new();
+        let mut buffer_by_batch = BTreeMap::new();
         for step in steps {
             match step {
                 BufferStep::Taken(batch) => {
-                    taken.insert(batch, self.take());
+                    buffer_by_batch.insert(batch, self.take());
                 }
                 BufferStep::Built { batch, bytes } => {
-                    if let Some(buffer) = taken.get(batch) {
-                        self.built_bytes[buffer.0] = *bytes;
+                    if let Some(buffer) = buffer_by_batch.get(batch) {
+                        self.batch_sizes[buffer.0] = *bytes;
                     }
                 }
                 BufferStep::Released(batch) => {
-                    if let Some(buffer) = taken.remove(batch) {
+                    if let Some(buffer) = buffer_by_batch.remove(batch) {
                         self.release(buffer);
                     }
                 }
@@ -76,7 +69,7 @@ impl BufferPool {
 
     /// Whether a batch can still be read from the buffer in which it was built.
     pub(crate) fn is_intact(&self, buffer: BufferId, batch: &Batch) -> bool {
-        self.built_bytes[buffer.0] <= batch.size()
+        self.batch_sizes[buffer.0] <= batch.size()
     }
 }
 
@@ -96,7 +89,7 @@ mod tests {
 
     #[test]
     fn reusing_a_buffer_for_a_longer_batch_invalidates_the_old_batch() {
-        let mut pool = BufferPool::new();
+        let mut pool = BufferPool::default();
         let first = pool.take();
         pool.record_batch(first, &batch(2));
         pool.release(first);
@@ -112,7 +105,7 @@ mod tests {
     #[test]
     fn a_checkpoint_reorders_the_free_buffers() {
         use BufferStep::{Built, Released, Taken};
-        let mut pool = BufferPool::new();
+        let mut pool = BufferPool::default();
         let (header, data, footer) = (0, 1, 2);
         let built = |batch, bytes| Built { batch, bytes };
         pool.record_snapshot_use(&[
@@ -130,6 +123,6 @@ mod tests {
         let (first, second) = (pool.take(), pool.take());
         assert!(!pool.is_intact(first, &batch(2)));
         assert!(pool.is_intact(second, &batch(2)));
-        assert_eq!(pool.built_bytes.len(), 2);
+        assert_eq!(pool.batch_sizes.len(), 2);
     }
 }

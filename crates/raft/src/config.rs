@@ -6,7 +6,7 @@ use records::{NodeId, Uuid};
 
 use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 
-/// The configuration of a replica: the `controller.quorum.*` properties, and facts about its node.
+/// The configuration of a replica: the `controller.quorum.*` properties, and the node's identity and listeners.
 #[derive(Clone, Debug)]
 pub struct RaftConfig {
     pub node_id: NodeId,
@@ -74,13 +74,13 @@ pub enum VoterAbility {
 /// `controller.quorum.auto.join.enable`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AutoJoinSetting {
-    /// An observer controller does not join by itself; somebody must add it.
+    /// An observer controller does not join by itself; an operator must add it.
     Disabled,
     /// An observer controller adds itself to the voters, and removes its own older entry.
     Enabled,
 }
 
-/// The wall clock of a node, in milliseconds since 1970. It can be wrong, and it can be changed while a process runs.
+/// The wall clock of a node, in milliseconds since 1970. It can be skewed, and it can be changed while a process runs.
 ///
 /// Kafka's raft thread measures its timeouts with this clock (`Time.milliseconds`). The event queue of the controller and
 /// the other threads use the monotonic clock (`Time.nanoseconds`), which is the simulated time.
@@ -89,7 +89,7 @@ pub struct WallClock {
     /// The time that the clock would have shown at the beginning of the run.
     at_start_ms: i64,
     /// The drift in microseconds per second; negative if the clock is slow.
-    gain: i32,
+    drift_ppm: i32,
 }
 
 impl WallClock {
@@ -97,17 +97,17 @@ impl WallClock {
     pub const fn starting_at(ms: i64) -> Self {
         WallClock {
             at_start_ms: ms,
-            gain: 0,
+            drift_ppm: 0,
         }
     }
 
     /// The time that the clock shows at `now`.
     pub fn millis(self, now: Time) -> i64 {
-        let steady = self.at_start_ms.saturating_add(now.as_millis() as i64);
-        if self.gain == 0 {
-            steady
+        let nominal_ms = self.at_start_ms.saturating_add(now.as_millis() as i64);
+        if self.drift_ppm == 0 {
+            nominal_ms
         } else {
-            steady.saturating_add(drift_ms(self.gain, now))
+            nominal_ms.saturating_add(drift_ms(self.drift_ppm, now))
         }
     }
 
@@ -117,16 +117,17 @@ impl WallClock {
             return Time::MAX;
         }
         let since_start = i128::from(ms.saturating_sub(self.at_start_ms).max(0));
-        if self.gain == 0 {
+        if self.drift_ppm == 0 {
             return Time::from_millis(since_start as u64);
         }
-        let rate = i128::from(MICROS_PER_SECOND + i64::from(self.gain));
+        let rate = i128::from(MICROS_PER_SECOND + i64::from(self.drift_ppm));
         let micros = (since_start * 1_000 * i128::from(MICROS_PER_SECOND) + rate - 1) / rate;
         Time::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
     /// This clock after a jump. A negative number moves it back.
     #[must_use]
+    #[deprecated = "RENAME shifted_by"]
     pub fn moved_by(self, ms: i64) -> Self {
         WallClock {
             at_start_ms: self.at_start_ms.saturating_add(ms),
@@ -134,27 +135,30 @@ impl WallClock {
         }
     }
 
-    /// This clock with a drift of `gain` microseconds per second from `now` on. It runs at half speed at the slowest.
+    /// This clock with a drift of `drift_ppm` microseconds per second from `now` on. It runs at half speed at the slowest.
     #[must_use]
-    pub fn gaining(self, gain: i32, now: Time) -> Self {
-        let gain = gain.max(-(MICROS_PER_SECOND as i32) / 2);
-        let gained = drift_ms(self.gain, now) - drift_ms(gain, now);
+    #[deprecated = "RENAME with_drift"]
+    pub fn gaining(self, drift_ppm: i32, now: Time) -> Self {
+        let drift_ppm = drift_ppm.max(-(MICROS_PER_SECOND as i32) / 2);
+        let adjustment_ms = drift_ms(self.drift_ppm, now) - drift_ms(drift_ppm, now);
         WallClock {
-            at_start_ms: self.at_start_ms.saturating_add(gained),
-            gain,
+            at_start_ms: self.at_start_ms.saturating_add(adjustment_ms),
+            drift_ppm,
         }
     }
 
     /// Whether the clock has no drift.
+    #[deprecated = "RENAME is_drift_free"]
     pub fn keeps_pace(self) -> bool {
-        self.gain == 0
+        self.drift_ppm == 0
     }
 }
 
 const MICROS_PER_SECOND: i64 = 1_000_000;
 
-fn drift_ms(gain: i32, now: Time) -> i64 {
-    let micros = i128::from(now.as_micros()) * i128::from(gain) / i128::from(MICROS_PER_SECOND);
+fn drift_ms(drift_ppm: i32, now: Time) -> i64 {
+    let micros =
+        i128::from(now.as_micros()) * i128::from(drift_ppm) / i128::from(MICROS_PER_SECOND);
     (micros / 1_000) as i64
 }
 
@@ -198,17 +202,22 @@ mod tests {
     fn a_drifting_clock_is_invertible() {
         let exact = WallClock::starting_at(1_000);
         assert_eq!(exact.millis(Time::from_secs(2)), 3_000);
-        for gain in [-500_000, -50_000, -1, 1, 50_000, 300_000] {
-            let drifting = exact.gaining(gain, Time::from_secs(100));
-            let at = |second| drifting.millis(Time::from_secs(second));
-            assert!((at(100) - 101_000).abs() <= 1, "it begins where it was");
-            assert!((at(110) - at(100) - 10_000 - i64::from(gain) / 100).abs() <= 1);
+        for drift_ppm in [-500_000, -50_000, -1, 1, 50_000, 300_000] {
+            let drifting = exact.gaining(drift_ppm, Time::from_secs(100));
+            let millis_at = |second| drifting.millis(Time::from_secs(second));
+            assert!(
+                (millis_at(100) - 101_000).abs() <= 1,
+                "setting the drift must not make the clock jump"
+            );
+            assert!(
+                (millis_at(110) - millis_at(100) - 10_000 - i64::from(drift_ppm) / 100).abs() <= 1
+            );
             for ms in [101_500, 105_000, 200_001] {
-                let when = drifting.time_of(ms);
-                assert!((drifting.millis(when) - ms).abs() <= 1, "{gain} {ms}");
+                let time = drifting.time_of(ms);
+                assert!((drifting.millis(time) - ms).abs() <= 1, "{drift_ppm} {ms}");
             }
             let corrected = drifting.gaining(0, Time::from_secs(110));
-            assert!((corrected.millis(Time::from_secs(110)) - at(110)).abs() <= 1);
+            assert!((corrected.millis(Time::from_secs(110)) - millis_at(110)).abs() <= 1);
         }
         assert_eq!(exact.moved_by(-5_000).millis(Time::from_secs(1)), -3_000);
         assert_eq!(exact.time_of(i64::MAX), Time::MAX);

@@ -1,6 +1,6 @@
 //! The control records that a leader writes.
 
-use raft_log::batch::BatchBuilder;
+use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{
     ControlRecord, KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage, LeaderChangeVoter,
@@ -9,18 +9,20 @@ use records::control::{
 
 use crate::VoterSet;
 
-/// Appends one control record to an open control batch.
-pub(crate) fn append(builder: &mut BatchBuilder, record: &ControlRecord) {
-    builder
-        .append_control(record)
-        .expect("control records of our own making can be written");
+/// Encodes a control batch with these records.
+pub(crate) fn build(offset: i64, epoch: i32, now_ms: i64, records: &[ControlRecord]) -> Batch {
+    let mut builder = BatchBuilder::control(offset, epoch, now_ms);
+    for record in records {
+        builder.append_control(record).expect("a valid record");
+    }
+    builder.finish()
 }
 
 /// The first record of an epoch. It always has version 0, without directory ids.
 pub(crate) fn leader_change(
     leader: NodeId,
     voters: impl Iterator<Item = NodeId>,
-    granting: impl Iterator<Item = NodeId>,
+    granting_voters: impl Iterator<Item = NodeId>,
 ) -> ControlRecord {
     let voter = |id: NodeId| LeaderChangeVoter {
         voter_id: id.0,
@@ -30,7 +32,7 @@ pub(crate) fn leader_change(
         version: 0,
         leader_id: leader.0,
         voters: voters.map(voter).collect(),
-        granting_voters: granting.map(voter).collect(),
+        granting_voters: granting_voters.map(voter).collect(),
         ..Default::default()
     })
 }

@@ -4,7 +4,7 @@ use releases::raft::SetOrder;
 
 use crate::quorum::majority;
 
-/// The votes of one election: which voters granted or rejected it, and which did not answer yet.
+/// The votes of one election: which voters granted or rejected it, and which have not responded yet.
 ///
 /// Source: `4.4:raft/…/internals/EpochElection.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub(crate) enum VoteState {
 }
 
 impl EpochElection {
-    /// Begins an election in which this replica votes for itself. `voters` must be in the order of their set. `None`
+    /// Begins an election in which this replica votes for itself. `voters` must be in Kafka's set order. `None`
     /// if this replica is not one of the voters.
     pub(crate) fn new(voters: Vec<ReplicaKey>, local: NodeId) -> Option<Self> {
         let unrecorded = voters.into_iter().map(|key| (key, VoteState::Unrecorded));
@@ -67,7 +67,7 @@ impl EpochElection {
             < majority(self.voters.len())
     }
 
-    /// Voters that did not answer yet, in the order in which Kafka asks them.
+    /// Voters that have not responded yet, in the order in which Kafka sends vote requests.
     pub(crate) fn unrecorded_voters(&self) -> Vec<ReplicaKey> {
         let mut keys: Vec<ReplicaKey> = self.voters_in_state(VoteState::Unrecorded).collect();
         HashTable::new().sort(&mut keys, ReplicaKey::hash_code);

@@ -2,7 +2,7 @@ use disk::DiskError;
 use raft_log::log::{LogAppendError, NoLastEpoch, OffsetOutOfRange, OpenError, TruncateError};
 use raft_log::{Corrupt, ReadError};
 
-/// A fatal error that ends a process: an exception of Kafka's raft thread, a failure of the disk, or a crash during a
+/// A fatal error that terminates a process: an exception of Kafka's raft thread, a failure of the disk, or a crash during a
 /// disk operation.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RaftFault {
@@ -25,7 +25,7 @@ pub enum RaftFault {
     OffsetOutOfRange(#[from] OffsetOutOfRange),
     #[error(transparent)]
     NoLastEpoch(#[from] NoLastEpoch),
-    /// Kafka would loop forever here: it reads the log up to an end offset that no batch reaches.
+    /// Kafka would loop forever: it reads the log up to an end offset that no batch reaches.
     #[error(
         "Kafka reads the log for ever: nothing is at offset {next_offset}, and the log ends at {end_offset}"
     )]
@@ -34,10 +34,10 @@ pub enum RaftFault {
         next_offset: i64,
         end_offset: i64,
     },
-    /// A violated assumption of raft, described in words (`IllegalStateException` and similar exceptions in Kafka).
+    /// A violated assumption of raft, with a message (`IllegalStateException` and similar exceptions in Kafka).
     #[error("{0}")]
     Illegal(String),
-    /// A violated assumption that some release of Kafka is known to reach.
+    /// An assertion that is known to fail in some Kafka release, with the error message.
     #[error("{1}")]
     Assertion(Assertion, String),
 }
@@ -50,7 +50,7 @@ pub enum Assertion {
     IsFollower,
     /// A leader does not become a candidate.
     IsNotLeader,
-    /// Only a voter stands for election.
+    /// Only a voter starts an election.
     IsVoter,
     /// A replica knows the address of the leader that it is to follow.
     LeaderHasEndpoints,
@@ -82,8 +82,8 @@ impl RaftFault {
         RaftFault::Illegal(reason.into())
     }
 
-    /// Names the assumption that this error violates.
-    pub(crate) fn asserting(self, assertion: Assertion) -> Self {
+    /// Tags this error with the violated assertion.
+    pub(crate) fn with_assertion(self, assertion: Assertion) -> Self {
         RaftFault::Assertion(assertion, self.to_string())
     }
 }
@@ -120,7 +120,7 @@ impl From<TruncateError> for RaftFault {
     fn from(error: TruncateError) -> Self {
         match error {
             TruncateError::Disk(error) => error.into(),
-            below @ TruncateError::BelowHighWatermark { .. } => RaftFault::Truncate(below),
+            error @ TruncateError::BelowHighWatermark { .. } => RaftFault::Truncate(error),
         }
     }
 }

@@ -14,7 +14,7 @@ impl<T> Default for LogHistory<T> {
 
 /// The offset is not above all earlier offsets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct OutOfOrder {
+pub(crate) struct OutOfOrderError {
     pub(crate) offset: i64,
     pub(crate) last_offset: i64,
 }
@@ -22,10 +22,10 @@ pub(crate) struct OutOfOrder {
 impl<T> LogHistory<T> {
     /// Adds the value that applies from `offset` on. For a value in the zero checkpoint, the offset is −1; otherwise
     /// it is the offset of the record. It must be above all earlier offsets.
-    pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), OutOfOrder> {
+    pub(crate) fn add_at(&mut self, offset: i64, value: T) -> Result<(), OutOfOrderError> {
         let last_offset = self.0.last_key_value().map_or(-2, |(offset, _)| *offset);
         if offset <= last_offset {
-            return Err(OutOfOrder {
+            return Err(OutOfOrderError {
                 offset,
                 last_offset,
             });
@@ -46,13 +46,7 @@ impl<T> LogHistory<T> {
 
     /// Removes the entries at `end_offset` and after it, because the log was truncated there.
     pub(crate) fn truncate_new_entries(&mut self, end_offset: i64) {
-        while self
-            .0
-            .last_key_value()
-            .is_some_and(|(offset, _)| *offset >= end_offset)
-        {
-            self.0.pop_last();
-        }
+        self.0.retain(|offset, _| *offset < end_offset);
     }
 
     /// Removes old entries, but keeps the last entry at or before `start_offset`, because its value still applies
@@ -79,16 +73,16 @@ mod tests {
         #[test]
         fn matches_a_naive_model(
             steps in proptest::collection::vec((0..4_u8, -1..40_i64), 0..60),
-            requested in -2..45_i64,
+            query_offset in -2..45_i64,
         ) {
             let mut history = LogHistory::default();
             let mut list: Vec<(i64, usize)> = Vec::new();
             for (i, (kind, offset)) in steps.into_iter().enumerate() {
                 match kind {
                     0 | 1 => {
-                        let fits = list.last().is_none_or(|(last, _)| offset > *last);
-                        prop_assert_eq!(history.add_at(offset, i).is_ok(), fits);
-                        if fits {
+                        let is_in_order = list.last().is_none_or(|(last, _)| offset > *last);
+                        prop_assert_eq!(history.add_at(offset, i).is_ok(), is_in_order);
+                        if is_in_order {
                             list.push((offset, i));
                         }
                     }
@@ -103,8 +97,8 @@ mod tests {
                     }
                 }
                 prop_assert_eq!(history.last().map(|(at, v)| (at, *v)), list.last().copied());
-                let expected = list.iter().rev().find(|(at, _)| *at <= requested).map(|(_, v)| *v);
-                prop_assert_eq!(history.value_at_or_before(requested).copied(), expected);
+                let expected = list.iter().rev().find(|(at, _)| *at <= query_offset).map(|(_, v)| *v);
+                prop_assert_eq!(history.value_at_or_before(query_offset).copied(), expected);
             }
         }
     }

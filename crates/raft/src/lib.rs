@@ -5,13 +5,13 @@
 //! Kafka's raft thread, and every random number is drawn at the same point as in Kafka. [`releases::RaftRules`]
 //! contains the differences between releases.
 //!
-//! This crate does not know the clock, the network or threads. It treats metadata records only as bytes, and does not
+//! This crate does not access a clock, the network or threads. It treats metadata records only as bytes, and does not
 //! know what a controller does with the events of its listeners.
 //!
 //! Reading order: [`RaftConfig`], [`Endpoints`] and [`VoterSet`]; [`message`]; `role` (the state of each role, with
 //! one file for each); `election` and `quorum` (votes and majorities); `history` and `partition_state` (the voters
-//! and kraft.version in the log); `accumulator`, `buffer_pool`, `purgatory` and `request_manager` (appends, responses
-//! and requests that wait); `transition` (changes of the role) and `stored_election` (the part of a role that is
+//! and kraft.version in the log); `accumulator`, `buffer_pool`, `purgatory` and `request_manager` (pending appends,
+//! responses and requests); `transition` (changes of the role) and `stored_election` (the part of a role that is
 //! stored on disk); [`Replica`] (the reaction to messages and time). [`Draws`] provides random numbers, and [`wire`]
 //! encodes messages.
 //!
@@ -62,7 +62,6 @@ mod replica;
 mod request_manager;
 mod role;
 mod shutdown;
-mod snapshot_download;
 mod stored_election;
 mod timer;
 mod transition;

@@ -15,7 +15,7 @@ use crate::{
 /// The voter sets and levels of kraft.version in the control records of the local checkpoint and log. They may be
 /// uncommitted.
 ///
-/// This state always covers the whole log. It is updated at the start, after every append, after a truncation, and
+/// This state always covers the whole log. It is updated at startup, after every append, after a truncation, and
 /// when a checkpoint replaces the log.
 ///
 /// Source: `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`.
@@ -25,16 +25,16 @@ pub(crate) struct PartitionState {
     voters: LogHistory<VoterSet>,
     kraft_versions: LogHistory<i16>,
     next_offset: i64,
-    any_voters: Safeguard,
+    allows_any_voter_change: Safeguard,
     voter_records: VoterRecords,
     schemas: Schemas,
 }
 
 /// Whether data batches are decoded to detect corruption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Data {
-    Decoded,
-    Trusted,
+enum DataCheck {
+    Decode,
+    Skip,
 }
 
 /// The value of `next_offset` before anything was read.
@@ -44,18 +44,18 @@ const STARTING_NEXT_OFFSET: i64 = -1;
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
 /// Whether an unreleased Kafka build may have written this batch, with record types that older releases cannot decode.
-fn may_be_of_newer_build(batch: &Batch) -> bool {
+fn may_be_from_newer_build(batch: &Batch) -> bool {
     Schemas::Declared.has_new_records() && batch.data_records_in(Schemas::Declared).is_ok()
 }
 
 impl PartitionState {
-    pub(crate) fn new(static_voters: VoterSet, any_voters: Safeguard) -> Self {
+    pub(crate) fn new(static_voters: VoterSet, allows_any_voter_change: Safeguard) -> Self {
         PartitionState {
             static_voters,
             voters: LogHistory::default(),
             kraft_versions: LogHistory::default(),
             next_offset: STARTING_NEXT_OFFSET,
-            any_voters,
+            allows_any_voter_change,
             voter_records: VoterRecords::Followed,
             schemas: Schemas::Published,
         }
@@ -76,12 +76,12 @@ impl PartitionState {
         log: &mut MetadataLog,
         disk: &mut dyn Disk,
     ) -> Result<(), RaftFault> {
-        // Files that are read at the start may be damaged. Records that are appended later were checked when they
+        // Files that are read at startup may be damaged. Records that are appended later were checked when they
         // were made.
-        let data = if self.next_offset == STARTING_NEXT_OFFSET {
-            Data::Decoded
+        let data_check = if self.next_offset == STARTING_NEXT_OFFSET {
+            DataCheck::Decode
         } else {
-            Data::Trusted
+            DataCheck::Skip
         };
         self.maybe_load_snapshot(log, disk)?;
         while log.end_offset() > self.next_offset {
@@ -93,36 +93,36 @@ impl PartitionState {
                     end_offset: log.end_offset(),
                 });
             }
-            let handled = match data {
-                Data::Decoded => self.handle_shared(&batches, &disk.shared_files())?,
-                Data::Trusted => 0,
+            let handled_count = match data_check {
+                DataCheck::Decode => self.handle_shared_prefix(&batches, &disk.shared_files())?,
+                DataCheck::Skip => 0,
             };
-            for batch in &batches[handled..] {
-                self.handle_batch(batch, None, data)?;
+            for batch in &batches[handled_count..] {
+                self.handle_batch(batch, None, data_check)?;
                 self.next_offset = batch.next_offset();
             }
         }
         Ok(())
     }
 
-    /// Handles the first batches if they are in a shared file, whose data records are decoded only once. Returns their number.
-    fn handle_shared(
+    /// Handles the leading batches that are backed by `shared`, which caches the validation of their records. Returns their number.
+    fn handle_shared_prefix(
         &mut self,
         batches: &[Batch],
         shared: &SharedFiles,
     ) -> Result<usize, RaftFault> {
-        struct ControlOrInvalid(Vec<Batch>);
+        struct BatchesToReplay(Vec<Batch>);
         let Some((count, bytes)) = shared.join(batches.iter().map(Batch::bytes)) else {
             return Ok(0);
         };
-        let relevant = shared.cached(&bytes, (), || {
-            let relevant = batches[..count]
+        let to_replay = shared.cached(&bytes, (), || {
+            let to_replay = batches[..count]
                 .iter()
                 .filter(|batch| !batch.is_valid_data());
-            ControlOrInvalid(relevant.cloned().collect())
+            BatchesToReplay(to_replay.cloned().collect())
         });
-        for batch in &relevant.0 {
-            self.handle_batch(batch, None, Data::Decoded)?;
+        for batch in &to_replay.0 {
+            self.handle_batch(batch, None, DataCheck::Decode)?;
         }
         self.next_offset = batches[count - 1].next_offset();
         Ok(count)
@@ -133,15 +133,15 @@ impl PartitionState {
         log: &mut MetadataLog,
         disk: &mut dyn Disk,
     ) -> Result<(), RaftFault> {
-        let starting = self.next_offset == STARTING_NEXT_OFFSET;
-        let behind = starting || self.next_offset < log.start_offset();
+        let is_first_read = self.next_offset == STARTING_NEXT_OFFSET;
+        let needs_snapshot = is_first_read || self.next_offset < log.start_offset();
         let has_checkpoint = log.latest_snapshot_id().is_some();
-        let newest = if behind {
+        let snapshot = if needs_snapshot {
             log.latest_snapshot(disk)?
         } else {
             None
         };
-        match newest {
+        match snapshot {
             Some(checkpoint) => {
                 self.kraft_versions.clear();
                 self.voters.clear();
@@ -152,18 +152,13 @@ impl PartitionState {
                     .iter()
                 {
                     let batch = batch.clone()?;
-                    self.handle_batch(&batch, Some(last_contained_offset), Data::Decoded)?;
+                    self.handle_batch(&batch, Some(last_contained_offset), DataCheck::Decode)?;
                 }
                 self.next_offset = last_contained_offset + 1;
             }
             // Only with KAFKA-14240 can a log start above 0 although it knows no checkpoint.
-            None if starting => {
-                self.next_offset = if has_checkpoint {
-                    0
-                } else {
-                    log.start_offset()
-                }
-            }
+            None if is_first_read && !has_checkpoint => self.next_offset = log.start_offset(),
+            None if is_first_read => self.next_offset = 0,
             None => {}
         }
         Ok(())
@@ -173,18 +168,18 @@ impl PartitionState {
         &mut self,
         batch: &Batch,
         override_offset: Option<i64>,
-        data: Data,
+        data_check: DataCheck,
     ) -> Result<(), RaftFault> {
         if !batch.is_control() {
             // Kafka's raft thread also decodes data records, and terminates the process if it cannot read one.
-            if data == Data::Decoded || may_be_of_newer_build(batch) {
+            if data_check == DataCheck::Decode || may_be_from_newer_build(batch) {
                 batch.shared_data_records_in(self.schemas)?;
             }
             return Ok(());
         }
         for (delta, record) in (0..).zip(batch.shared_control_records()?.iter()) {
             let offset = override_offset.unwrap_or(batch.base_offset() + delta);
-            let added = match record {
+            let result = match record {
                 ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
                     if self.voter_records == VoterRecords::Unsupported =>
                 {
@@ -193,7 +188,7 @@ impl PartitionState {
                     )));
                 }
                 ControlRecord::KRaftVoters(voters) => {
-                    let voters = voter_set_of(voters);
+                    let voters = voter_set_from_record(voters);
                     self.check_overlap(&voters)?;
                     self.voters.add_at(offset, voters)
                 }
@@ -208,21 +203,23 @@ impl PartitionState {
                 }
                 _ => Ok(()),
             };
-            added.map_err(|order| {
+            result.map_err(|error| {
                 RaftFault::illegal(format!(
                     "a control record at offset {} after one at offset {}",
-                    order.offset, order.last_offset
+                    error.offset, error.last_offset
                 ))
             })?;
         }
         Ok(())
     }
 
-    /// Refuses a voter set that differs from the last one in the log in several voters, if the release does so
+    /// Rejects a voter set that changes more than one voter at once, in the releases that have this check
     /// (KAFKA-17973).
     fn check_overlap(&self, next: &VoterSet) -> Result<(), RaftFault> {
         match self.voters.last() {
-            Some((0.., last)) if !self.any_voters.is_present() && !last.overlaps(next) => {
+            Some((0.., last))
+                if !self.allows_any_voter_change.is_present() && !last.overlaps(next) =>
+            {
                 Err(RaftFault::illegal(format!(
                     "the voters {next} differ from the voters {last} in more than one voter"
                 )))
@@ -284,13 +281,13 @@ impl PartitionState {
     }
 }
 
-/// From kraft.version 1 on, the voters are in the log and can be changed.
+/// Whether the voters are stored in the log and can be changed, which needs kraft.version 1.
 pub(crate) fn is_reconfig_supported(kraft_version: i16) -> bool {
     kraft_version >= 1
 }
 
 /// The voter set in a voters record.
-pub(crate) fn voter_set_of(record: &VotersRecord) -> VoterSet {
+pub(crate) fn voter_set_from_record(record: &VotersRecord) -> VoterSet {
     VoterSet::from_record(record.voters.iter().map(|voter| VoterNode {
         voter_key: ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id),
         listeners: Endpoints::new(voter.endpoints.iter().map(|endpoint| {
@@ -350,18 +347,18 @@ mod tests {
         }
 
         fn append(&mut self, epoch: i32, batch: Batch) {
-            let appended = self
+            let result = self
                 .log
                 .append_as_leader(&mut self.disk, &[batch], epoch, 0);
-            appended.expect("the batch follows the log");
+            result.expect("the batch follows the log");
             let read = self.state.update_state(&mut self.log, &mut self.disk);
             read.expect("the batch can be read");
         }
 
         fn append_voters(&mut self, epoch: i32, bits: u8) {
-            let mut builder = BatchBuilder::control(self.log.end_offset(), epoch, 0);
-            control_batch::append(&mut builder, &control_batch::voters(&voters(bits)));
-            self.append(epoch, builder.finish());
+            let record = control_batch::voters(&voters(bits));
+            let batch = control_batch::build(self.log.end_offset(), epoch, 0, &[record]);
+            self.append(epoch, batch);
         }
 
         fn append_records(&mut self, epoch: i32, count: usize) {
@@ -374,13 +371,13 @@ mod tests {
         }
 
         fn truncate_to(&mut self, offset: i64) {
-            let cut = self.log.truncate_to(&mut self.disk, offset, 0);
-            cut.expect("nothing is committed");
+            let result = self.log.truncate_to(&mut self.disk, offset, 0);
+            result.expect("nothing is committed");
             self.state.truncate_new_entries(offset, self.rule);
         }
     }
 
-    /// Kafka loops forever here (`maybeLoadLog` in `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`).
+    /// Kafka loops forever on such a log (`maybeLoadLog` in `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`).
     #[test]
     fn a_gap_before_an_empty_segment_is_an_endless_read() {
         let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
@@ -388,8 +385,8 @@ mod tests {
         let mut disk = fixture.disk;
         let name = "/metadata/00000000000000000100.log";
         disk.create(name).expect("there is no such file");
-        let opened = MetadataLog::open(&mut disk, "/metadata", LogConfig::default(), 0);
-        let mut log = opened.expect("both segments can be read");
+        let result = MetadataLog::open(&mut disk, "/metadata", LogConfig::default(), 0);
+        let mut log = result.expect("both segments can be read");
         let mut state = PartitionState::new(voters(0b111), Safeguard::Present);
         let read = state.update_state(&mut log, &mut disk);
         let (next_offset, end_offset) = (3, 100);
@@ -447,24 +444,16 @@ mod tests {
     #[test]
     fn kafka_misses_voters_appended_after_a_truncation() {
         for (rule, expected) in [
-            (VotersAfterTruncation::ReadFromTheOldEnd, 0b111),
-            (VotersAfterTruncation::ReadFromTheCut, 0b011),
+            (VotersAfterTruncation::ReadFromTheOldEnd, voters(0b111)),
+            (VotersAfterTruncation::ReadFromTheCut, voters(0b011)),
         ] {
             let mut fixture = Fixture::new(rule);
             fixture.append_records(1, 5);
             fixture.truncate_to(0);
             fixture.append_voters(2, 0b011);
-            assert_eq!(
-                fixture.state.last_voter_set(),
-                &voters(expected),
-                "{rule:?}"
-            );
+            assert_eq!(fixture.state.last_voter_set(), &expected, "{rule:?}");
             fixture.append_records(2, 9);
-            assert_eq!(
-                fixture.state.last_voter_set(),
-                &voters(expected),
-                "{rule:?}"
-            );
+            assert_eq!(fixture.state.last_voter_set(), &expected, "{rule:?}");
         }
     }
 }

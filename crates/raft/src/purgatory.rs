@@ -6,12 +6,12 @@ use std::collections::VecDeque;
 #[derive(Clone, Debug)]
 pub(crate) struct Purgatory<T> {
     /// Sorted by threshold, and then by id.
-    waiting: VecDeque<Waiting<T>>,
+    entries: VecDeque<Entry<T>>,
     last_id: u64,
 }
 
 #[derive(Clone, Debug)]
-struct Waiting<T> {
+struct Entry<T> {
     threshold: i64,
     id: u64,
     deadline_ms: i64,
@@ -21,7 +21,7 @@ struct Waiting<T> {
 impl<T> Default for Purgatory<T> {
     fn default() -> Self {
         Purgatory {
-            waiting: VecDeque::new(),
+            entries: VecDeque::new(),
             last_id: 0,
         }
     }
@@ -32,11 +32,11 @@ impl<T> Purgatory<T> {
     pub(crate) fn wait(&mut self, threshold: i64, deadline_ms: i64, value: T) {
         self.last_id += 1;
         let index = self
-            .waiting
+            .entries
             .partition_point(|other| other.threshold <= threshold);
-        self.waiting.insert(
+        self.entries.insert(
             index,
-            Waiting {
+            Entry {
                 threshold,
                 id: self.last_id,
                 deadline_ms,
@@ -47,40 +47,38 @@ impl<T> Purgatory<T> {
 
     /// Removes and returns the first item that waits for `offset` or less.
     pub(crate) fn pop_reached(&mut self, offset: i64) -> Option<T> {
-        if self.waiting.front()?.threshold > offset {
-            return None;
-        }
-        self.pop_first()
+        let entry = self.entries.pop_front_if(|e| e.threshold <= offset)?;
+        Some(entry.value)
     }
 
     /// Removes and returns the first item. Items are removed one by one, because completing one item may complete
     /// others.
     pub(crate) fn pop_first(&mut self) -> Option<T> {
-        self.waiting.pop_front().map(|waiting| waiting.value)
+        self.entries.pop_front().map(|entry| entry.value)
     }
 
     /// Removes and returns an item whose timeout has expired, the earliest first.
     pub(crate) fn pop_expired(&mut self, now_ms: i64) -> Option<T> {
-        let (at, _) = self
-            .waiting
+        let (index, _) = self
+            .entries
             .iter()
             .enumerate()
-            .filter(|(_, waiting)| waiting.deadline_ms <= now_ms)
-            .min_by_key(|(_, waiting)| (waiting.deadline_ms, waiting.id))?;
-        self.waiting.remove(at).map(|waiting| waiting.value)
+            .filter(|(_, entry)| entry.deadline_ms <= now_ms)
+            .min_by_key(|(_, entry)| (entry.deadline_ms, entry.id))?;
+        self.entries.remove(index).map(|entry| entry.value)
     }
 
     /// Shifts all deadlines, after a jump of the wall clock.
-    pub(crate) fn move_deadlines(&mut self, by_ms: i64) {
-        for waiting in &mut self.waiting {
-            if waiting.deadline_ms != i64::MAX {
-                waiting.deadline_ms = waiting.deadline_ms.saturating_add(by_ms);
+    pub(crate) fn shift_deadlines(&mut self, by_ms: i64) {
+        for entry in &mut self.entries {
+            if entry.deadline_ms != i64::MAX {
+                entry.deadline_ms = entry.deadline_ms.saturating_add(by_ms);
             }
         }
     }
 
     /// The earliest timeout of all items.
     pub(crate) fn next_deadline_ms(&self) -> Option<i64> {
-        self.waiting.iter().map(|waiting| waiting.deadline_ms).min()
+        self.entries.iter().map(|entry| entry.deadline_ms).min()
     }
 }

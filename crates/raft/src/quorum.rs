@@ -1,4 +1,4 @@
-//! Calculations of majorities, without any state.
+//! Pure functions that compute majorities and the high watermark.
 
 /// The smallest number of voters that is more than half of them.
 pub(crate) fn majority(voters: usize) -> usize {
@@ -6,7 +6,7 @@ pub(crate) fn majority(voters: usize) -> usize {
 }
 
 /// The largest offset that a majority of voters has reached. A voter that never reported its end offset has no
-/// records. The result is `None` if there are too many such voters. If several voters have this offset, the given
+/// records. The result is `None` if there are too many such voters. If several voters have this offset, the input
 /// order decides which voter is returned.
 ///
 /// Source: `maybeUpdateHighWatermark` in `4.4:raft/…/LeaderState.java`.
@@ -18,16 +18,7 @@ pub(crate) fn replicated_to_majority<T: Copy>(
     ends.get(ends.len() / 2).copied().flatten()
 }
 
-/// The result of computing the high watermark.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum HighWatermark {
-    /// The high watermark moved to this offset.
-    Advanced(i64),
-    /// The high watermark did not move, or is not known yet.
-    Unchanged,
-}
-
-/// The new high watermark, computed from `candidate`, the offset that a majority has reached.
+/// The new high watermark, computed from `candidate`, the offset that a majority has reached; `None` if it does not advance.
 ///
 /// A leader must first commit a record of its own epoch before it reports older records as committed (KIP-595). An
 /// offset that does not pass the start of the epoch therefore has no effect. The offset can become smaller only if
@@ -36,13 +27,8 @@ pub(crate) fn next_high_watermark(
     candidate: Option<i64>,
     current: Option<i64>,
     epoch_start_offset: i64,
-) -> HighWatermark {
-    match candidate {
-        Some(offset) if offset > epoch_start_offset && current.is_none_or(|hw| offset > hw) => {
-            HighWatermark::Advanced(offset)
-        }
-        _ => HighWatermark::Unchanged,
-    }
+) -> Option<i64> {
+    candidate.filter(|offset| *offset > epoch_start_offset && Some(*offset) > current)
 }
 
 #[cfg(test)]
@@ -52,7 +38,7 @@ mod tests {
     use super::*;
 
     /// Computes the same result by counting the voters for each offset.
-    fn naive(end_offsets: &[Option<i64>]) -> Option<i64> {
+    fn naive_majority_offset(end_offsets: &[Option<i64>]) -> Option<i64> {
         (0..=50).rev().find(|offset| {
             end_offsets
                 .iter()
@@ -65,7 +51,7 @@ mod tests {
     proptest! {
         #[test]
         fn matches_a_naive_count(ends in proptest::collection::vec(proptest::option::of(0..50_i64), 1..8)) {
-            let expected = naive(&ends);
+            let expected = naive_majority_offset(&ends);
             let mut ends = ends;
             prop_assert_eq!(replicated_to_majority(&mut ends, |end| end), expected);
         }
@@ -82,9 +68,9 @@ mod tests {
         ) {
             let mut current = None;
             for candidate in offsets {
-                if let HighWatermark::Advanced(to) = next_high_watermark(candidate, current, start) {
-                    prop_assert!(current.is_none_or(|hw| to > hw) && to > start);
-                    current = Some(to);
+                if let Some(next) = next_high_watermark(candidate, current, start) {
+                    prop_assert!(current.is_none_or(|hw| next > hw) && next > start);
+                    current = Some(next);
                 }
             }
         }

@@ -26,6 +26,7 @@ struct Connection {
     state: State,
     last_send_ms: i64,
     last_fail_ms: i64,
+    /// The correlation id of the request in flight.
     in_flight: Option<i32>,
 }
 
@@ -33,7 +34,6 @@ struct Connection {
 enum State {
     AwaitingResponse,
     BackingOff,
-    Ready,
 }
 
 /// Whether a request was sent, and how long to wait before the next attempt.
@@ -84,24 +84,22 @@ impl RequestManager {
             .find(|connection| connection.node_id == node_id)
     }
 
-    /// Whether a request is in flight. This call removes connections whose timeout or backoff has ended, up to the
-    /// first connection with a request in flight.
-    pub(crate) fn has_any_inflight_request(&mut self, now_ms: i64) -> bool {
+    /// Removes the connections whose timeout or backoff has expired, up to the first connection with a request in flight.
+    fn remove_expired(&mut self, now_ms: i64) {
         let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
-        let mut found = false;
-        self.connections.retain(|connection| {
-            if found {
-                return true;
-            }
-            if connection.has_timed_out(now_ms, timeout)
-                || connection.is_backoff_complete(now_ms, backoff)
-            {
-                return false;
-            }
-            found = connection.is_in_flight(now_ms, timeout);
-            true
+        let mut keep_rest = false;
+        self.connections.retain(|c| {
+            keep_rest |= c.is_in_flight(now_ms, timeout);
+            keep_rest
+                || !(c.has_timed_out(now_ms, timeout) || c.is_backoff_complete(now_ms, backoff))
         });
-        found
+    }
+
+    /// Whether a request is in flight. As in Kafka, this query also removes expired connections.
+    pub(crate) fn has_any_inflight_request(&mut self, now_ms: i64) -> bool {
+        self.remove_expired(now_ms);
+        let is_in_flight = |c: &Connection| c.is_in_flight(now_ms, self.request_timeout_ms);
+        self.connections.iter().any(is_in_flight)
     }
 
     /// A bootstrap server that is ready for a request. The search begins at a random server. `None` while any request
@@ -127,25 +125,12 @@ impl RequestManager {
     pub(crate) fn backoff_before_available_bootstrap_server(&mut self, now_ms: i64) -> i64 {
         let (backoff, timeout) = (self.retry_backoff_ms, self.request_timeout_ms);
         let mut min_backoff_ms = backoff;
-        let mut in_flight_ms = None;
-        self.connections.retain(|connection| {
-            if in_flight_ms.is_some() {
-                return true;
-            }
-            if connection.has_timed_out(now_ms, timeout)
-                || connection.is_backoff_complete(now_ms, backoff)
-            {
-                return false;
-            }
+        self.remove_expired(now_ms);
+        for connection in &self.connections {
             if connection.is_in_flight(now_ms, timeout) {
-                in_flight_ms = Some(connection.last_send_ms + timeout - now_ms);
-            } else if connection.state == State::BackingOff {
-                min_backoff_ms = min_backoff_ms.min(connection.last_fail_ms + backoff - now_ms);
+                return connection.last_send_ms + timeout - now_ms;
             }
-            true
-        });
-        if let Some(remaining_ms) = in_flight_ms {
-            return remaining_ms;
+            min_backoff_ms = min_backoff_ms.min(connection.last_fail_ms + backoff - now_ms);
         }
         let ids: Vec<i32> = self.bootstrap_servers.iter().map(|node| node.id).collect();
         if ids.into_iter().any(|id| self.is_ready(id, now_ms)) {
@@ -195,8 +180,7 @@ impl RequestManager {
         let Some(connection) = self.connection(node_id) else {
             return true;
         };
-        let ready = connection.state == State::Ready
-            || connection.is_backoff_complete(now_ms, backoff)
+        let ready = connection.is_backoff_complete(now_ms, backoff)
             || connection.has_timed_out(now_ms, timeout);
         if ready {
             self.reset(node_id);
@@ -257,25 +241,22 @@ impl RequestManager {
     }
 
     pub(crate) fn on_request_sent(&mut self, node_id: i32, correlation_id: i32, now_ms: i64) {
-        if self.connection(node_id).is_none() {
-            self.connections.push(Connection {
-                node_id,
-                name_hash: hash_string(&node_id.to_string()),
-                state: State::Ready,
-                last_send_ms: 0,
-                last_fail_ms: 0,
-                in_flight: None,
-            });
-            self.peak_connections = self.peak_connections.max(self.connections.len());
-            let table = HashTable::new().holding(self.peak_connections);
-            table.sort(&mut self.connections, |connection| connection.name_hash);
+        let connection = Connection {
+            node_id,
+            name_hash: hash_string(&node_id.to_string()),
+            state: State::AwaitingResponse,
+            last_send_ms: now_ms,
+            last_fail_ms: 0,
+            in_flight: Some(correlation_id),
+        };
+        if let Some(existing) = self.connection_mut(node_id) {
+            *existing = connection;
+            return;
         }
-        let connection = self
-            .connection_mut(node_id)
-            .expect("the connection was just made sure of");
-        connection.last_send_ms = now_ms;
-        connection.in_flight = Some(correlation_id);
-        connection.state = State::AwaitingResponse;
+        self.connections.push(connection);
+        self.peak_connections = self.peak_connections.max(self.connections.len());
+        let table = HashTable::new().holding(self.peak_connections);
+        table.sort(&mut self.connections, |connection| connection.name_hash);
     }
 
     pub(crate) fn reset(&mut self, node_id: i32) {
@@ -311,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn one_request_per_node_until_answer_timeout_or_backoff() {
+    fn one_request_per_node_until_response_timeout_or_backoff() {
         let mut manager = manager();
         manager.on_request_sent(1, 7, 100);
         assert!(!manager.is_ready(1, 2099));
@@ -332,21 +313,13 @@ mod tests {
         let mut manager = manager();
         let mut draws = Draws::like_java(1);
         draws.prescribe([1, 1]);
-        assert_eq!(
-            manager
-                .find_ready_bootstrap_server(0, &mut draws)
-                .map(|n| n.id),
-            Some(-3)
-        );
+        let server = manager.find_ready_bootstrap_server(0, &mut draws);
+        assert_eq!(server.map(|node| node.id), Some(-3));
         manager.on_request_sent(-3, 1, 0);
         assert_eq!(manager.find_ready_bootstrap_server(0, &mut draws), None);
         assert_eq!(manager.backoff_before_available_bootstrap_server(5), 1995);
         manager.on_response(-3, 1, ResponseOutcome::Failed, 10);
-        assert_eq!(
-            manager
-                .find_ready_bootstrap_server(12, &mut draws)
-                .map(|n| n.id),
-            Some(-2)
-        );
+        let server = manager.find_ready_bootstrap_server(12, &mut draws);
+        assert_eq!(server.map(|node| node.id), Some(-2));
     }
 }

@@ -13,20 +13,19 @@ use releases::raft::{OwnVoteAtStart, StoredElection, VoteMemory};
 use crate::RaftFault;
 use crate::partition_state::is_reconfig_supported;
 use crate::replica::{Cx, Replica};
-use crate::role::{Election, EpochState, Resigned, State};
-use crate::timer::Timer;
+use crate::role::{ElectionState, EpochState, State};
 
 impl Replica {
     /// The role that follows from the stored election state and the end of the log.
     pub(crate) fn initial_state(
         &mut self,
         cx: &mut Cx<'_>,
-        stored: &Election,
+        stored: &ElectionState,
         log_end: OffsetAndEpoch,
     ) -> Result<State, RaftFault> {
         let local = self.shared.local_key();
-        let voters = self.shared.partition.last_voter_set().clone();
-        let is_own_vote = stored.voted_key.is_some_and(|voted| {
+        let voters = self.shared.voters().clone();
+        let voted_for_self = stored.voted_key.is_some_and(|voted| {
             voted.id == local.id
                 && (voted.directory_id.is_none() || voted.directory_id == local.directory_id)
         });
@@ -35,20 +34,11 @@ impl Replica {
             OwnVoteAtStart::AlwaysCandidate => true,
         };
         Ok(if stored.epoch < log_end.epoch {
-            self.unattached(cx, log_end.epoch, None, None, None)
+            self.unattached_state(cx, log_end.epoch, None, None, None)
         } else if stored.leader == Some(local.id) {
-            let timer = Timer::new(cx.now_ms, self.shared.random_election_timeout_ms());
-            let endpoints = self.shared.config.local_listeners.clone();
-            State::Resigned(Resigned::new(
-                stored.epoch,
-                local.id,
-                endpoints,
-                &voters,
-                timer,
-                Vec::new(),
-            ))
-        } else if is_own_vote && may_be_candidate {
-            State::Candidate(self.candidate(cx, stored.epoch, None, 1)?)
+            self.resigned_state(cx, stored.epoch, Vec::new())
+        } else if voted_for_self && may_be_candidate {
+            State::Candidate(self.candidate_state(cx, stored.epoch, None, 1)?)
         } else if let (Some(leader), None) = (stored.leader, self.vote_overriding_leader(stored)) {
             let endpoints = voters.listeners(leader);
             if endpoints.is_empty()
@@ -57,27 +47,27 @@ impl Replica {
                 return Err(RaftFault::illegal(format!(
                     "quorum-state names the leader {leader}, which is none of the voters {voters}"
                 )));
-            } else if endpoints.is_empty() {
-                let voted = self.remembered_vote(stored.voted_key);
-                self.unattached(cx, stored.epoch, Some(leader), voted, None)
+            }
+            let voted = self.remembered_vote(stored.voted_key);
+            if endpoints.is_empty() {
+                self.unattached_state(cx, stored.epoch, Some(leader), voted, None)
             } else {
-                let voted = self.remembered_vote(stored.voted_key);
-                self.follower(cx, stored.epoch, leader, endpoints, voted, None)
+                self.follower_state(cx, stored.epoch, leader, endpoints, voted, None)
             }
         } else {
-            self.unattached(cx, stored.epoch, None, stored.voted_key, None)
+            self.unattached_state(cx, stored.epoch, None, stored.voted_key, None)
         })
     }
 
-    /// If a release forgets the vote when it stores a leader, a stored vote has priority over a stored leader.
-    fn vote_overriding_leader(&self, stored: &Election) -> Option<ReplicaKey> {
+    /// The stored vote, if it takes priority over a stored leader. It does in releases that clear the vote when they store a leader.
+    fn vote_overriding_leader(&self, stored: &ElectionState) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => stored.voted_key,
             VoteMemory::KeptForEpoch => None,
         }
     }
 
-    /// The vote of the same epoch that a role with a known leader remembers.
+    /// The vote to keep once the leader of the epoch is known; `None` in releases that clear the vote.
     pub(crate) fn remembered_vote(&self, voted: Option<ReplicaKey>) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => None,
@@ -96,18 +86,18 @@ impl Replica {
             Some(_) => self.remembered_vote(state.voted_key()),
             None => state.voted_key(),
         };
-        let is_too_new = mutant!(self.shared.rules, QuorumStateTooNew)
+        let forces_v1 = mutant!(self.shared.rules, QuorumStateTooNew)
             && self.shared.rules.raft.stored_election == StoredElection::Readable;
-        let file =
-            if is_too_new || is_reconfig_supported(self.shared.partition.last_kraft_version()) {
-                QuorumStateFile::v1(epoch, leader, voted_key)
-            } else {
-                let voters = state.voters().unwrap_or_else(|| {
-                    let voters = self.shared.partition.last_voter_set().in_map_order();
-                    voters.map(|node| node.voter_key.id).collect()
-                });
-                QuorumStateFile::v0(epoch, leader, voted_key.map(|key| key.id), voters)
-            };
+        let file = if forces_v1 || is_reconfig_supported(self.shared.partition.last_kraft_version())
+        {
+            QuorumStateFile::v1(epoch, leader, voted_key)
+        } else {
+            let voters = state.voters().unwrap_or_else(|| {
+                let voters = self.shared.voters().in_map_order();
+                voters.map(|node| node.voter_key.id).collect()
+            });
+            QuorumStateFile::v0(epoch, leader, voted_key.map(|key| key.id), voters)
+        };
         let path = self.quorum_state_path();
         if mutant!(self.shared.rules, VoteWrittenInPlace) {
             cx.disk.create(&path)?;
@@ -119,8 +109,8 @@ impl Replica {
     }
 
     fn quorum_state_path(&self) -> String {
-        let folder = &self.shared.config.partition_dir;
-        format!("{folder}/{}", quorum_state::FILE_NAME)
+        let dir = &self.shared.config.partition_dir;
+        format!("{dir}/{}", quorum_state::FILE_NAME)
     }
 
     /// Changes the role. If its election state differs, [`Self::store_election`] must have synced it before.
@@ -137,7 +127,7 @@ impl Replica {
     }
 
     /// Reads `quorum-state` as `3.7:raft/…/QuorumState.java` does.
-    fn read_with_same_voters(
+    fn read_and_check_voters(
         &self,
         cx: &mut Cx<'_>,
         path: &str,
@@ -157,7 +147,7 @@ impl Replica {
                 "quorum-state has data_version 1, which needs Kafka 3.8 or later",
             ));
         };
-        let voters = self.shared.partition.last_voter_set();
+        let voters = self.shared.voters();
         let stored: BTreeSet<NodeId> = current_voters.iter().copied().collect();
         if !stored.is_empty() && stored != voters.voter_ids().collect() {
             let stored: Vec<String> = stored.iter().map(ToString::to_string).collect();
@@ -175,22 +165,18 @@ impl Replica {
     }
 
     /// The stored election state. If there is none, it is epoch 0 without leader and vote.
-    pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<Election, RaftFault> {
+    pub(crate) fn read_election(&self, cx: &mut Cx<'_>) -> Result<ElectionState, RaftFault> {
         let path = self.quorum_state_path();
         let file = match self.shared.rules.raft.stored_election {
-            StoredElection::SameVoters => self.read_with_same_voters(cx, &path)?,
+            StoredElection::SameVoters => self.read_and_check_voters(cx, &path)?,
             StoredElection::LeaderIsVoter | StoredElection::Readable => {
                 QuorumStateFile::read(cx.disk, &path)?
             }
         };
         let file = file.filter(|_| !mutant!(self.shared.rules, ElectionForgotten));
         Ok(match file {
-            None => Election {
-                epoch: 0,
-                leader: None,
-                voted_key: None,
-            },
-            Some(file) => Election {
+            None => ElectionState::default(),
+            Some(file) => ElectionState {
                 epoch: file.leader_epoch,
                 leader: file.leader_id,
                 voted_key: file.voted_key(),

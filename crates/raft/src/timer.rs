@@ -1,6 +1,6 @@
-/// A deadline in milliseconds. The caller must give it the current time.
+/// A deadline in milliseconds. The caller passes in the current time.
 ///
-/// Source: `clients/…/common/utils/Timer.java`. Time never moves backwards, and a reset counts from the last given
+/// Source: `clients/…/common/utils/Timer.java`. Time never moves backwards, and a reset counts from the last observed
 /// time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Timer {

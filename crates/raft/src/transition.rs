@@ -11,14 +11,14 @@ use crate::election::EpochElection;
 use crate::partition_state::is_reconfig_supported;
 use crate::replica::{Cx, Replica};
 use crate::role::{
-    Candidate, Elected, Follower, KRaftVersionUpgrade, Leader, LeaderRules, LeaderStart,
+    Candidate, ElectionWin, Follower, KRaftVersionUpgrade, Leader, LeaderRules, LeaderStart,
     Prospective, Resigned, Role, State, Unattached,
 };
 use crate::timer::Timer;
 use crate::{Endpoints, RaftFault};
 
 impl Replica {
-    pub(crate) fn unattached(
+    pub(crate) fn unattached_state(
         &mut self,
         cx: &Cx<'_>,
         epoch: i32,
@@ -39,11 +39,11 @@ impl Replica {
     /// Begins an election in which this replica votes for itself. `to` is the name of its new role.
     fn new_election(&self, to: &str) -> Result<EpochElection, RaftFault> {
         let order = self.shared.rules.raft.voter_keys_order;
-        let voters = self.shared.partition.last_voter_set().set_of_keys(order);
+        let voters = self.shared.voters().keys_in_set_order(order);
         EpochElection::new(voters, self.shared.config.node_id).ok_or_else(|| self.not_a_voter(to))
     }
 
-    pub(crate) fn candidate(
+    pub(crate) fn candidate_state(
         &mut self,
         cx: &Cx<'_>,
         epoch: i32,
@@ -64,7 +64,7 @@ impl Replica {
         })
     }
 
-    pub(crate) fn follower(
+    pub(crate) fn follower_state(
         &self,
         cx: &Cx<'_>,
         epoch: i32,
@@ -95,7 +95,7 @@ impl Replica {
         })
     }
 
-    fn illegal(&self, to: &str, reason: &str) -> RaftFault {
+    fn transition_error(&self, to: &str, reason: &str) -> RaftFault {
         let (role, epoch) = (self.role.role(), self.role.epoch());
         RaftFault::illegal(format!(
             "no transition to {to} from {role} of epoch {epoch}: {reason}"
@@ -112,9 +112,9 @@ impl Replica {
 
     fn not_a_voter(&self, to: &str) -> RaftFault {
         let key = self.shared.local_key();
-        let voters = self.shared.partition.last_voter_set();
-        self.illegal(to, &format!("replica {key} is none of the voters {voters}"))
-            .asserting(crate::Assertion::IsVoter)
+        let voters = self.shared.voters();
+        self.transition_error(to, &format!("replica {key} is none of the voters {voters}"))
+            .with_assertion(crate::Assertion::IsVoter)
     }
 
     /// Changes to Unattached, after a new epoch without a known leader, or after a lost pre-vote.
@@ -127,7 +127,7 @@ impl Replica {
         let current = self.role.epoch();
         let same_epoch = epoch == current && self.role.role() == Role::Prospective;
         if epoch <= current && !same_epoch {
-            return Err(self.illegal("Unattached", &format!("epoch {epoch} is not newer")));
+            return Err(self.transition_error("Unattached", &format!("epoch {epoch} is not newer")));
         }
         let timeout_ms = self.unattached_timeout_ms(cx.now_ms);
         let voted_key = self.role.voted_key().filter(|_| same_epoch);
@@ -144,13 +144,13 @@ impl Replica {
         self.memory_transition_to(cx, next)
     }
 
-    /// A running election timeout continues. Otherwise new epochs of other replicas could delay this replica forever.
+    /// The election timeout for Unattached. A running timeout carries over, so that epoch bumps by peers cannot postpone it forever.
     fn unattached_timeout_ms(&mut self, now_ms: i64) -> i64 {
         if !self.shared.is_voter() {
             return i64::MAX;
         }
         let after_resignation = self.shared.rules.raft.after_resignation;
-        let running = match &mut self.role {
+        let running_timer = match &mut self.role {
             State::Candidate(state) => Some(&mut state.election_timer),
             State::Unattached(state) => Some(&mut state.election_timer),
             State::Prospective(state) if !state.election.is_vote_rejected() => {
@@ -161,7 +161,7 @@ impl Replica {
             }
             _ => None,
         };
-        match running {
+        match running_timer {
             Some(timer) => timer.remaining_ms(now_ms),
             None => self.shared.random_election_timeout_ms(),
         }
@@ -174,20 +174,21 @@ impl Replica {
         candidate: ReplicaKey,
     ) -> Result<(), RaftFault> {
         if candidate.id == self.shared.config.node_id {
-            return Err(self.illegal("a vote", "the candidate has the local node id"));
+            return Err(self.transition_error("a vote", "the candidate has the local node id"));
         }
         let epoch = self.role.epoch();
         let (leader, high_watermark) = (self.role.leader(), self.role.high_watermark());
         let next = match &self.role {
             State::Unattached(_) => {
-                self.unattached(cx, epoch, leader, Some(candidate), high_watermark)
+                self.unattached_state(cx, epoch, leader, Some(candidate), high_watermark)
             }
             State::Prospective(state) => {
                 let (retries, endpoints) = (state.retries, state.leader_endpoints.clone());
-                let next = self.prospective(cx, leader, endpoints, Some(candidate), retries)?;
+                let next =
+                    self.prospective_state(cx, leader, endpoints, Some(candidate), retries)?;
                 State::Prospective(next)
             }
-            _ => return Err(self.illegal("a vote", "neither Unattached nor Prospective")),
+            _ => return Err(self.transition_error("a vote", "neither Unattached nor Prospective")),
         };
         if !mutant!(self.shared.rules, VoteNotStored) {
             self.store_election(cx, &*next)?;
@@ -195,7 +196,7 @@ impl Replica {
         self.memory_transition_to(cx, next)
     }
 
-    fn prospective(
+    fn prospective_state(
         &mut self,
         cx: &Cx<'_>,
         leader: Option<NodeId>,
@@ -239,44 +240,45 @@ impl Replica {
         let to = format!("Follower of {leader} in epoch {epoch}");
         if endpoints.is_empty() {
             return Err(self
-                .illegal(&to, "its endpoints are not known")
-                .asserting(crate::Assertion::LeaderHasEndpoints));
+                .transition_error(&to, "its endpoints are not known")
+                .with_assertion(crate::Assertion::LeaderHasEndpoints));
         } else if leader == self.shared.config.node_id {
-            return Err(self.illegal(&to, "that is the local node"));
+            return Err(self.transition_error(&to, "that is the local node"));
         } else if epoch < current {
-            return Err(self.illegal(&to, "the epoch is over"));
+            return Err(self.transition_error(&to, "the epoch is over"));
         } else if epoch == current {
             match &self.role {
                 State::Follower(_) if !self.are_new_leader_endpoints(&endpoints) => {
-                    return Err(self.illegal(&to, "it follows already"));
+                    return Err(self.transition_error(&to, "it follows already"));
                 }
-                State::Leader(_) => return Err(self.illegal(&to, "it leads itself")),
+                State::Leader(_) => return Err(self.transition_error(&to, "it leads itself")),
                 _ => {}
             }
         }
         let voted = self.role.voted_key().filter(|_| epoch == current);
         let voted = self.remembered_vote(voted);
         let high_watermark = self.role.high_watermark();
-        let next = self.follower(cx, epoch, leader, endpoints, voted, high_watermark);
+        let next = self.follower_state(cx, epoch, leader, endpoints, voted, high_watermark);
         if !mutant!(self.shared.rules, LeaderNotStored) {
             self.store_election(cx, &*next)?;
         }
         self.memory_transition_to(cx, next)
     }
 
-    /// Changes to Prospective and asks for pre-votes. Nothing is written to disk. Returns true if its own vote is a
-    /// majority.
+    /// Changes to Prospective. Nothing is written to disk. Returns true if its own vote is a majority.
     pub(crate) fn become_prospective(&mut self, cx: &mut Cx<'_>) -> Result<bool, RaftFault> {
         self.check_voter("Prospective")?;
         let retries = match &self.role {
             State::Leader(_) | State::Prospective(_) => {
-                return Err(self.illegal("Prospective", "that role does not stand for election"));
+                return Err(
+                    self.transition_error("Prospective", "that role does not stand for election")
+                );
             }
             State::Candidate(state) => state.retries + 1,
             _ => 1,
         };
         let (leader, endpoints) = (self.role.leader(), self.role.leader_endpoints());
-        let next = self.prospective(cx, leader, endpoints, self.role.voted_key(), retries)?;
+        let next = self.prospective_state(cx, leader, endpoints, self.role.voted_key(), retries)?;
         let is_vote_granted = next.election.is_vote_granted();
         self.memory_transition_to(cx, State::Prospective(next))?;
         Ok(is_vote_granted)
@@ -287,28 +289,30 @@ impl Replica {
     pub(crate) fn become_candidate(
         &mut self,
         cx: &mut Cx<'_>,
-    ) -> Result<Option<Elected>, RaftFault> {
+    ) -> Result<Option<ElectionWin>, RaftFault> {
         self.check_voter("Candidate")?;
         let retries = match (&self.role, self.shared.rules.raft.pre_vote) {
             (State::Prospective(state), _) => state.retries,
-            (_, PreVote::Asked) => return Err(self.illegal("Candidate", "without a pre-vote")),
+            (_, PreVote::Asked) => {
+                return Err(self.transition_error("Candidate", "without a pre-vote"));
+            }
             (State::Leader(_), PreVote::Absent) => {
                 return Err(self
-                    .illegal("Candidate", "it leads already")
-                    .asserting(crate::Assertion::IsNotLeader));
+                    .transition_error("Candidate", "it leads already")
+                    .with_assertion(crate::Assertion::IsNotLeader));
             }
             (State::Candidate(state), PreVote::Absent) => state.retries + 1,
             (_, PreVote::Absent) => 1,
         };
         let epoch = self.role.epoch().wrapping_add(1);
-        let next = self.candidate(cx, epoch, self.role.high_watermark(), retries)?;
-        let elected = next.elected(self.shared.rules.raft.granting_voters_order);
+        let next = self.candidate_state(cx, epoch, self.role.high_watermark(), retries)?;
+        let election_win = next.election_win(self.shared.rules.raft.granting_voters_order);
         let next = State::Candidate(next);
         if !mutant!(self.shared.rules, CandidacyNotStored) {
             self.store_election(cx, &*next)?;
         }
         self.memory_transition_to(cx, next)?;
-        Ok(elected)
+        Ok(election_win)
     }
 
     /// The role of a leader at the start of an epoch. It does not know the high watermark until a record of this
@@ -316,23 +320,23 @@ impl Replica {
     pub(crate) fn leader_of_new_epoch(
         &self,
         cx: &Cx<'_>,
-        elected: Elected,
+        election_win: ElectionWin,
         accumulator: Accumulator,
     ) -> Result<Leader, RaftFault> {
         self.check_voter("Leader")?;
-        let voter_set = self.shared.partition.last_voter_set().clone();
+        let voter_set = self.shared.voters().clone();
         let kraft_version = self.shared.partition.last_kraft_version();
         let upgrade = self.initial_upgrade(kraft_version, &voter_set)?;
         let start = LeaderStart {
             local: self.shared.local_voter_node(),
-            epoch: elected.epoch,
+            epoch: election_win.epoch,
             epoch_start_offset: self.shared.log.end_offset(),
             voter_set,
             voter_set_offset: self.voters_offset(),
             kraft_version,
-            granting_voters: elected.granting_voters,
+            granting_voters: election_win.granting_voters,
             fetch_timeout_ms: i64::from(self.shared.config.fetch_timeout_ms),
-            rules: LeaderRules::of(&self.shared.rules),
+            rules: LeaderRules::new(&self.shared.rules),
         };
         Ok(Leader::new(start, accumulator, upgrade, cx.now_ms))
     }
@@ -346,29 +350,30 @@ impl Replica {
         if is_reconfig_supported(kraft_version)
             || self.shared.rules.raft.kraft_version_upgrade == Rule::Absent
         {
-            return Ok(KRaftVersionUpgrade::Nothing);
+            return Ok(KRaftVersionUpgrade::Unavailable);
         }
         let updated = voters.update_voter_ignoring_directory_id(self.shared.local_voter_node());
         updated
-            .map(KRaftVersionUpgrade::CollectsVoters)
-            .ok_or_else(|| self.illegal("Leader", "the replica has no entry in the voter set"))
+            .map(KRaftVersionUpgrade::CollectingVoters)
+            .ok_or_else(|| {
+                self.transition_error("Leader", "the replica has no entry in the voter set")
+            })
     }
 
-    /// Changes to Resigned and announces it. Nothing is written to disk.
-    pub(crate) fn become_resigned(
+    pub(crate) fn resigned_state(
         &mut self,
-        cx: &mut Cx<'_>,
+        cx: &Cx<'_>,
+        epoch: i32,
         preferred_successors: Vec<ReplicaKey>,
-    ) -> Result<(), RaftFault> {
+    ) -> State {
         let timer = Timer::new(cx.now_ms, self.shared.random_election_timeout_ms());
-        let next = State::Resigned(Resigned::new(
-            self.role.epoch(),
+        State::Resigned(Resigned::new(
+            epoch,
             self.shared.config.node_id,
             self.shared.config.local_listeners.clone(),
-            self.shared.partition.last_voter_set(),
+            self.shared.voters(),
             timer,
             preferred_successors,
-        ));
-        self.memory_transition_to(cx, next)
+        ))
     }
 }

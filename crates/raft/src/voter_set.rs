@@ -13,7 +13,7 @@ use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 pub struct VoterNode {
     /// Node id and, in a dynamic quorum, directory id.
     pub voter_key: ReplicaKey,
-    /// Its controller listeners.
+    /// The voter's controller listeners.
     pub listeners: Endpoints,
     pub supported_kraft_version: SupportedVersionRange,
 }
@@ -50,7 +50,7 @@ impl VoterNode {
 #[derive(Clone, Debug, Default)]
 pub struct VoterSet {
     voters: Arc<BTreeMap<NodeId, VoterNode>>,
-    /// The ids in the iteration order of Kafka's hash table. Kafka writes and asks the voters in this order.
+    /// The ids in the iteration order of Kafka's hash table. Kafka serializes and contacts the voters in this order.
     order: Arc<[NodeId]>,
 }
 
@@ -79,17 +79,17 @@ impl VoterSet {
             listeners: Endpoints::new([(listener.clone(), address.clone())]),
             supported_kraft_version: SupportedVersionRange::default(),
         });
-        VoterSet::in_table(HashTable::new(), nodes)
+        VoterSet::in_table_order(HashTable::new(), nodes)
     }
 
     /// The voters of a VOTERS record with these nodes.
     pub fn from_record(nodes: impl IntoIterator<Item = VoterNode>) -> Self {
         let nodes: Vec<VoterNode> = nodes.into_iter().collect();
-        VoterSet::in_table(HashTable::with_capacity(nodes.len()), nodes)
+        VoterSet::in_table_order(HashTable::with_capacity(nodes.len()), nodes)
     }
 
-    /// Inserts the nodes into a hash table one after the other.
-    fn in_table(table: HashTable, nodes: impl IntoIterator<Item = VoterNode>) -> Self {
+    /// Creates a set with the iteration order that results from inserting `nodes` into `table`.
+    fn in_table_order(table: HashTable, nodes: impl IntoIterator<Item = VoterNode>) -> Self {
         let (mut voters, mut order) = (BTreeMap::new(), Vec::new());
         for node in nodes {
             let id = node.voter_key.id;
@@ -105,14 +105,14 @@ impl VoterSet {
     }
 
     /// A copy that also has this entry. The entry replaces an entry with the same id.
-    fn with(&self, node: VoterNode) -> Self {
+    fn with_voter(&self, node: VoterNode) -> Self {
         let nodes = self.in_map_order().cloned().chain([node]);
-        VoterSet::in_table(HashTable::copy_of_map(self.len()), nodes)
+        VoterSet::in_table_order(HashTable::copy_of_map(self.len()), nodes)
     }
 
     /// A copy without the entry of this id.
-    fn without(&self, id: NodeId) -> Self {
-        let mut copy = VoterSet::in_table(
+    fn without_voter(&self, id: NodeId) -> Self {
+        let mut copy = VoterSet::in_table_order(
             HashTable::copy_of_map(self.len()),
             self.in_map_order().cloned(),
         );
@@ -126,7 +126,7 @@ impl VoterSet {
         copy
     }
 
-    /// The voter with that id.
+    /// The voter with this id.
     pub fn voter(&self, id: NodeId) -> Option<&VoterNode> {
         self.voters.get(&id)
     }
@@ -188,7 +188,7 @@ impl VoterSet {
     }
 
     /// The replica keys in the iteration order of Kafka's set.
-    pub(crate) fn set_of_keys(&self, order: SetOrder) -> Vec<ReplicaKey> {
+    pub(crate) fn keys_in_set_order(&self, order: SetOrder) -> Vec<ReplicaKey> {
         let mut keys: Vec<ReplicaKey> = self.in_map_order().map(|node| node.voter_key).collect();
         HashTable::new().sort(&mut keys, ReplicaKey::hash_code);
         if order == SetOrder::OfImmutableSet {
@@ -198,7 +198,7 @@ impl VoterSet {
     }
 
     /// The voters in the iteration order of Kafka's set.
-    pub(crate) fn set_of_nodes(&self) -> Vec<&VoterNode> {
+    pub(crate) fn nodes_in_set_order(&self) -> Vec<&VoterNode> {
         let mut nodes: Vec<&VoterNode> = self.in_map_order().collect();
         HashTable::copy_of_collection(nodes.len()).sort(&mut nodes, |node| node.hash_code());
         nodes
@@ -209,34 +209,35 @@ impl VoterSet {
     ///
     /// Source: `hasOverlappingMajority` in `4.4:raft/…/VoterSet.java`.
     pub(crate) fn overlaps(&self, other: &VoterSet) -> bool {
-        let missing = |from: &VoterSet, set: &VoterSet| {
+        let missing_count = |from: &VoterSet, set: &VoterSet| {
             let keys = set.iter().filter(|node| !from.is_voter(node.voter_key));
             keys.count()
         };
-        missing(self, other) <= 1 && missing(other, self) <= 1
+        missing_count(self, other) <= 1 && missing_count(other, self) <= 1
     }
 
     /// A copy with one more voter; `None` if its id is already in the set.
     pub fn add_voter(&self, voter: VoterNode) -> Option<VoterSet> {
         let is_new = self.voter(voter.voter_key.id).is_none();
-        is_new.then(|| self.with(voter))
+        is_new.then(|| self.with_voter(voter))
     }
 
     /// A copy without this voter; `None` if it is not in the set, or is the last voter.
     pub fn remove_voter(&self, key: ReplicaKey) -> Option<VoterSet> {
         let entry = self.voter(key.id)?;
-        (entry.voter_key == key && self.len() > 1).then(|| self.without(key.id))
+        (entry.voter_key == key && self.len() > 1).then(|| self.without_voter(key.id))
     }
 
     /// A copy with a new entry for this voter; `None` if it is not in the set.
     pub fn update_voter(&self, voter: VoterNode) -> Option<VoterSet> {
-        self.is_voter(voter.voter_key).then(|| self.with(voter))
+        self.is_voter(voter.voter_key)
+            .then(|| self.with_voter(voter))
     }
 
     /// Like [`VoterSet::update_voter`], but the directory id may differ.
     pub fn update_voter_ignoring_directory_id(&self, voter: VoterNode) -> Option<VoterSet> {
         let is_known = self.voter(voter.voter_key.id).is_some();
-        is_known.then(|| self.with(voter))
+        is_known.then(|| self.with_voter(voter))
     }
 
     /// Whether every voter supports this level of kraft.version.
@@ -248,13 +249,8 @@ impl VoterSet {
 
 impl fmt::Display for VoterSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let mut separator = "";
-        f.write_str("{")?;
-        for key in self.voter_keys() {
-            write!(f, "{separator}{key}")?;
-            separator = ", ";
-        }
-        f.write_str("}")
+        let keys: Vec<String> = self.voter_keys().map(|key| key.to_string()).collect();
+        write!(f, "{{{}}}", keys.join(", "))
     }
 }
 
@@ -277,29 +273,29 @@ mod tests {
 
     #[test]
     fn add_remove_and_update_check_their_preconditions() {
-        let three = VoterSet::from_record([node(1, 1), node(2, 2), node(3, 3)]);
-        assert!(three.add_voter(node(3, 9)).is_none());
-        let four = three.add_voter(node(4, 4)).expect("4 is new");
-        assert!(four.remove_voter(node(2, 9).voter_key).is_none());
-        let restored = four
+        let voters = VoterSet::from_record([node(1, 1), node(2, 2), node(3, 3)]);
+        assert!(voters.add_voter(node(3, 9)).is_none());
+        let expanded_set = voters.add_voter(node(4, 4)).expect("4 is new");
+        assert!(expanded_set.remove_voter(node(2, 9).voter_key).is_none());
+        let restored = expanded_set
             .remove_voter(node(4, 4).voter_key)
             .expect("4 is a voter");
-        assert_eq!(restored, three);
+        assert_eq!(restored, voters);
         assert!(
             VoterSet::from_record([node(1, 1)])
                 .remove_voter(node(1, 1).voter_key)
                 .is_none()
         );
-        assert!(three.update_voter(node(2, 8)).is_none());
+        assert!(voters.update_voter(node(2, 8)).is_none());
         assert!(
-            three
+            voters
                 .update_voter_ignoring_directory_id(node(2, 8))
                 .is_some()
         );
     }
 
     #[test]
-    fn a_static_voter_is_any_directory_of_its_node() {
+    fn a_static_voter_matches_any_directory_id() {
         let listener = ListenerName::normalised("CONTROLLER");
         let voters = VoterSet::from_addresses(&listener, &[(NodeId(1), Address::new("a", 1))]);
         assert!(voters.is_only_voter(node(1, 5).voter_key));

@@ -140,7 +140,7 @@ impl BatchBuilder {
         let checksum = crc32c::crc32c(&self.bytes[ATTRIBUTES_AT..]);
         self.bytes[CRC_AT..CRC_AT + 4].copy_from_slice(&checksum.to_be_bytes());
         // The log keeps these bytes for days of simulated time, so they must not have unused capacity.
-        Batch::framed(Bytes::from(self.bytes.into_boxed_slice()))
+        Batch::new_unchecked(Bytes::from(self.bytes.into_boxed_slice()))
     }
 }
 

@@ -9,7 +9,7 @@ use crate::varint::read_varlong;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchField {
     pub name: &'static str,
-    /// The position of the number in the batch.
+    /// The byte range of the field in the batch.
     pub bytes: Range<usize>,
     pub value: i64,
 }
@@ -30,16 +30,16 @@ const HEADER: [(&str, usize); 13] = [
     ("base sequence", 4),
     ("record count", 4),
 ];
-/// The only unsigned number of the header.
+/// The only unsigned field of the header.
 const CRC: &str = "CRC-32C";
 
 impl Batch {
     /// The fields of the header in their order. They fill the first [`BATCH_OVERHEAD`] bytes.
     pub fn header_fields(&self) -> Vec<BatchField> {
-        let mut at = 0;
+        let mut position = 0;
         let fields = HEADER.iter().map(|&(name, size)| {
-            let bytes = at..at + size;
-            at = bytes.end;
+            let bytes = position..position + size;
+            position = bytes.end;
             let is_negative = name != CRC && (self.bytes()[bytes.start] as i8) < 0;
             let sign = -i64::from(is_negative);
             let value = self.bytes()[bytes.clone()]
@@ -48,7 +48,7 @@ impl Batch {
             BatchField { name, bytes, value }
         });
         let fields: Vec<BatchField> = fields.collect();
-        assert_eq!(at, BATCH_OVERHEAD, "the fields fill the header");
+        assert_eq!(position, BATCH_OVERHEAD, "the fields fill the header");
         fields
     }
 }
@@ -58,8 +58,8 @@ impl RecordView {
     pub fn frame_fields(&self, batch: &Batch) -> Vec<BatchField> {
         let length = |part: &Option<bytes::Bytes>| part.as_ref().map_or(0, bytes::Bytes::len);
         let mut fields = Vec::new();
-        let mut at = self.position;
-        for (name, content) in [
+        let mut position = self.position;
+        for (name, payload_size) in [
             ("record length", 0),
             ("record attributes", 0),
             ("timestamp delta", 0),
@@ -68,13 +68,13 @@ impl RecordView {
             ("value length", length(&self.value)),
             ("header count", 0),
         ] {
-            let rest = &batch.bytes()[at..];
+            let rest = &batch.bytes()[position..];
             let (value, size) = match name {
                 "record attributes" => (i64::from(rest[0]), 1),
                 _ => read_varlong(rest).expect("the record was read before"),
             };
-            let bytes = at..at + size;
-            at = bytes.end + content;
+            let bytes = position..position + size;
+            position = bytes.end + payload_size;
             fields.push(BatchField { name, bytes, value });
         }
         fields

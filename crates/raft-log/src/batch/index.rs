@@ -1,4 +1,4 @@
-//! [`SegmentIndex`]: the result of checking a shared segment once.
+//! [`SegmentIndex`]: indexes a segment file that several simulations share, so that its batches are validated only once.
 
 use std::sync::OnceLock;
 
@@ -14,10 +14,12 @@ const CHUNK_BATCHES: usize = 64;
 pub(super) struct SegmentIndex {
     /// The indexed part of the file.
     pub(super) content: Bytes,
+    /// The number of indexed batches.
     pub(super) len: usize,
     chunks: Vec<Chunk>,
     /// The indexes of the batches that begin a leader epoch.
     pub(super) epoch_starts: Vec<usize>,
+    /// A cache for values that callers compute from the indexed batches.
     pub(super) memo: Memo,
 }
 
@@ -28,7 +30,7 @@ struct Chunk {
 }
 
 impl SegmentIndex {
-    pub(super) fn of(content: &Bytes) -> Self {
+    pub(super) fn build(content: &Bytes) -> Self {
         let (mut chunks, mut epoch_starts) = (Vec::new(), Vec::new());
         let (mut len, mut position, mut next_offset, mut epoch) = (0, 0, 0, None);
         for batch in read_batches("", content, 0).map_while(Result::ok) {
@@ -76,7 +78,7 @@ impl SegmentIndex {
         &self.chunk(index / CHUNK_BATCHES)[index % CHUNK_BATCHES]
     }
 
-    /// The byte position of a batch, or the end of the last one.
+    /// The byte position of a batch, or the end of the last batch if `index` is `len`.
     pub(super) fn position(&self, index: usize) -> usize {
         if index == self.len {
             self.content.len()

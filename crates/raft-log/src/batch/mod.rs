@@ -36,6 +36,7 @@ pub const LOG_OVERHEAD: usize = 12;
 /// The maximum size of a batch that a raft leader makes (`KafkaRaftClient.MAX_BATCH_SIZE_BYTES`).
 pub const MAX_BATCH_SIZE_BYTES: usize = 8 * 1024 * 1024;
 
+// Byte positions of the header fields.
 pub(crate) const LENGTH_AT: usize = 8;
 pub(crate) const EPOCH_AT: usize = 12;
 pub(crate) const MAGIC_AT: usize = 16;
@@ -61,12 +62,12 @@ pub struct Batch {
 
 impl Batch {
     /// Wraps bytes whose length the caller has checked.
-    pub(crate) fn framed(bytes: Bytes) -> Batch {
+    pub(crate) fn new_unchecked(bytes: Bytes) -> Batch {
         assert!(bytes.len() >= BATCH_OVERHEAD, "a batch has a whole header");
         Batch { bytes }
     }
 
-    /// Reads a single batch from `bytes`, and verifies its checksum. Errors use `name` for the bytes.
+    /// Reads a single batch from `bytes`, and verifies its checksum. `name` is the file name in errors.
     pub fn parse(name: &str, bytes: &Bytes) -> Result<Batch, CorruptBatch> {
         let mut reader = read_batches(name, bytes, 0);
         let empty = || CorruptBatch::torn(name, 0, "a record batch", "no bytes at all");
@@ -80,9 +81,9 @@ impl Batch {
         Ok(batch)
     }
 
-    fn bytes_at<const N: usize>(&self, at: usize) -> [u8; N] {
+    fn bytes_at<const N: usize>(&self, position: usize) -> [u8; N] {
         let mut field = [0; N];
-        field.copy_from_slice(&self.bytes[at..at + N]);
+        field.copy_from_slice(&self.bytes[position..position + N]);
         field
     }
 
@@ -177,7 +178,7 @@ impl Batch {
         self.records_with(RecordRules::Raft)
     }
 
-    /// Like [`Batch::records`], with the rules of another reader.
+    /// Like [`Batch::records`], but validates the records according to `rules`.
     pub fn records_with(&self, rules: RecordRules) -> Records {
         Records::new(self, rules)
     }
@@ -201,10 +202,10 @@ impl Batch {
     /// The result of [`Batch::data_records`], shared between all batches that recently had the same records.
     pub fn shared_data_records(&self) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<VersionedRecord>>> = const { RecentResults::new() });
-        DECODED.with(|recent| self.decode_cached(recent, Batch::data_records))
+        DECODED.with(|cache| self.decode_cached(cache, Batch::data_records))
     }
 
-    /// The result of [`Batch::data_records_in`], shared if it is the same for all readers.
+    /// The result of [`Batch::data_records_in`], cached unless `schemas` adds record types.
     #[doc(hidden)]
     pub fn shared_data_records_in(
         &self,
@@ -220,18 +221,18 @@ impl Batch {
     /// The cached result of [`Batch::control_records`].
     pub fn shared_control_records(&self) -> Result<Arc<Vec<ControlRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<ControlRecord>>> = const { RecentResults::new() });
-        DECODED.with(|recent| self.decode_cached(recent, Batch::control_records))
+        DECODED.with(|cache| self.decode_cached(cache, Batch::control_records))
     }
 
     fn decode_cached<T>(
         &self,
-        recent: &RecentResults<Arc<T>>,
+        cache: &RecentResults<Arc<T>>,
         decode: fn(&Batch) -> Result<T, RecordError>,
     ) -> Result<Arc<T>, RecordError> {
         let decode = || decode(self).map(Arc::new);
         // The cache key starts at the record count: without compression, no earlier header field affects decoding.
         match self.compression() {
-            0 => recent.get_or(&self.bytes[COUNT_AT..], decode),
+            0 => cache.get_or(&self.bytes[COUNT_AT..], decode),
             _ => decode(),
         }
     }
@@ -251,7 +252,7 @@ impl Batch {
 }
 
 /// The same result as [`slice::partition_point`], but the search begins at the end. Readers of a log nearly always want
-/// its last batches, so their time does not depend on the length of the log.
+/// its last batches, so the cost does not depend on the length of the log.
 pub fn partition_point_near_end<T>(log: &[T], is_before: impl Fn(&T) -> bool) -> usize {
     let (mut end, mut step) = (log.len(), 1);
     while end >= step && !is_before(&log[end - step]) {

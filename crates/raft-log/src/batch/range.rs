@@ -1,4 +1,4 @@
-//! [`BatchRange`]: batches of a shared file that need no further check.
+//! [`BatchRange`]: validated batches of an immutable file that several simulations share.
 
 use std::fmt;
 use std::ops::Range;
@@ -19,7 +19,7 @@ pub struct BatchRange {
 }
 
 /// Reads a segment that consists of `extents`. Returns the ranges of shared batches at its start, while `accept` returns true, and a
-/// reader for the rest. Together they have the batches, positions and errors of [`read_batches`].
+/// reader for the rest. Together they yield the same batches, positions and errors as [`read_batches`].
 pub fn read_segment(
     file: &str,
     extents: &[Bytes],
@@ -29,33 +29,35 @@ pub fn read_segment(
     let (mut ranges, mut origin) = (Vec::new(), 0);
     let (mut extents, mut skipped) = (extents, 0);
     while skipped == 0
-        && let Some((extent, later)) = extents.split_first()
+        && let Some((extent, remaining_extents)) = extents.split_first()
         && let Some(range) = BatchRange::at_start_of(extent, shared).filter(&mut accept)
     {
         let size = range.size() as usize;
         origin += size;
         ranges.push(range);
         if size == extent.len() {
-            extents = later;
+            extents = remaining_extents;
         } else {
             skipped = size;
         }
     }
     let rest = match extents {
-        [only] => only.slice(skipped..),
-        several => Bytes::from(several.concat()).slice(skipped..),
+        [extent] => extent.slice(skipped..),
+        extents => Bytes::from(extents.concat()).slice(skipped..),
     };
     (ranges, read_batches(file, &rest, 0).with_origin(origin))
 }
 
 impl BatchRange {
     fn at_start_of(bytes: &Bytes, shared: &SharedFiles) -> Option<Self> {
-        let found = shared.find(bytes)?;
-        let index = found
+        let file_slice = shared.find(bytes)?;
+        let index = file_slice
             .memo
-            .get_or_compute((), || SegmentIndex::of(found.content));
-        let batches = index.count_within(found.range.start)..index.count_within(found.range.end);
-        let is_aligned = !batches.is_empty() && index.position(batches.start) == found.range.start;
+            .get_or_compute((), || SegmentIndex::build(file_slice.content));
+        let batches =
+            index.count_within(file_slice.range.start)..index.count_within(file_slice.range.end);
+        let is_aligned =
+            !batches.is_empty() && index.position(batches.start) == file_slice.range.start;
         is_aligned.then_some(BatchRange { index, batches })
     }
 
@@ -75,7 +77,7 @@ impl BatchRange {
         (self.index.position(start + index) - self.index.position(start)) as u64
     }
 
-    /// Panics unless `index` is below [`Self::count`].
+    /// The batch at `index`. Panics unless `index` is below [`Self::count`].
     pub fn batch(&self, index: usize) -> &Batch {
         assert!(index < self.count(), "the batch is in the range");
         self.index.batch(self.batches.start + index)
@@ -151,11 +153,12 @@ impl BatchRange {
     }
 
     /// The indexes of these batches in [`Self::whole_file`].
+    #[deprecated = "RENAME indexes_in_file"]
     pub fn in_file(&self) -> Range<usize> {
         self.batches.clone()
     }
 
-    /// The results that were derived from [`Self::whole_file`]. They must not contain a range, or the file is never freed.
+    /// A cache for values computed from [`Self::whole_file`]. A cached value must not hold a `BatchRange`: that is a reference cycle.
     pub fn memo(&self) -> &Memo {
         &self.index.memo
     }

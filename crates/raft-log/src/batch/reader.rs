@@ -35,7 +35,7 @@ pub fn read_batches_with(file: &str, bytes: &Bytes, from: u64, checksum: Checksu
         position,
         origin: 0,
         checksum,
-        ended: false,
+        is_finished: false,
     }
 }
 
@@ -48,11 +48,11 @@ pub struct BatchReader {
     /// The position of `bytes` in the file.
     origin: usize,
     checksum: Checksum,
-    ended: bool,
+    is_finished: bool,
 }
 
 impl BatchReader {
-    /// Counts positions as if `origin` bytes came before the given ones.
+    /// Sets the file position of the first byte, which is added to all reported positions.
     pub(super) fn with_origin(self, origin: usize) -> Self {
         BatchReader { origin, ..self }
     }
@@ -68,14 +68,14 @@ impl BatchReader {
     }
 
     fn next_batch(&mut self) -> Result<Batch, CorruptBatch> {
-        let at = self.origin + self.position;
+        let start = self.origin + self.position;
         let rest = self.remaining();
         let torn = |expected: &str| {
             let found = format!("the end of the file after {} bytes", rest.len());
-            CorruptBatch::torn(&self.file, (at + rest.len()) as u64, expected, found)
+            CorruptBatch::torn(&self.file, (start + rest.len()) as u64, expected, found)
         };
         let invalid = |field_at: usize, expected: &str, found: String| {
-            CorruptBatch::invalid(&self.file, (at + field_at) as u64, expected, found)
+            CorruptBatch::invalid(&self.file, (start + field_at) as u64, expected, found)
         };
         // Kafka reads all bytes up to the magic byte before it checks the length
         // (4.4:clients/…/internal/ByteBufferLogInputStream.java).
@@ -92,7 +92,7 @@ impl BatchReader {
         let magic = rest[MAGIC_AT] as i8;
         let wrong_magic = || invalid(MAGIC_AT, "magic 2", format!("magic {magic}"));
         // The order of these checks decides whether a damaged end counts as torn or as corrupt. Kafka treats a torn
-        // batch as the end of the file, and a corrupt batch as an error. Its two readers differ in the second check.
+        // batch as the end of the file, and a corrupt batch as an error. Only the log reader checks the magic early.
         let size = match usize::try_from(length) {
             Ok(length) if length >= MIN_LENGTH => length + LOG_OVERHEAD,
             _ => return Err(wrong_length(MIN_LENGTH)),
@@ -101,7 +101,7 @@ impl BatchReader {
             return Err(wrong_magic());
         }
         if size > rest.len() {
-            let expected = format!("a batch of {size} bytes from byte {at} on");
+            let expected = format!("a batch of {size} bytes from byte {start} on");
             return Err(torn(&expected));
         }
         if magic != 2 {
@@ -110,11 +110,11 @@ impl BatchReader {
         if size < BATCH_OVERHEAD {
             return Err(wrong_length(BATCH_OVERHEAD - LOG_OVERHEAD));
         }
-        let batch = Batch::framed(self.bytes.slice(self.position..self.position + size));
+        let batch = Batch::new_unchecked(self.bytes.slice(self.position..self.position + size));
         if self.checksum == Checksum::Verify {
             let (stored, computed) = (batch.stored_checksum(), batch.computed_checksum());
             if stored != computed {
-                let expected = format!("CRC-32C {computed:08x} of the batch at byte {at}");
+                let expected = format!("CRC-32C {computed:08x} of the batch at byte {start}");
                 let found = format!("{stored:08x}");
                 return Err(invalid(super::CRC_AT, &expected, found));
             }
@@ -127,7 +127,7 @@ impl Iterator for BatchReader {
     type Item = Result<Batch, CorruptBatch>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.ended || self.position == self.bytes.len() {
+        if self.is_finished || self.position == self.bytes.len() {
             return None;
         }
         let next = self.next_batch().map_err(|error| match error.damage {
@@ -136,7 +136,7 @@ impl Iterator for BatchReader {
         });
         match &next {
             Ok(batch) => self.position += batch.size(),
-            Err(_) => self.ended = true,
+            Err(_) => self.is_finished = true,
         }
         Some(next)
     }

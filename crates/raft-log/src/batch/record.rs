@@ -116,7 +116,7 @@ impl RecordError {
     }
 }
 
-/// The additional rules of a reader for valid records.
+/// Selects which of Kafka's readers the validation of records follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecordRules {
     /// Rules for the log and checkpoints (4.4:raft/…/RecordsIterator.java): the timestamp delta is 0, and there are
@@ -133,7 +133,7 @@ pub struct Records {
     rules: RecordRules,
     position: usize,
     index: i32,
-    ended: bool,
+    is_finished: bool,
 }
 
 impl Records {
@@ -143,7 +143,7 @@ impl Records {
             rules,
             position: BATCH_OVERHEAD,
             index: 0,
-            ended: false,
+            is_finished: false,
         }
     }
 
@@ -151,13 +151,13 @@ impl Records {
         record_error(&self.batch, position, expected, found)
     }
 
-    /// Checks the header. In a compressed batch, positions then count decompressed bytes.
-    fn begin(&mut self) -> Result<(), RecordError> {
+    /// Decompresses the batch if necessary, and checks the record count. Later positions refer to the decompressed bytes.
+    fn prepare_batch(&mut self) -> Result<(), RecordError> {
         if self.batch.compression() != 0 {
             let unreadable = |error: CodecError| {
                 self.error(super::ATTRIBUTES_AT, "readable records", error.to_string())
             };
-            self.batch = Batch::framed(decompressed(&self.batch).map_err(unreadable)?);
+            self.batch = Batch::new_unchecked(decompressed(&self.batch).map_err(unreadable)?);
         }
         if self.batch.count() < 0 {
             let found = self.batch.count().to_string();
@@ -173,17 +173,17 @@ impl Records {
         &self,
         at: usize,
         end: usize,
-        what: &str,
+        name: &str,
     ) -> Result<(Option<Bytes>, usize), RecordError> {
         let bytes = self.batch.bytes();
-        let (length, used) = read_varint(&bytes[at..end])
-            .ok_or_else(|| self.error(at, &format!("the length of the {what}"), "no varint"))?;
-        let start = at + used;
+        let (length, varint_size) = read_varint(&bytes[at..end])
+            .ok_or_else(|| self.error(at, &format!("the length of the {name}"), "no varint"))?;
+        let start = at + varint_size;
         let Ok(length) = usize::try_from(length) else {
             return Ok((None, start));
         };
         if length > end - start {
-            let expected = format!("a {what} that ends by byte {end}");
+            let expected = format!("a {name} that ends by byte {end}");
             let found = format!("{length} bytes from byte {start} on");
             return Err(self.error(at, &expected, found));
         }
@@ -194,9 +194,9 @@ impl Records {
     /// record as their count, and requires 0.
     fn check_headers(&self, at: usize, end: usize) -> Result<(), RecordError> {
         let bytes = self.batch.bytes();
-        let (count, used) = read_varint(&bytes[at..end])
+        let (count, varint_size) = read_varint(&bytes[at..end])
             .ok_or_else(|| self.error(at, "the number of headers", "no varint"))?;
-        let mut position = at + used;
+        let mut position = at + varint_size;
         if count < 0 || (count > 0 && self.rules == RecordRules::Raft) {
             return Err(self.error(at, "header count 0", count.to_string()));
         }
@@ -217,9 +217,9 @@ impl Records {
     fn next_record(&self) -> Result<(RecordView, usize), RecordError> {
         let bytes = self.batch.bytes();
         let at = self.position;
-        let (length, used) = read_varint(&bytes[at..])
+        let (length, varint_size) = read_varint(&bytes[at..])
             .ok_or_else(|| self.error(at, "the length of a record", "no varint"))?;
-        let body = at + used;
+        let body = at + varint_size;
         let end = usize::try_from(length)
             .ok()
             .filter(|length| *length > 0 && *length <= bytes.len() - body)
@@ -230,15 +230,15 @@ impl Records {
             })?;
         // The first byte contains the attributes, which Kafka ignores.
         let deltas = body + 1;
-        let (timestamp_delta, used) = read_varlong(&bytes[deltas..end])
+        let (timestamp_delta, varint_size) = read_varlong(&bytes[deltas..end])
             .ok_or_else(|| self.error(deltas, "a timestamp delta", "no varint"))?;
         if timestamp_delta != 0 && self.rules == RecordRules::Raft {
             return Err(self.error(deltas, "timestamp delta 0", timestamp_delta.to_string()));
         }
-        let offset_at = deltas + used;
-        let (offset_delta, used) = read_varint(&bytes[offset_at..end])
+        let offset_at = deltas + varint_size;
+        let (offset_delta, varint_size) = read_varint(&bytes[offset_at..end])
             .ok_or_else(|| self.error(offset_at, "an offset delta", "no varint"))?;
-        let (key, value_at) = self.field(offset_at + used, end, "key")?;
+        let (key, value_at) = self.field(offset_at + varint_size, end, "key")?;
         let (value, headers_at) = self.field(value_at, end, "value")?;
         let value_position = headers_at - value.as_ref().map_or(0, Bytes::len);
         self.check_headers(headers_at, end)?;
@@ -259,18 +259,18 @@ impl Iterator for Records {
     type Item = Result<RecordView, RecordError>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.ended {
+        if self.is_finished {
             return None;
         }
         if self.index == 0
-            && let Err(error) = self.begin()
+            && let Err(error) = self.prepare_batch()
         {
-            self.ended = true;
+            self.is_finished = true;
             return Some(Err(error));
         }
         let size = self.batch.size();
         if self.index == self.batch.count() {
-            self.ended = true;
+            self.is_finished = true;
             // Trailing bytes are an error here, although Kafka ignores them. The CRC makes them unlikely.
             return (self.position < size).then(|| {
                 let found = format!("{} more bytes", size - self.position);
@@ -284,7 +284,7 @@ impl Iterator for Records {
                 Some(Ok(view))
             }
             Err(error) => {
-                self.ended = true;
+                self.is_finished = true;
                 Some(Err(error))
             }
         }

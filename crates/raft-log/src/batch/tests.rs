@@ -29,7 +29,7 @@ fn builder_like(batch: &Batch) -> BatchBuilder {
     }
 }
 
-fn rebuilt(batch: &Batch) -> Batch {
+fn rebuild(batch: &Batch) -> Batch {
     let mut builder = builder_like(batch);
     for record in batch.records() {
         let record = record.unwrap();
@@ -42,7 +42,7 @@ fn rebuilt(batch: &Batch) -> Batch {
 }
 
 /// Decodes the records of a batch, and encodes them again.
-fn reencoded(batch: &Batch) -> Batch {
+fn reencode(batch: &Batch) -> Batch {
     let mut builder = builder_like(batch);
     if batch.is_control() {
         for record in batch.control_records().unwrap() {
@@ -69,28 +69,28 @@ fn a_file_written_by_kafka_round_trips() {
         .collect();
     assert_eq!(sizes, [(0, true, 83), (1, false, 91), (2, true, 75)]);
     for batch in &batches {
-        assert_eq!(rebuilt(batch), *batch);
-        assert_eq!(reencoded(batch), *batch);
+        assert_eq!(rebuild(batch), *batch);
+        assert_eq!(reencode(batch), *batch);
     }
     let value = batches[1].records().next().unwrap().unwrap().value.unwrap();
     assert_eq!(value[4..20], *b"metadata.version");
 }
 
 #[test]
-fn every_flipped_byte_is_noticed_or_outside_the_checksum() {
+fn flipped_bytes_are_detected_except_in_offset_and_epoch() {
     let file = kafka_file();
     for at in 0..file.len() {
         let mut flipped = file.to_vec();
         flipped[at] ^= 0x41;
         let result: Result<Vec<Batch>, _> = read_batches("f", &Bytes::from(flipped), 0).collect();
         // The checksum does not cover the base offset and the leader epoch.
-        let within = [0, 83, 174]
+        let position_in_batch = [0, 83, 174]
             .iter()
             .rev()
             .find(|start| at >= **start)
             .map_or(0, |start| at - start);
-        let uncovered = within < 8 || (12..16).contains(&within);
-        assert_eq!(result.is_ok(), uncovered, "byte {at}: {result:?}");
+        let is_outside_checksum = position_in_batch < 8 || (12..16).contains(&position_in_batch);
+        assert_eq!(result.is_ok(), is_outside_checksum, "byte {at}: {result:?}");
         if let Err(error) = result {
             assert!(error.position <= file.len() as u64);
         }
@@ -100,42 +100,37 @@ fn every_flipped_byte_is_noticed_or_outside_the_checksum() {
 #[test]
 fn a_truncated_file_reports_its_valid_prefix() {
     let file = kafka_file();
-    for cut in 0..=file.len() {
-        let part = file.slice(..cut);
+    for length in 0..=file.len() {
+        let part = file.slice(..length);
         let mut reader = read_batches("f", &part, 0);
         let errors: Vec<_> = reader.by_ref().filter_map(Result::err).collect();
-        let valid = [0, 83, 174, 249]
+        let valid_bytes = [0, 83, 174, 249]
             .into_iter()
-            .rfind(|end| *end <= cut)
+            .rfind(|end| *end <= length)
             .unwrap();
-        assert_eq!(reader.position(), valid as u64);
-        assert_eq!(errors.len(), usize::from(cut > valid));
+        assert_eq!(reader.position(), valid_bytes as u64);
+        assert_eq!(errors.len(), usize::from(length > valid_bytes));
         for error in errors {
             assert_eq!(error.damage, Damage::Torn);
-            assert_eq!(error.position, cut as u64);
+            assert_eq!(error.position, length as u64);
         }
     }
 }
 
 #[test]
-fn a_wrong_length_is_an_error_at_the_length() {
-    for length in [-1, 0, 13, 48, i32::MIN] {
+fn an_invalid_length_is_reported_at_the_length_field() {
+    let error_for_length = |length: i32| {
         let mut bytes = kafka_file().to_vec();
-        bytes[8..12].copy_from_slice(&i32::to_be_bytes(length));
-        let error = read_batches("f", &Bytes::from(bytes), 0)
-            .next()
-            .unwrap()
-            .unwrap_err();
+        bytes[8..12].copy_from_slice(&length.to_be_bytes());
+        let mut reader = read_batches("f", &Bytes::from(bytes), 0);
+        reader.next().unwrap().unwrap_err()
+    };
+    for length in [-1, 0, 13, 48, i32::MIN] {
+        let error = error_for_length(length);
         assert_eq!((error.position, error.damage), (8, Damage::Invalid));
         assert_eq!(error.found, length.to_string());
     }
-    let mut bytes = kafka_file().to_vec();
-    bytes[8..12].copy_from_slice(&i32::MAX.to_be_bytes());
-    let error = read_batches("f", &Bytes::from(bytes), 0)
-        .next()
-        .unwrap()
-        .unwrap_err();
-    assert_eq!(error.damage, Damage::Torn);
+    assert_eq!(error_for_length(i32::MAX).damage, Damage::Torn);
 }
 
 #[test]
@@ -144,8 +139,8 @@ fn the_checksum_can_be_ignored() {
     bytes[83 + 89] ^= 0xff;
     let bytes = Bytes::from(bytes);
     assert_eq!(read_batches("f", &bytes, 0).flatten().count(), 1);
-    let ignoring = read_batches_with("f", &bytes, 0, Checksum::Ignore);
-    assert_eq!(ignoring.flatten().count(), 3);
+    let reader = read_batches_with("f", &bytes, 0, Checksum::Ignore);
+    assert_eq!(reader.flatten().count(), 3);
 }
 
 #[test]
@@ -155,7 +150,7 @@ fn a_crafted_record_never_reaches_past_its_batch() {
         for value in [0x00, 0x01, 0x7e, 0x7f, 0x80, 0xfe, 0xff] {
             let mut bytes = batch.bytes().to_vec();
             bytes[at] = value;
-            let crafted = Batch::framed(Bytes::from(bytes));
+            let crafted = Batch::new_unchecked(Bytes::from(bytes));
             for record in crafted.records() {
                 match record {
                     Ok(record) => assert!(record.position < crafted.size()),
@@ -216,10 +211,7 @@ fn a_search_from_the_end_finds_every_partition_point() {
     for length in 0..40 {
         let log: Vec<usize> = (0..length).collect();
         for point in 0..=length {
-            assert_eq!(
-                super::partition_point_near_end(&log, |at| *at < point),
-                point
-            );
+            assert_eq!(partition_point_near_end(&log, |at| *at < point), point);
         }
     }
 }

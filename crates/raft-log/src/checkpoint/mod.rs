@@ -16,10 +16,7 @@ use records::OffsetAndEpoch;
 pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 
 /// Id of the zero checkpoint, which the formatting tool writes.
-pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch {
-    offset: 0,
-    epoch: 0,
-};
+pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
 #[cfg(test)]
 mod tests;

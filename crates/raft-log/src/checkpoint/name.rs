@@ -29,7 +29,7 @@ pub struct SnapshotName {
     pub state: SnapshotState,
 }
 
-/// The name ends like the name of a checkpoint, but does not begin like one. Kafka exits when it finds such a file in
+/// A file name has a checkpoint suffix, but no valid offset and epoch. Kafka exits when it finds such a file in
 /// the directory.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(

@@ -10,14 +10,14 @@ use super::writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 use crate::file::{Step, rename_over};
 use crate::safety_steps::SafetySteps;
 
-/// Writes the bytes of a checkpoint. This replica generated them, or fetches them from the leader in parts.
+/// Writes the bytes of a checkpoint. The bytes are either generated locally or fetched from the leader in chunks.
 ///
 /// The steps are those of Kafka's `FileRawSnapshotWriter`: write the `.part` file, sync it, make it read-only, rename
 /// it, and sync the directory. A crash before the rename leaves a `.part` file, and the next start removes it.
 #[derive(Clone, Debug)]
 pub struct RawSnapshotWriter {
     dir: String,
-    partial: String,
+    part_path: String,
     id: OffsetAndEpoch,
     size: u64,
     steps: SafetySteps,
@@ -33,11 +33,11 @@ impl RawSnapshotWriter {
         random: u64,
     ) -> Result<RawSnapshotWriter, DiskError> {
         disk.create_dir_all(&path::without_dots(dir))?;
-        let partial = path::join(dir, &partial_file_name(id, random));
-        disk.create(&partial)?;
+        let part_path = path::join(dir, &partial_file_name(id, random));
+        disk.create(&part_path)?;
         Ok(RawSnapshotWriter {
             dir: dir.to_owned(),
-            partial,
+            part_path,
             id,
             size: 0,
             steps: SafetySteps::ALL,
@@ -61,7 +61,7 @@ impl RawSnapshotWriter {
 
     /// Appends to the `.part` file, without a sync.
     pub fn append(&mut self, disk: &mut dyn Disk, bytes: &Bytes) -> Result<(), DiskError> {
-        disk.append(&self.partial, bytes)?;
+        disk.append(&self.part_path, bytes)?;
         self.size += bytes.len() as u64;
         Ok(())
     }
@@ -69,13 +69,13 @@ impl RawSnapshotWriter {
     /// Completes the checkpoint file, syncs it, makes it read-only, and returns its path. If this fails, the `.part`
     /// file is removed.
     pub fn freeze(self, disk: &mut dyn Disk) -> Result<String, DiskError> {
-        let frozen = path::join(&self.dir, &snapshot_file_name(self.id));
+        let final_path = path::join(&self.dir, &snapshot_file_name(self.id));
         let steps = self.steps;
         if steps.sync_snapshots == Step::Done {
-            disk.sync(&self.partial)?;
+            disk.sync(&self.part_path)?;
         }
-        disk.set_read_only(&self.partial)?;
-        match rename_over(disk, &self.partial, &frozen) {
+        disk.set_read_only(&self.part_path)?;
+        match rename_over(disk, &self.part_path, &final_path) {
             Err(error @ DiskError::Failed { .. }) => {
                 self.abandon(disk)?;
                 return Err(error);
@@ -85,12 +85,12 @@ impl RawSnapshotWriter {
         if steps.sync_snapshot_names == Step::Done {
             disk.sync_dir(&self.dir)?;
         }
-        Ok(frozen)
+        Ok(final_path)
     }
 
     /// Cancels the checkpoint and removes the `.part` file.
     pub fn abandon(self, disk: &mut dyn Disk) -> Result<(), DiskError> {
-        crate::file::remove_if_exists(disk, &self.partial)
+        crate::file::remove_if_exists(disk, &self.part_path)
     }
 }
 
@@ -164,7 +164,7 @@ impl SnapshotWriter {
             mut records,
             mut raw,
         } = self;
-        for batch in records.end(now_ms)? {
+        for batch in records.append_footer(now_ms)? {
             raw.append(disk, batch.bytes())?;
         }
         Ok(FrozenSnapshot {

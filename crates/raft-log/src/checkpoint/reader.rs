@@ -33,7 +33,7 @@ impl Checkpoint {
         }
     }
 
-    /// The same file for a reader that does not verify checksums (KAFKA-14104).
+    /// Disables the verification of checksums (KAFKA-14104).
     #[must_use]
     pub fn unverified(self) -> Checkpoint {
         Checkpoint {
@@ -81,7 +81,7 @@ impl Checkpoint {
             name: self.name.clone(),
             header: None,
             torn: None,
-            ended: false,
+            is_finished: false,
             size: self.size(),
         }
     }
@@ -93,7 +93,7 @@ impl Checkpoint {
         Ok(batches.header)
     }
 
-    /// The control batches, undecodable data batches and errors of [`Self::batches`]. A shared file is decoded only once.
+    /// The control batches, undecodable data batches and errors of [`Self::batches`]. The result is cached for files in `shared`.
     pub fn control_batches_and_errors(
         &self,
         shared: &SharedFiles,
@@ -121,9 +121,9 @@ impl Checkpoint {
         for batch in self.batches() {
             let (position, batch) = batch?;
             if batch.is_control() {
-                let found = batch.shared_control_records();
+                let decoded = batch.shared_control_records();
                 records.extend_from_slice(
-                    &found.map_err(|error| error.in_file(&self.name, position))?,
+                    &decoded.map_err(|error| error.in_file(&self.name, position))?,
                 );
             }
         }
@@ -142,7 +142,7 @@ pub struct CheckpointBatches {
     name: String,
     header: Option<SnapshotHeaderRecord>,
     torn: Option<Corrupt>,
-    ended: bool,
+    is_finished: bool,
     size: u64,
 }
 
@@ -164,12 +164,12 @@ impl CheckpointBatches {
 
     fn read_header(&self, position: u64, batch: &Batch) -> Result<SnapshotHeaderRecord, Corrupt> {
         const EXPECTED: &str = "a control batch that begins with a SnapshotHeader";
-        let missing = |found| {
+        let missing_header = |found| {
             Corrupt::invalid(&self.name, position, EXPECTED, found)
                 .with_flaw(Flaw::NoSnapshotHeader)
         };
         if !batch.is_control() {
-            return Err(missing("a data batch"));
+            return Err(missing_header("a data batch"));
         }
         let records = batch
             .shared_control_records()
@@ -178,7 +178,7 @@ impl CheckpointBatches {
             Some(ControlRecord::SnapshotHeader(header)) => Ok(header.clone()),
             other => {
                 let found = other.map_or("no record", ControlRecord::type_name);
-                Err(missing(found))
+                Err(missing_header(found))
             }
         }
     }
@@ -188,7 +188,7 @@ impl Iterator for CheckpointBatches {
     type Item = Result<(u64, Batch), Corrupt>;
 
     fn next(&mut self) -> Option<Self::Item> {
-        if self.ended {
+        if self.is_finished {
             return None;
         }
         let position = self.reader.position();
@@ -209,7 +209,7 @@ impl Iterator for CheckpointBatches {
             }
             Ok(batch) => Some(Ok((position, batch))),
         };
-        self.ended = !matches!(next, Some(Ok(_)));
+        self.is_finished = !matches!(next, Some(Ok(_)));
         next
     }
 }

@@ -98,11 +98,11 @@ fn a_checkpoint_is_read_back() {
     let header = checkpoint.header().unwrap().unwrap();
     assert_eq!(header.last_contained_log_timestamp, 5);
     let batches: Vec<_> = checkpoint.batches().collect::<Result<_, _>>().unwrap();
-    let seen: Vec<_> = batches
+    let layout: Vec<_> = batches
         .iter()
         .map(|(at, batch)| (*at, batch.base_offset(), batch.base_timestamp()))
         .collect();
-    assert_eq!(seen, [(0, 0, 6), (83, 1, 7), (174, 2, 8)]);
+    assert_eq!(layout, [(0, 0, 6), (83, 1, 7), (174, 2, 8)]);
     assert_eq!(
         batches[1].1.data_records().unwrap(),
         [feature("metadata.version", 21)]
@@ -121,27 +121,30 @@ fn a_checkpoint_is_read_back() {
 
 #[test]
 fn a_torn_batch_ends_the_checkpoint() {
-    let whole = zero_checkpoint(KRaftRecords::Absent);
-    for cut in (0..whole.bytes().len()).filter(|cut| !(1..17).contains(cut)) {
-        let checkpoint = Checkpoint::new("cut", whole.id(), whole.bytes().slice(..cut));
+    let original = zero_checkpoint(KRaftRecords::Absent);
+    for length in (0..original.bytes().len()).filter(|length| !(1..17).contains(length)) {
+        let checkpoint = Checkpoint::new("cut", original.id(), original.bytes().slice(..length));
         let mut batches = checkpoint.batches();
         let count = batches.by_ref().map(Result::unwrap).count();
         assert_eq!(
             count,
-            [83, 174, 249].iter().filter(|end| **end <= cut).count()
+            [83, 174, 249].iter().filter(|end| **end <= length).count()
         );
         let torn = batches.torn().map(|error| (error.position, error.damage));
-        let at_an_end = [0, 83, 174].contains(&cut);
-        assert_eq!(torn, (!at_an_end).then_some((cut as u64, Damage::Torn)));
-        assert_eq!(checkpoint.header().unwrap().is_some(), cut >= 83);
+        let is_batch_boundary = [0, 83, 174].contains(&length);
+        assert_eq!(
+            torn,
+            (!is_batch_boundary).then_some((length as u64, Damage::Torn))
+        );
+        assert_eq!(checkpoint.header().unwrap().is_some(), length >= 83);
     }
 }
 
 #[test]
 fn the_first_batch_must_begin_with_a_header() {
-    let whole = zero_checkpoint(KRaftRecords::Absent);
+    let original = zero_checkpoint(KRaftRecords::Absent);
     for (from, found) in [(83, "a data batch"), (174, "SnapshotFooter")] {
-        let checkpoint = Checkpoint::new("f", whole.id(), whole.bytes().slice(from..));
+        let checkpoint = Checkpoint::new("f", original.id(), original.bytes().slice(from..));
         let error = checkpoint.batches().next().unwrap().unwrap_err();
         assert_eq!((error.position, error.found.as_str()), (0, found));
         assert!(checkpoint.header().is_err());
@@ -219,8 +222,8 @@ fn a_part_file_is_frozen_or_abandoned() {
 fn a_partial_header_is_an_error_but_an_empty_file_is_not() {
     let id = OffsetAndEpoch::new(0, 0);
     let zeros = |size| Checkpoint::new("c", id, Bytes::from(vec![0; size]));
-    let failing = |size| zeros(size).control_records().is_err();
+    let is_rejected = |size| zeros(size).control_records().is_err();
     assert_eq!(zeros(0).batches().count(), 0);
-    assert!((1..17).all(failing));
-    assert!(!failing(0));
+    assert!((1..17).all(is_rejected));
+    assert!(!is_rejected(0));
 }

@@ -40,7 +40,7 @@ pub enum WriteError {
 /// Checkpoints and the leader's own batches use the same buffers, so the reuse of a buffer can affect the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BufferStep {
-    /// A batch begins in a buffer.
+    /// A buffer is allocated for the batch.
     Taken(usize),
     /// The batch is complete in its buffer.
     Built { batch: usize, bytes: usize },
@@ -62,8 +62,9 @@ pub struct CheckpointWriter {
     epoch: i32,
     next_offset: i64,
     current: Option<OpenBatch>,
+    /// The batches that are ready to be written, with their numbers.
     completed: Vec<(usize, Batch)>,
-    batches: usize,
+    batch_count: usize,
     buffer_steps: Vec<BufferStep>,
 }
 
@@ -91,7 +92,7 @@ impl CheckpointWriter {
             next_offset,
             current: None,
             completed: Vec::new(),
-            batches: 0,
+            batch_count: 0,
             buffer_steps: Vec::new(),
         };
         writer.push_control(&first, now_ms)?;
@@ -112,8 +113,8 @@ impl CheckpointWriter {
     }
 
     fn take_buffer(&mut self) -> usize {
-        let number = self.batches;
-        self.batches += 1;
+        let number = self.batch_count;
+        self.batch_count += 1;
         self.buffer_steps.push(BufferStep::Taken(number));
         number
     }
@@ -170,21 +171,21 @@ impl CheckpointWriter {
             record.encode(&mut encoded)?;
             values.push(start..encoded.len());
         }
-        let needed = |first: i32| -> usize {
+        let size_from_index = |first: i32| -> usize {
             let indexed = (first..).zip(&values);
             indexed
                 .map(|(index, value)| BatchBuilder::record_size(index, value.len()))
                 .sum()
         };
-        let drained_before = self.completed.is_empty();
+        let was_drained = self.completed.is_empty();
         let has_room = self
             .current
             .as_ref()
             .is_some_and(|OpenBatch { builder, .. }| {
-                builder.size() + needed(builder.count()) <= MAX_BATCH_SIZE_BYTES
+                builder.size() + size_from_index(builder.count()) <= MAX_BATCH_SIZE_BYTES
             });
         if !has_room {
-            let size = BATCH_OVERHEAD + needed(0);
+            let size = BATCH_OVERHEAD + size_from_index(0);
             if size > MAX_BATCH_SIZE_BYTES {
                 return Err(WriteError::TooLarge { size });
             }
@@ -197,7 +198,7 @@ impl CheckpointWriter {
             }
             self.next_offset = builder.next_offset();
         }
-        if drained_before && !self.completed.is_empty() {
+        if was_drained && !self.completed.is_empty() {
             self.complete_current();
         }
         Ok(self.take_completed())
@@ -205,10 +206,10 @@ impl CheckpointWriter {
 
     /// Ends the checkpoint with the footer. `now_ms` is the timestamp of the last batch.
     pub fn finish(mut self, now_ms: i64) -> Result<Vec<Batch>, EncodeError> {
-        self.end(now_ms)
+        self.append_footer(now_ms)
     }
 
-    pub(super) fn end(&mut self, now_ms: i64) -> Result<Vec<Batch>, EncodeError> {
+    pub(super) fn append_footer(&mut self, now_ms: i64) -> Result<Vec<Batch>, EncodeError> {
         self.push_control(&[SnapshotFooterRecord::default().into()], now_ms)?;
         Ok(self.take_completed())
     }

@@ -40,7 +40,7 @@ impl MetadataLog {
     }
 
     /// Appends batches that were fetched from the leader of `epoch`. If a batch has a later epoch, this batch and all
-    /// following ones are ignored, because the leader lost its leadership while it answered (KAFKA-18723).
+    /// following ones are ignored, because the leader lost its leadership while it built the response (KAFKA-18723).
     pub fn append_as_follower(
         &mut self,
         disk: &mut dyn Disk,
@@ -48,12 +48,12 @@ impl MetadataLog {
         epoch: i32,
         now_ms: i64,
     ) -> Result<(), LogAppendError> {
-        let accepted = batches
+        let accepted_count = batches
             .iter()
             .take_while(|batch| batch.leader_epoch() <= epoch)
             .count();
         let mut next = self.end_offset;
-        for batch in &batches[..accepted] {
+        for batch in &batches[..accepted_count] {
             let found = batch.base_offset();
             // The leader is responsible for gaps, so they are accepted. An offset that goes backwards is an error.
             if found < next || batch.last_offset() < found {
@@ -64,7 +64,7 @@ impl MetadataLog {
             }
             next = batch.next_offset();
         }
-        self.append(disk, &batches[..accepted], now_ms)
+        self.append(disk, &batches[..accepted_count], now_ms)
     }
 
     fn append(
@@ -77,7 +77,8 @@ impl MetadataLog {
             return Err(LogAppendError::Empty);
         };
         self.check_online(Operation::Append)?;
-        let mut epochs = Changed::No;
+        let mut epochs_changed = Changed::No;
+        // An injected bug can skip the update of the leader epoch cache.
         let cached_batches = match self.config.steps.note_epochs {
             Step::Done => batches,
             Step::Omitted => &[],
@@ -85,10 +86,10 @@ impl MetadataLog {
         for batch in cached_batches {
             let changed = self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
             if changed == Changed::Yes {
-                epochs = Changed::Yes;
+                epochs_changed = Changed::Yes;
             }
         }
-        self.write_epochs(disk, epochs)?;
+        self.write_epochs(disk, epochs_changed)?;
         let size: u64 = batches.iter().map(|batch| batch.size() as u64).sum();
         let segment_bytes = self.config.segment_bytes;
         if size > segment_bytes {
@@ -101,11 +102,11 @@ impl MetadataLog {
         if self.should_roll(size, timestamp, last.last_offset(), now_ms) {
             self.roll(disk, first.base_offset(), now_ms)?;
         }
-        let name = self.active().file_name();
+        let name = self.active_segment().file_name();
         let path = self.path(&name);
         for batch in batches {
             disk.append(&path, batch.bytes())?;
-            self.active().push(batch.clone());
+            self.active_segment().push(batch.clone());
             self.end_offset = batch.next_offset();
         }
         Ok(())
@@ -113,13 +114,14 @@ impl MetadataLog {
 
     fn should_roll(&mut self, size: u64, timestamp_ms: i64, last_offset: i64, now_ms: i64) -> bool {
         let (segment_bytes, segment_ms) = (self.config.segment_bytes, self.config.segment_ms);
-        let active = self.active();
-        let too_large = active.size() + size > segment_bytes;
-        let too_old = active.size() > 0 && active.waited_ms(now_ms, timestamp_ms) > segment_ms;
-        too_large || too_old || !active.can_hold(last_offset)
+        let active_segment = self.active_segment();
+        let too_large = active_segment.size() + size > segment_bytes;
+        let too_old = active_segment.size() > 0
+            && active_segment.time_waited_for_roll_ms(now_ms, timestamp_ms) > segment_ms;
+        too_large || too_old || !active_segment.can_hold(last_offset)
     }
 
-    /// Begins a new segment. Kafka syncs the old segment in the background; here the next flush syncs it.
+    /// Begins a new segment. Kafka syncs the old segment in the background; in this model the next flush syncs it.
     pub(super) fn roll(
         &mut self,
         disk: &mut dyn Disk,

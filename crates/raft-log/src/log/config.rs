@@ -16,16 +16,17 @@ pub struct LogConfig {
     /// Time before a file with the suffix `.deleted` is removed; a constant in Kafka.
     pub file_delete_delay_ms: i64,
     pub missing_snapshot: MissingSnapshot,
+    /// The syncs and checks that the log performs.
     pub steps: SafetySteps,
 }
 
-/// The behaviour for a checkpoint that the log knows but whose file does not exist. A file such as
+/// The behaviour for a checkpoint that the log lists but whose file does not exist. A file such as
 /// `00000000000000000005-0000000001-old.checkpoint` causes this state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MissingSnapshot {
     /// Reading the checkpoint fails.
     Fails,
-    /// The log forgets the checkpoint.
+    /// The checkpoint is removed from the list.
     Forgotten,
 }
 

@@ -14,10 +14,10 @@ pub enum OpenError {
     /// A file cannot be read, and the recovery does not repair it.
     #[error(transparent)]
     Corrupt(#[from] Corrupt),
-    /// The name of a file ends like the name of a checkpoint, but is not one.
+    /// A file name has a checkpoint suffix, but no valid offset and epoch.
     #[error(transparent)]
     SnapshotName(#[from] NameError),
-    /// The name of a file ends like the name of a segment, but does not begin with an offset.
+    /// A file name has a segment suffix, but does not begin with an offset.
     #[error("{name}: the name of a segment begins with its base offset")]
     SegmentName { name: String },
     /// `partition.metadata` contains another topic id.

@@ -119,8 +119,11 @@ fn next_offset(content: &Bytes, base: i64) -> Option<i64> {
     let mut next = base;
     let mut rest: &[u8] = content;
     while rest.len() > HEADER_UP_TO_MAGIC {
-        let word = |at: usize| rest.get(at..at + 4).and_then(|word| word.try_into().ok());
-        let length = i32::from_be_bytes(word(LENGTH_AT)?);
+        let int_bytes = |at: usize| {
+            rest.get(at..at + 4)
+                .and_then(|int_bytes| int_bytes.try_into().ok())
+        };
+        let length = i32::from_be_bytes(int_bytes(LENGTH_AT)?);
         if length < MIN_BATCH_LENGTH {
             return None;
         }
@@ -129,7 +132,7 @@ fn next_offset(content: &Bytes, base: i64) -> Option<i64> {
             break;
         }
         let first = i64::from_be_bytes(rest[..8].try_into().ok()?);
-        let delta = word(LAST_OFFSET_DELTA_AT).map_or(0, i32::from_be_bytes);
+        let delta = int_bytes(LAST_OFFSET_DELTA_AT).map_or(0, i32::from_be_bytes);
         next = first.wrapping_add(i64::from(delta)).wrapping_add(1);
         rest = &rest[end..];
     }

@@ -42,7 +42,7 @@ pub use snapshots::IsNeeded;
 pub use truncate::Truncated;
 
 pub use crate::file::Step;
-use crate::file::{Leftover, replace_syncing};
+use crate::file::{Leftover, replace_with_optional_sync};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
 pub use crate::safety_steps::SafetySteps;
 
@@ -122,8 +122,9 @@ impl MetadataLog {
     }
 
     /// Shifts the deletion deadlines after a jump of the wall clock, so that the remaining delays stay the same.
+    #[deprecated = "RENAME shift_deletion_deadlines"]
     pub fn move_deletions(&mut self, by_ms: i64) {
-        self.deletions.move_by(by_ms);
+        self.deletions.shift_deadlines(by_ms);
     }
 
     /// The next time at which [`MetadataLog::run_deletions`] will remove a file.
@@ -147,7 +148,7 @@ impl MetadataLog {
             .saturating_sub(1)
     }
 
-    fn active(&mut self) -> &mut Segment {
+    fn active_segment(&mut self) -> &mut Segment {
         let last = self
             .segments
             .last_mut()
@@ -169,7 +170,7 @@ impl MetadataLog {
         let content = leader_epochs::to_bytes(self.epochs.entries());
         let file = self.path(leader_epochs::FILE_NAME);
         let sync = self.config.steps.sync_epochs;
-        replace_syncing(disk, &file, &content, Leftover::Stays, sync)
+        replace_with_optional_sync(disk, &file, &content, Leftover::Stays, sync)
     }
 
     /// Renames the files of a segment now, and removes them later.
@@ -184,7 +185,7 @@ impl MetadataLog {
             let name = format!("{base_offset:020}{suffix}");
             let deleted = format!("{name}{}", deletion::DELETED_SUFFIX);
             self.deletions
-                .mark_if_exists(disk, &self.dir, (&name, &deleted), due_ms)?;
+                .schedule_if_exists(disk, &self.dir, (&name, &deleted), due_ms)?;
         }
         Ok(())
     }

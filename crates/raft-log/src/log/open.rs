@@ -87,17 +87,17 @@ impl MetadataLog {
     }
 
     fn load_segments(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), OpenError> {
-        let mut bases = Vec::new();
+        let mut base_offsets = Vec::new();
         for name in self
             .file_names(disk)?
             .into_iter()
             .filter(|name| is_segment_file(name))
         {
-            bases.push(offset_in_name(&name).ok_or(OpenError::SegmentName { name })?);
+            base_offsets.push(offset_in_name(&name).ok_or(OpenError::SegmentName { name })?);
         }
-        bases.sort_unstable();
+        base_offsets.sort_unstable();
         let mut is_truncated = false;
-        for base_offset in bases {
+        for base_offset in base_offsets {
             if is_truncated {
                 self.drop_segment(disk, base_offset, now_ms)?;
             } else {
@@ -182,19 +182,15 @@ impl MetadataLog {
     fn recover_epochs(&mut self, segment: &Segment) {
         for batch in segment.epoch_candidates() {
             let epoch = batch.leader_epoch();
-            if epoch >= 0
-                && self
-                    .epochs
-                    .latest()
-                    .is_none_or(|latest| epoch > latest.epoch)
-            {
+            let latest_epoch = self.epochs.latest().map(|entry| entry.epoch);
+            if epoch >= 0 && Some(epoch) > latest_epoch {
                 let _ = self.epochs.assign(epoch, batch.base_offset());
             }
         }
     }
 
     /// Rebuilds the epochs if `leader-epoch-checkpoint` begins after the log start, as after a crash during segment deletion.
-    fn complete_epochs(&mut self) {
+    fn rebuild_missing_epochs(&mut self) {
         let earliest = self.epochs.earliest();
         if earliest.is_some_and(|first| first.start_offset > self.start_offset) {
             self.epochs = LeaderEpochs::default();
@@ -206,21 +202,17 @@ impl MetadataLog {
 
     fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         if self.config.steps.complete_epochs == Step::Done {
-            self.complete_epochs();
+            self.rebuild_missing_epochs();
         }
         let _ = self.epochs.truncate_from_end(self.end_offset);
         let path = self.path(leader_epochs::FILE_NAME);
         let stored = LeaderEpochs::from_entries(leader_epochs::parse(&path, &disk.read(&path)?)?);
-        let changed = if stored == self.epochs {
-            Changed::No
-        } else {
-            Changed::Yes
-        };
+        let changed = Changed::from(stored != self.epochs);
         Ok(self.write_epochs(disk, changed)?)
     }
 
     fn reconcile_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        let mut exists = false;
+        let mut has_end_snapshot = false;
         for name in self
             .file_names(disk)?
             .iter()
@@ -230,17 +222,14 @@ impl MetadataLog {
                 return Err(OpenError::SegmentName { name: name.clone() });
             };
             let in_log = offset > self.start_offset && offset <= self.end_offset;
-            let at_segment = self
-                .segments
-                .iter()
-                .any(|segment| segment.base_offset() == offset);
+            let at_segment = self.segments().any(|s| s.base_offset() == offset);
             let at_end = offset == self.end_offset;
-            exists |= in_log && at_end;
+            has_end_snapshot |= in_log && at_end;
             if !(in_log && (at_segment || at_end)) {
                 disk.remove(&self.path(name))?;
             }
         }
-        if !exists && self.end_offset > self.start_offset {
+        if !has_end_snapshot && self.end_offset > self.start_offset {
             producer_snapshot::write(disk, &self.dir, self.end_offset)?;
             disk.sync(&self.path(&producer_snapshot::file_name(self.end_offset)))?;
         }
@@ -266,16 +255,16 @@ impl MetadataLog {
     }
 
     fn load_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        let mut unneeded = Vec::new();
+        let mut obsolete_files = Vec::new();
         for name in self.file_names(disk)? {
             let Some(snapshot) = parse_name(&name)? else {
                 continue;
             };
-            let frozen = snapshot.state == SnapshotState::Frozen;
-            if frozen && snapshot.id.offset >= self.start_offset {
+            let is_frozen = snapshot.state == SnapshotState::Frozen;
+            if is_frozen && snapshot.id.offset >= self.start_offset {
                 self.snapshots.insert(snapshot.id);
             } else {
-                unneeded.push(name);
+                obsolete_files.push(name);
             }
         }
         let (start_offset, latest) = (self.start_offset, self.snapshots.last().copied());
@@ -288,7 +277,7 @@ impl MetadataLog {
                 latest,
             });
         }
-        for name in unneeded {
+        for name in obsolete_files {
             disk.remove(&path::join(&self.dir, &name))?;
             self.recovery.push(RecoveryStep::RemovedSnapshot { name });
         }
@@ -307,13 +296,13 @@ impl MetadataLog {
 }
 
 /// Returns an error for a complete batch with a valid checksum and a magic above 2. Kafka's recovery accepts such a
-/// batch, but the process ends when raft reads it.
+/// batch, but the process exits when raft reads it.
 fn refuse_unknown_magic(rest: &[u8], position: u64, error: &Corrupt) -> Result<(), Corrupt> {
     let at = position as usize + MAGIC_AT;
-    let unknown = rest
+    let is_unknown_magic = rest
         .get(MAGIC_AT)
         .is_some_and(|magic| (3..=127).contains(magic));
-    if !unknown || error.damage == Damage::Torn || error.position != at as u64 {
+    if !is_unknown_magic || error.damage == Damage::Torn || error.position != at as u64 {
         return Ok(());
     }
     let mut with_known_magic = rest.to_vec();

@@ -12,7 +12,7 @@ use crate::batch::Batch;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ValidOffsetAndEpoch {
     pub validity: Validity,
-    /// The position itself, or the position where the logs diverge, or the checkpoint to fetch.
+    /// Depending on `validity`: the validated position, the point of divergence, or the id of the checkpoint to fetch.
     pub offset_and_epoch: OffsetAndEpoch,
 }
 
@@ -23,7 +23,7 @@ pub enum Validity {
     Valid,
     /// The logs diverge before this position.
     Diverging,
-    /// This log does not contain such early records any more.
+    /// The position is before the log start, so the replica must fetch a snapshot.
     Snapshot,
 }
 
@@ -37,8 +37,8 @@ pub struct LogPosition {
 }
 
 impl MetadataLog {
-    /// Kafka reads the file of the segment for every fetch and for every listener. Here the batches are in memory, so this
-    /// only asks whether the file can be read. After an error, the log is offline: every later operation fails, too
+    /// Checks that the segment file that contains `offset` is readable. The model serves batches from memory, but Kafka reads the
+    /// file for every fetch and every listener. An error takes the log offline, so that all later operations fail
     /// (4.4:storage/…/LocalLog.java, `maybeHandleIOException`).
     pub fn check_readable(&mut self, disk: &mut dyn Disk, offset: i64) -> Result<(), DiskError> {
         if !self.is_offline && !disk.reads_may_fail() {
@@ -77,14 +77,14 @@ impl MetadataLog {
             return end();
         }
         let first = self.segment_index(offset);
-        let mut found = self.segments[first..].iter().flat_map(|segment| {
+        let mut positions = self.segments[first..].iter().flat_map(|segment| {
             let batches = segment.batches_from(offset);
             batches.map(|(byte, _)| LogPosition {
                 segment: segment.base_offset(),
                 byte,
             })
         });
-        found.next().unwrap_or_else(end)
+        positions.next().unwrap_or_else(end)
     }
 
     /// Returns batches, beginning with the one that contains `from_offset`: as many as fit into `max_bytes`, but at
@@ -146,8 +146,8 @@ impl MetadataLog {
             let mut size = 0;
             for (_, batch) in segment.batches_from(from_offset) {
                 size += batch.size() as u64;
-                let too_much = size > max_bytes && !batches.is_empty();
-                if too_much || batch.base_offset() >= end_offset {
+                let exceeds_limit = size > max_bytes && !batches.is_empty();
+                if exceeds_limit || batch.base_offset() >= end_offset {
                     return Ok(batches);
                 }
                 batches.push(batch.clone());
@@ -201,21 +201,21 @@ impl MetadataLog {
         })
     }
 
-    /// Compares the end of another replica's log with this log. `offset` is the other end offset, and `epoch` the
-    /// epoch of the last record there (4.4:raft/…/RaftLog.java, `validateOffsetAndEpoch`).
+    /// Compares the end of another replica's log with this log. `offset` is that replica's end offset, and `epoch` the
+    /// epoch of its last record (4.4:raft/…/RaftLog.java, `validateOffsetAndEpoch`).
     pub fn validate_offset_and_epoch(
         &self,
         offset: i64,
         epoch: i32,
     ) -> Result<ValidOffsetAndEpoch, NoLastEpoch> {
-        let verdict = |validity, offset_and_epoch| {
+        let result = |validity, offset_and_epoch| {
             Ok(ValidOffsetAndEpoch {
                 validity,
                 offset_and_epoch,
             })
         };
         if self.start_offset == 0 && offset == 0 {
-            return verdict(Validity::Valid, OffsetAndEpoch::new(0, 0));
+            return result(Validity::Valid, OffsetAndEpoch::new(0, 0));
         }
         if let (Some(earliest), Some(latest)) =
             (self.earliest_snapshot_id(), self.latest_snapshot_id())
@@ -224,7 +224,7 @@ impl MetadataLog {
                 || (offset == self.start_offset && epoch != earliest.epoch)
                 || epoch < earliest.epoch;
             if is_before_start {
-                return verdict(Validity::Snapshot, latest);
+                return result(Validity::Snapshot, latest);
             }
         }
         let end = self.end_offset_for_epoch(epoch)?;
@@ -232,8 +232,8 @@ impl MetadataLog {
         let reports_divergence =
             self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
         if differs && reports_divergence {
-            return verdict(Validity::Diverging, end);
+            return result(Validity::Diverging, end);
         }
-        verdict(Validity::Valid, OffsetAndEpoch { offset, epoch })
+        result(Validity::Valid, OffsetAndEpoch { offset, epoch })
     }
 }

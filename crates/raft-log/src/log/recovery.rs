@@ -6,7 +6,7 @@ use records::OffsetAndEpoch;
 
 use crate::Corrupt;
 
-/// One repair or removal, as Kafka does it.
+/// A repair or a file removal that log recovery performed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RecoveryStep {
     /// The segment ended in invalid or incomplete bytes, which were removed.
@@ -44,26 +44,20 @@ impl fmt::Display for RecoveryStep {
                 f,
                 "{name}: cut to {valid_bytes} bytes, {lost_bytes} bytes lost: {cause}"
             ),
-            RecoveryStep::DroppedSegment { name, size } => {
-                write!(
-                    f,
-                    "{name}: dropped with {size} bytes, because the segment before it was cut"
-                )
-            }
+            RecoveryStep::DroppedSegment { name, size } => write!(
+                f,
+                "{name}: dropped with {size} bytes, because the segment before it was cut"
+            ),
             RecoveryStep::RemovedFile { name } => write!(f, "{name}: removed"),
-            RecoveryStep::CompletedSwap { name } => {
-                write!(
-                    f,
-                    "{name}: replaced by {name}.swap, as an interrupted swap left it"
-                )
-            }
+            RecoveryStep::CompletedSwap { name } => write!(
+                f,
+                "{name}: replaced by {name}.swap, as an interrupted swap left it"
+            ),
             RecoveryStep::RemovedSnapshot { name } => write!(f, "{name}: checkpoint removed"),
-            RecoveryStep::RestartedAtSnapshot { id } => {
-                write!(
-                    f,
-                    "the log was given up and restarts at checkpoint {id}, which is ahead of it"
-                )
-            }
+            RecoveryStep::RestartedAtSnapshot { id } => write!(
+                f,
+                "the log was given up and restarts at checkpoint {id}, which is ahead of it"
+            ),
         }
     }
 }

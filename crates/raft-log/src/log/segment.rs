@@ -23,7 +23,7 @@ pub fn offset_in_name(name: &str) -> Option<i64> {
 /// Checks the offsets of a batch at byte `position` of a segment. `base` is the base offset of the segment, and
 /// `next` is the expected offset.
 ///
-/// Kafka's recovery accepts all offsets, and splits a segment if they do not match its file name. Here it is an error
+/// Kafka's recovery accepts all offsets, and splits a segment if they do not match its file name. This check fails
 /// if an offset goes backwards or is outside the segment's range. The checksum does not cover offsets, so it is
 /// unknown which of two batches is right.
 pub fn check_offsets(
@@ -62,9 +62,9 @@ fn can_hold(base_offset: i64, offset: i64) -> bool {
 pub struct Segment {
     base_offset: i64,
     file_name: String,
-    /// The first batches, if they are in shared files, with their positions.
-    shared: Vec<(u64, BatchRange)>,
-    /// The batches that follow `shared`.
+    /// The leading batches that are backed by [`disk::SharedFiles`], with the byte position of each range.
+    ranges: Vec<(u64, BatchRange)>,
+    /// The batches that follow `ranges`.
     entries: Vec<Entry>,
     size: u64,
     created_ms: i64,
@@ -81,7 +81,7 @@ impl Segment {
         Segment {
             base_offset,
             file_name: segment_file_name(base_offset),
-            shared: Vec::new(),
+            ranges: Vec::new(),
             entries: Vec::new(),
             size: 0,
             created_ms,
@@ -104,27 +104,27 @@ impl Segment {
     }
 
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
-        let shared = self.shared.iter().flat_map(|(_, range)| range.batches());
-        shared.chain(self.entries.iter().map(|entry| &entry.batch))
+        let ranges = self.ranges.iter().flat_map(|(_, range)| range.batches());
+        ranges.chain(self.entries.iter().map(|entry| &entry.batch))
     }
 
     /// The batches that may begin an epoch, in order.
     pub(super) fn epoch_candidates(&self) -> impl Iterator<Item = &Batch> {
-        let shared = self
-            .shared
+        let ranges = self
+            .ranges
             .iter()
             .flat_map(|(_, range)| range.epoch_starts().map(|index| range.batch(index)));
-        shared.chain(self.entries.iter().map(|entry| &entry.batch))
+        ranges.chain(self.entries.iter().map(|entry| &entry.batch))
     }
 
     /// The batches that end at `offset` or later, with their positions, in order.
     pub fn batches_from(&self, offset: i64) -> impl Iterator<Item = (u64, &Batch)> {
         let first = self.index_of(offset);
-        let shared = self.shared.iter().flat_map(move |(start, range)| {
+        let ranges = self.ranges.iter().flat_map(move |(start, range)| {
             let indexes = range.index_at(offset)..range.count();
             indexes.map(move |index| (start + range.position(index), range.batch(index)))
         });
-        shared.chain(
+        ranges.chain(
             self.entries[first..]
                 .iter()
                 .map(|entry| (entry.position, &entry.batch)),
@@ -150,7 +150,7 @@ impl Segment {
         assert!(self.entries.is_empty(), "shared batches come first");
         let position = self.size;
         self.size += range.size();
-        self.shared.push((position, range));
+        self.ranges.push((position, range));
     }
 
     pub(super) fn push(&mut self, batch: Batch) {
@@ -166,10 +166,10 @@ impl Segment {
         };
         self.size = position;
         self.entries.truncate(self.index_of(offset));
-        let kept = |(start, range): &(u64, BatchRange)| {
+        let truncate_range = |(start, range): &(u64, BatchRange)| {
             Some((*start, range.slice(0..range.index_at(offset))?))
         };
-        self.shared = self.shared.iter().filter_map(kept).collect();
+        self.ranges = self.ranges.iter().filter_map(truncate_range).collect();
         if self.size == 0 {
             self.created_ms = now_ms;
         }
@@ -178,7 +178,7 @@ impl Segment {
 
     /// The time that is compared with `segment.ms` when a batch with this timestamp is appended. It counts from the
     /// first batch, or, in an empty segment, from its creation (4.4:storage/…/LogSegment.java, `timeWaitedForRoll`).
-    pub(super) fn waited_ms(&self, now_ms: i64, timestamp_ms: i64) -> i64 {
+    pub(super) fn time_waited_for_roll_ms(&self, now_ms: i64, timestamp_ms: i64) -> i64 {
         match self.batches().next().map(Batch::max_timestamp) {
             Some(first) if first >= 0 => timestamp_ms.saturating_sub(first),
             _ => now_ms.saturating_sub(self.created_ms),

@@ -42,17 +42,17 @@ impl MetadataLog {
             let high_watermark = self.high_watermark;
             return Err(SnapshotError::BeyondHighWatermark { id, high_watermark });
         }
-        let verdict = self.validate_offset_and_epoch(id.offset, id.epoch)?;
-        if verdict.validity != Validity::Valid {
+        let validation = self.validate_offset_and_epoch(id.offset, id.epoch)?;
+        if validation.validity != Validity::Valid {
             return Err(SnapshotError::NotInLog {
                 id,
-                end: verdict.offset_and_epoch,
+                end: validation.offset_and_epoch,
             });
         }
         Ok(IsNeeded::Yes)
     }
 
-    /// Begins a checkpoint that was checked, or that is fetched from the leader. Returns `None` if the checkpoint
+    /// Begins a checkpoint without validating `id`. Returns `None` if the checkpoint
     /// already exists. `random` is the number in the name of its `.part` file.
     pub fn create_new_snapshot(
         &mut self,
@@ -73,7 +73,7 @@ impl MetadataLog {
     }
 
     /// Reads the file of a checkpoint; `None` if there is none. If the file of a known checkpoint does not exist, the
-    /// log may forget the checkpoint.
+    /// result depends on [`MissingSnapshot`].
     pub fn read_snapshot(
         &mut self,
         disk: &mut dyn Disk,
@@ -150,13 +150,14 @@ impl MetadataLog {
         now_ms: i64,
     ) -> Result<bool, DiskError> {
         let latest = self.latest_snapshot_id();
-        let allowed = self.snapshots.contains(&id)
+        let can_delete = self.snapshots.contains(&id)
             && self.start_offset < id.offset
             && latest.is_some_and(|latest| id.offset <= latest.offset)
             && id.offset <= self.high_watermark;
-        if !allowed {
+        if !can_delete {
             return Ok(false);
         }
+        // Each omitted step injects a bug that deletes too much.
         let steps = self.config.steps;
         let start = match steps.start_at_snapshot {
             Step::Done => id.offset,
@@ -167,26 +168,26 @@ impl MetadataLog {
             Step::Omitted => start.max(self.end_of_old_segments(now_ms)),
         };
         let segments = self.advance_log_start(disk, start, now_ms)?;
-        let before = self.snapshots.len();
+        let snapshot_count = self.snapshots.len();
         let first = match steps.keep_first_snapshot {
             Step::Done => id,
             Step::Omitted => OffsetAndEpoch::new(id.offset + 1, id.epoch),
         };
         self.remove_snapshots_before(disk, first, now_ms)?;
-        Ok(segments > 0 || self.snapshots.len() < before)
+        Ok(segments > 0 || self.snapshots.len() < snapshot_count)
     }
 
     /// The offset after the committed segments that the default topic retention would delete (KAFKA-14238). The last
     /// segment does not count.
     fn end_of_old_segments(&self, now_ms: i64) -> i64 {
         let oldest_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
-        let old = self.segments.windows(2).take_while(|pair| {
+        let expired_pairs = self.segments.windows(2).take_while(|pair| {
             pair[1].base_offset() <= self.high_watermark
                 && pair[0]
                     .batches()
                     .all(|batch| batch.max_timestamp() < oldest_ms)
         });
-        old.last().map_or(0, |pair| pair[1].base_offset())
+        expired_pairs.last().map_or(0, |pair| pair[1].base_offset())
     }
 
     /// Moves the log start offset forward and deletes the segments that end before it. Returns their number.
@@ -200,7 +201,7 @@ impl MetadataLog {
         self.high_watermark = self.high_watermark.max(self.start_offset);
         let changed = self.epochs.truncate_from_start(self.start_offset);
         self.write_epochs(disk, changed)?;
-        let mut removed = 0;
+        let mut deleted_count = 0;
         let delete_before = match self.config.steps.keep_first_segment {
             Step::Done => self.start_offset,
             Step::Omitted => self.end_offset,
@@ -212,9 +213,9 @@ impl MetadataLog {
         {
             let base_offset = self.segments.remove(0).base_offset();
             self.delete_segment_files(disk, base_offset, now_ms)?;
-            removed += 1;
+            deleted_count += 1;
         }
-        Ok(removed)
+        Ok(deleted_count)
     }
 
     pub(super) fn remove_snapshots_before(
@@ -224,13 +225,13 @@ impl MetadataLog {
         now_ms: i64,
     ) -> Result<(), DiskError> {
         let due_ms = now_ms.saturating_add(self.config.file_delete_delay_ms);
-        let kept = self.snapshots.split_off(&id);
-        let forgotten = std::mem::replace(&mut self.snapshots, kept);
-        for id in forgotten {
+        let retained_ids = self.snapshots.split_off(&id);
+        let removed_ids = std::mem::replace(&mut self.snapshots, retained_ids);
+        for id in removed_ids {
             let names = (snapshot_file_name(id), deleted_file_name(id));
             // A missing file is an error in every release (`Snapshots.markForDelete`).
             self.deletions
-                .mark(disk, &self.dir, (&names.0, &names.1), due_ms)?;
+                .schedule(disk, &self.dir, (&names.0, &names.1), due_ms)?;
         }
         Ok(())
     }

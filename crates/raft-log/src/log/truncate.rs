@@ -41,17 +41,13 @@ impl MetadataLog {
         if self.segments[0].base_offset() > offset {
             return Ok(self.truncate_fully_and_start_at(disk, offset, now_ms)?);
         }
-        while let Some(last) = self.segments.last().map(|segment| segment.base_offset()) {
-            if last <= offset {
-                break;
-            }
-            self.segments.pop();
-            self.delete_segment_files(disk, last, now_ms)?;
+        while let Some(last) = self.segments.pop_if(|last| last.base_offset() > offset) {
+            self.delete_segment_files(disk, last.base_offset(), now_ms)?;
         }
-        let active = self.active();
-        let (before, name) = (active.size(), active.file_name());
-        let size = active.truncate_to(offset, now_ms);
-        if size < before {
+        let active_segment = self.active_segment();
+        let (old_size, name) = (active_segment.size(), active_segment.file_name());
+        let size = active_segment.truncate_to(offset, now_ms);
+        if size < old_size {
             disk.truncate(&self.path(&name), size)?;
         }
         self.set_end_offset(offset);
@@ -92,16 +88,12 @@ impl MetadataLog {
         offset: i64,
         now_ms: i64,
     ) -> Result<(), DiskError> {
-        let old: Vec<i64> = self
-            .segments
-            .iter()
-            .map(|segment| segment.base_offset())
-            .collect();
+        let base_offsets: Vec<i64> = self.segments().map(Segment::base_offset).collect();
         // The new segment is created before the last old segment is deleted, unless both have the same name.
-        for base_offset in &old[..old.len() - 1] {
+        for base_offset in &base_offsets[..base_offsets.len() - 1] {
             self.delete_segment_files(disk, *base_offset, now_ms)?;
         }
-        let last = old[old.len() - 1];
+        let last = base_offsets[base_offsets.len() - 1];
         if last == offset {
             self.delete_segment_files(disk, last, now_ms)?;
         }

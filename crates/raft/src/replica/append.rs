@@ -1,4 +1,4 @@
-//! The appends of a leader, the effects of a commit, and the functions that a listener can call.
+//! Appends and commits the leader's batches, and implements [`RaftClient`] for [`Replica`].
 
 use determinism::Time;
 use listener::{
@@ -14,7 +14,7 @@ use releases::raft::{
 use super::Replica;
 use super::shared::{Cx, Shared};
 use crate::RaftFault;
-use crate::accumulator::{BatchOrigin, CompletedBatch};
+use crate::accumulator::BatchOrigin;
 use crate::role::{EpochState, Leader, State};
 
 impl Leader {
@@ -43,7 +43,7 @@ impl Leader {
                     .uncommitted
                     .wait(completed.batch.next_offset(), i64::MAX, completed);
             }
-            // The leader answers the waiting fetches before it flushes its log. It counts itself for the majority
+            // The leader completes the waiting fetches before it flushes its log. It counts itself for the majority
             // before the flush too.
             self.update_end_offset(shared, cx)?;
             if !mutant!(shared.rules, LeaderDoesNotSync) {
@@ -59,7 +59,7 @@ impl Leader {
     fn update_end_offset(&mut self, shared: &mut Shared, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         let end_offset = shared.log.end_offset();
         let position = shared.log.position(end_offset);
-        let voters = shared.partition.last_voter_set();
+        let voters = shared.voters();
         if let Some(high_watermark) = self.update_local_state(end_offset, position, voters)? {
             self.on_high_watermark(shared, cx, high_watermark)?;
         }
@@ -80,17 +80,13 @@ impl Leader {
         shared.log.update_high_watermark(high_watermark);
         self.complete_committed_voter_changes(shared, high_watermark);
         while let Some(completed) = shared.uncommitted.pop_reached(high_watermark) {
-            let CompletedBatch {
-                batch,
-                origin,
-                buffer,
-            } = completed;
-            if origin == BatchOrigin::Listener && shared.buffers.is_intact(buffer, &batch) {
-                shared.commit_from_memory(&batch);
+            let is_intact = shared.buffers.is_intact(completed.buffer, &completed.batch);
+            if completed.origin == BatchOrigin::Listener && is_intact {
+                shared.commit_from_memory(&completed.batch);
             }
         }
         match shared.rules.raft.high_watermark_news {
-            HighWatermarkNews::Pushed => self.complete_all_fetches(shared, cx)?,
+            HighWatermarkNews::Pushed => self.complete_fetches_up_to(shared, cx, i64::MAX)?,
             HighWatermarkNews::WithNextData => {}
         }
         shared.update_listeners_progress(cx, high_watermark)
@@ -169,11 +165,7 @@ impl RaftClient for Replica {
         if epoch < current {
             return Ok(());
         }
-        if !self
-            .role
-            .leader_and_epoch()
-            .is_leader(self.shared.config.node_id)
-        {
+        if self.leader() != Some(self.id()) {
             return Err(ResignError::NotLeader { epoch });
         }
         // If the leader has resigned already, there is nothing more to do.
@@ -226,7 +218,7 @@ impl RaftClient for Replica {
     }
 
     fn voter_ids(&self) -> Vec<NodeId> {
-        self.shared.partition.last_voter_set().voter_ids().collect()
+        self.shared.voters().voter_ids().collect()
     }
 
     fn close_reader(&mut self, listener: ListenerId, next_offset: i64) {

@@ -19,7 +19,6 @@ use crate::message::{
 };
 use crate::request_manager::ResponseOutcome;
 use crate::role::{EpochState, Follower, Leader};
-use crate::snapshot_download::SnapshotDownload;
 use crate::{RaftFault, VoterAbility};
 
 /// Maximum number of bytes that a leader reads, in releases where the request does not set this limit.
@@ -111,7 +110,7 @@ impl Leader {
         Ok(None)
     }
 
-    /// Converts errors to a response, because Kafka catches every exception here. Errors of the disk end the process.
+    /// Builds the fetch response. As in Kafka, an error becomes `UNKNOWN_SERVER_ERROR`, but a disk error is fatal.
     fn try_complete_fetch(
         &mut self,
         shared: &mut Shared,
@@ -136,22 +135,22 @@ impl Leader {
         if let Err(error) = self.check_request(shared, request.current_leader_epoch) {
             return Ok(shared.empty_fetch_response(self, context, error));
         }
-        let newest = shared
+        let latest_snapshot = shared
             .log
             .latest_snapshot_id()
             .filter(|id| shared.is_replicated(*id));
         let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
-        let (validity, offset_and_epoch) = match newest {
+        let (validity, offset_and_epoch) = match latest_snapshot {
             // If a replica has no records, a checkpoint is always faster.
             Some(id) if request.fetch_offset == 0 && offers_snapshot => (Validity::Snapshot, id),
             _ => {
                 let (offset, epoch) = (request.fetch_offset, request.last_fetched_epoch);
-                let verdict = shared.log.validate_offset_and_epoch(offset, epoch)?;
-                (verdict.validity, verdict.offset_and_epoch)
+                let validation = shared.log.validate_offset_and_epoch(offset, epoch)?;
+                (validation.validity, validation.offset_and_epoch)
             }
         };
         let mut response = shared.empty_fetch_response(self, context, Errors::NONE);
-        let (mut records, mut cut) = (Vec::new(), Bytes::new());
+        let (mut records, mut partial_batch) = (Vec::new(), Bytes::new());
         if validity == Validity::Valid {
             match shared.log.check_readable(cx.disk, request.fetch_offset) {
                 Ok(()) => {}
@@ -163,16 +162,17 @@ impl Leader {
                 }
             }
             let max_bytes = shared.bytes_to_read(request)?;
-            (records, cut) = shared.log.read_bytes(request.fetch_offset, max_bytes)?;
+            (records, partial_batch) = shared.log.read_bytes(request.fetch_offset, max_bytes)?;
             let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
-            let reached = match (shared.rules.raft.snapshot_alignment, records.first()) {
+            let end_offset = match (shared.rules.raft.snapshot_alignment, records.first()) {
                 // If a position is inside a batch, the log uses the base offset of that batch.
                 (SnapshotAlignment::BatchBoundary, Some(batch)) => batch.base_offset(),
                 _ => request.fetch_offset,
             };
             let position = shared.log.position(request.fetch_offset);
-            let moved = self.update_replica_state(key, cx.now_ms, reached, position)?;
-            if let Some(high_watermark) = moved {
+            let new_high_watermark =
+                self.update_replica_state(key, cx.now_ms, end_offset, position)?;
+            if let Some(high_watermark) = new_high_watermark {
                 self.on_high_watermark(shared, cx, high_watermark)?;
             }
         }
@@ -180,7 +180,7 @@ impl Leader {
         if let Some(partition) = &mut response.partition {
             partition.high_watermark = high_watermark;
             match validity {
-                Validity::Valid => (partition.records, partition.cut) = (records, cut),
+                Validity::Valid => (partition.records, partition.cut) = (records, partial_batch),
                 Validity::Diverging => {
                     let (epoch, end_offset) = (offset_and_epoch.epoch, offset_and_epoch.offset);
                     partition.diverging_epoch = Some(DivergingEpoch { epoch, end_offset });
@@ -191,39 +191,17 @@ impl Leader {
         Ok(response)
     }
 
-    /// Answers the waiting fetches whose offset the log now reaches.
+    /// Completes the waiting fetches whose offset the log now reaches.
     pub(super) fn complete_fetches_up_to(
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
         end_offset: i64,
     ) -> Result<(), RaftFault> {
-        while let Some(waiting) = shared.waiting_fetches.pop_reached(end_offset) {
-            self.answer_waiting_fetch(shared, cx, &waiting)?;
+        while let Some(fetch) = shared.waiting_fetches.pop_reached(end_offset) {
+            let response = self.try_complete_fetch(shared, cx, &fetch.context, &fetch.request)?;
+            shared.reply(fetch.context.token, Response::Fetch(response));
         }
-        Ok(())
-    }
-
-    /// Answers all waiting fetches, because the high watermark has changed.
-    pub(super) fn complete_all_fetches(
-        &mut self,
-        shared: &mut Shared,
-        cx: &mut Cx<'_>,
-    ) -> Result<(), RaftFault> {
-        while let Some(waiting) = shared.waiting_fetches.pop_first() {
-            self.answer_waiting_fetch(shared, cx, &waiting)?;
-        }
-        Ok(())
-    }
-
-    fn answer_waiting_fetch(
-        &mut self,
-        shared: &mut Shared,
-        cx: &mut Cx<'_>,
-        waiting: &WaitingFetch,
-    ) -> Result<(), RaftFault> {
-        let response = self.try_complete_fetch(shared, cx, &waiting.context, &waiting.request)?;
-        shared.reply(waiting.context.token, Response::Fetch(response));
         Ok(())
     }
 }
@@ -294,17 +272,17 @@ impl Shared {
     }
 
     pub(super) fn fail_waiting_fetches(&mut self, state: &dyn EpochState, error: Errors) {
-        while let Some(waiting) = self.waiting_fetches.pop_first() {
-            let response = self.empty_fetch_response(state, &waiting.context, error);
-            self.reply(waiting.context.token, Response::Fetch(response));
+        while let Some(fetch) = self.waiting_fetches.pop_first() {
+            let response = self.empty_fetch_response(state, &fetch.context, error);
+            self.reply(fetch.context.token, Response::Fetch(response));
         }
     }
 
-    /// Answers the fetches whose timeout has expired. Each response describes the state at the time when the request
+    /// Completes the fetches whose timeout has expired. Each response describes the state at the time when the request
     /// arrived.
     pub(super) fn expire_fetches(&mut self, now_ms: i64) {
-        while let Some(waiting) = self.waiting_fetches.pop_expired(now_ms) {
-            self.reply(waiting.context.token, Response::Fetch(waiting.response));
+        while let Some(fetch) = self.waiting_fetches.pop_expired(now_ms) {
+            self.reply(fetch.context.token, Response::Fetch(fetch.response));
         }
     }
 }
@@ -335,8 +313,7 @@ impl Follower {
         Ok(ResponseOutcome::Handled)
     }
 
-    /// The leader's log ends this epoch earlier than the local log. The local records after that point are not
-    /// committed, and are truncated.
+    /// Truncates the local log to the end of the diverging epoch. The removed records are not committed.
     ///
     /// Source: `truncateToEndOffset` in `4.4:raft/…/RaftLog.java`.
     fn truncate_to_diverging(
@@ -345,17 +322,14 @@ impl Follower {
         cx: &mut Cx<'_>,
         diverging: DivergingEpoch,
     ) -> Result<(), RaftFault> {
-        if self
-            .high_watermark
-            .is_some_and(|hw| diverging.end_offset < hw)
-        {
+        if Some(diverging.end_offset) < self.high_watermark {
             return Err(RaftFault::illegal(format!(
                 "the leader asks for truncation to {}, below the high watermark {}",
                 diverging.end_offset,
                 self.high_watermark.to_text()
             )));
         }
-        let to = if diverging.epoch == 0 {
+        let offset = if diverging.epoch == 0 {
             diverging.end_offset.min(shared.log.end_offset())
         } else {
             let local = shared.log.end_offset_for_epoch(diverging.epoch)?;
@@ -365,14 +339,14 @@ impl Follower {
                 local.offset
             }
         };
-        shared.log.truncate_to(cx.disk, to, cx.now_ms)?;
+        shared.log.truncate_to(cx.disk, offset, cx.now_ms)?;
         tracing::info!(
             epoch = diverging.epoch,
-            end_offset = to,
+            end_offset = offset,
             "truncates its log"
         );
         let rule = shared.rules.raft.voters_after_truncation;
-        shared.partition.truncate_new_entries(to, rule);
+        shared.partition.truncate_new_entries(offset, rule);
         Ok(())
     }
 
@@ -385,13 +359,8 @@ impl Follower {
         tracing::info!(epoch = id.epoch, offset = id.offset, "fetches a snapshot");
         let number = shared.next_part_number();
         let writer = shared.log.create_new_snapshot(cx.disk, id, number)?;
-        let next = writer.map(|writer| SnapshotDownload {
-            snapshot_id: id,
-            writer,
-        });
-        let previous = std::mem::replace(&mut self.fetching_snapshot, next);
-        if let Some(previous) = previous {
-            previous.writer.abandon(cx.disk)?;
+        if let Some(previous) = std::mem::replace(&mut self.fetching_snapshot, writer) {
+            previous.abandon(cx.disk)?;
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! `FETCH_SNAPSHOT`: the requests of followers and the responses of the leader (KIP-630).
 
 use bytes::Bytes;
+use raft_log::checkpoint::RawSnapshotWriter;
 use raft_log::log::Truncated;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
@@ -16,10 +17,7 @@ use crate::message::{
 use crate::request_manager::ResponseOutcome;
 use crate::role::{EpochState, Follower, Leader};
 
-const NO_SNAPSHOT: OffsetAndEpoch = OffsetAndEpoch {
-    offset: -1,
-    epoch: -1,
-};
+const NO_SNAPSHOT: OffsetAndEpoch = OffsetAndEpoch::new(-1, -1);
 
 impl Replica {
     pub(super) fn handle_fetch_snapshot_request(
@@ -136,12 +134,13 @@ impl Follower {
             let download = self.fetching_snapshot.take();
             self.on_leader_response(cx.now_ms);
             if let Some(download) = download {
-                download.writer.abandon(cx.disk)?;
+                download.abandon(cx.disk)?;
             }
             return Ok(ResponseOutcome::Handled);
         }
-        let checked = shared.rules.raft.fetch_snapshot_error == FetchSnapshotError::Checked;
-        if checked && error != Errors::NONE {
+        let checks_error_code =
+            shared.rules.raft.fetch_snapshot_error == FetchSnapshotError::Checked;
+        if checks_error_code && error != Errors::NONE {
             return Ok(ResponseOutcome::Failed);
         }
         self.append_snapshot_chunk(shared, cx, partition)?;
@@ -160,24 +159,25 @@ impl Follower {
                 "a piece of a checkpoint that was not asked for",
             ));
         };
-        if download.snapshot_id != chunk.snapshot_id {
+        if download.id() != chunk.snapshot_id {
             return Err(RaftFault::illegal(format!(
                 "a piece of checkpoint {}, expected was {}",
-                chunk.snapshot_id, download.snapshot_id
+                chunk.snapshot_id,
+                download.id()
             )));
         }
-        if download.writer.size() as i64 != chunk.position {
+        if download.size() as i64 != chunk.position {
             return Err(RaftFault::illegal(format!(
                 "a piece of checkpoint {} at byte {}, expected was byte {}",
                 chunk.snapshot_id,
                 chunk.position,
-                download.writer.size()
+                download.size()
             )));
         }
-        download.writer.append(cx.disk, &chunk.unaligned_records)?;
+        download.append(cx.disk, &chunk.unaligned_records)?;
         let ends_early = mutant!(shared.rules, DownloadEndsEarly);
-        if download.writer.size() as i64 == chunk.size || ends_early {
-            let download = self.fetching_snapshot.take();
+        let is_complete = download.size() as i64 == chunk.size || ends_early;
+        if let Some(download) = self.fetching_snapshot.take_if(|_| is_complete) {
             self.replace_log_by_snapshot(shared, cx, download)?;
         }
         Ok(())
@@ -187,24 +187,21 @@ impl Follower {
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        download: Option<crate::snapshot_download::SnapshotDownload>,
+        download: RawSnapshotWriter,
     ) -> Result<(), RaftFault> {
-        let Some(download) = download else {
-            return Ok(());
-        };
-        download.writer.freeze(cx.disk)?;
-        shared.log.on_snapshot_frozen(download.snapshot_id);
+        let id = download.id();
+        download.freeze(cx.disk)?;
+        shared.log.on_snapshot_frozen(id);
         let truncated = shared
             .log
             .truncate_fully_to_latest_snapshot(cx.disk, cx.now_ms)?;
         if truncated == Truncated::No {
             return Err(RaftFault::illegal(format!(
-                "checkpoint {} does not replace the log, which ends at {}",
-                download.snapshot_id,
+                "checkpoint {id} does not replace the log, which ends at {}",
                 shared.end_of_log()?
             )));
         }
-        shared.fetched_snapshot = Some(download.snapshot_id);
+        shared.fetched_snapshot = Some(id);
         let rule = shared.rules.raft.voters_after_truncation;
         if rule == VotersAfterTruncation::ReadFromTheCut {
             shared.partition.truncate_new_entries(0, rule);

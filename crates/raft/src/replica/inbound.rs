@@ -50,18 +50,12 @@ impl Replica {
         cx: &mut Cx<'_>,
         inbound: InboundRequest,
     ) -> Result<(), RaftFault> {
-        let InboundRequest {
-            token,
-            listener_name,
-            api_version,
-            request,
-        } = inbound;
         let context = RequestContext {
-            token,
-            listener_name,
-            api_version,
+            token: inbound.token,
+            listener_name: inbound.listener_name,
+            api_version: inbound.api_version,
         };
-        let response = match request {
+        let response = match inbound.request {
             Request::Vote(request) => Some(Response::Vote(
                 self.handle_vote_request(cx, &context, &request)?,
             )),
@@ -80,8 +74,10 @@ impl Replica {
                 let response = self.handle_fetch_snapshot_request(cx, &context, &request)?;
                 Some(Response::FetchSnapshot(response))
             }
-            Request::ApiVersions => Some(Response::ApiVersions(self.shared.answer_api_versions())),
-            // If a change of the voters begins here, its response follows later.
+            Request::ApiVersions => {
+                Some(Response::ApiVersions(self.shared.api_versions_response()))
+            }
+            // Only a rejected voter change gets an immediate response.
             Request::AddRaftVoter(request) => self
                 .leader_for_voter_change(request.cluster_id.as_deref())
                 .and_then(|(leader, shared)| {
@@ -106,17 +102,17 @@ impl Replica {
             })),
         };
         if let Some(response) = response {
-            self.shared.reply(token, response);
+            self.shared.reply(context.token, response);
         }
         Ok(())
     }
 
-    /// If the request has a cluster id, it must be the id of the local cluster.
+    /// Whether the request's cluster id is absent or matches the local cluster id.
     pub(super) fn has_valid_cluster_id(&self, cluster_id: Option<&str>) -> bool {
         cluster_id.is_none_or(|id| id == &*self.shared.config.cluster_id)
     }
 
-    /// Whether the receiver that the request names is this replica.
+    /// Whether the request is addressed to this replica. A negative id matches every replica.
     pub(super) fn is_valid_voter_key(&self, voter_id: i32, directory_id: Uuid) -> bool {
         if voter_id < 0 {
             return true;
@@ -130,7 +126,7 @@ impl Replica {
 
     /// The error for a vote or quorum epoch request from node `remote`; `None` if it is valid.
     pub(super) fn validate_voter_only_request(&self, remote: i32, epoch: i32) -> Option<Errors> {
-        let voters = self.shared.partition.last_voter_set();
+        let voters = self.shared.voters();
         if epoch < self.role.epoch() {
             Some(Errors::FENCED_LEADER_EPOCH)
         } else if remote < 0 {

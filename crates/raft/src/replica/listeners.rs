@@ -1,4 +1,4 @@
-//! The events that listeners receive, and their order.
+//! Delivers snapshots, commits and leader changes to the registered listeners.
 
 use listener::{ContractViolation, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
@@ -16,8 +16,9 @@ const LIMITED_READ_BYTES: u64 = 8 * 1024 * 1024;
 
 impl Replica {
     /// Adds a listener. It receives events from the end of the next poll on.
-    pub fn register(&mut self, reading: ReadMode) -> ListenerId {
-        let dispatcher = listener::Dispatcher::new(self.shared.config.node_id).reading(reading);
+    pub fn register(&mut self, read_mode: ReadMode) -> ListenerId {
+        let dispatcher =
+            listener::Dispatcher::new(self.shared.config.node_id).with_read_mode(read_mode);
         self.shared.listeners.push(dispatcher);
         self.shared.wakeup();
         ListenerId(self.shared.listeners.len() - 1)
@@ -46,7 +47,7 @@ impl Replica {
 
     pub(super) fn poll_listeners(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         let shared = &mut self.shared;
-        shared.registered = shared.listeners.len();
+        shared.active_listener_count = shared.listeners.len();
         if let Some(high_watermark) = self.role.high_watermark() {
             if matches!(self.role, State::Leader(_)) && mutant!(shared.rules, CheckpointAgain) {
                 shared.redeliver_snapshot(cx)?;
@@ -66,7 +67,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Before 3.9, a resigned replica tells its listeners that it leads, whatever they have read (KAFKA-17333).
+    /// Before 3.9, a resigned replica announces itself as the leader, even to listeners that have not caught up (KAFKA-17333).
     pub(super) fn announce_resigned_leader(&mut self) {
         let rules = &self.shared.rules;
         if matches!(self.role, State::Resigned(_))
@@ -105,7 +106,7 @@ impl Leader {
 
 impl Shared {
     fn active_listeners(&mut self) -> &mut [listener::Dispatcher] {
-        &mut self.listeners[..self.registered]
+        &mut self.listeners[..self.active_listener_count]
     }
 
     pub(super) fn close_listener_reader(&mut self, listener: ListenerId, next_offset: i64) {
@@ -123,7 +124,7 @@ impl Shared {
         cx: &mut Cx<'_>,
         high_watermark: i64,
     ) -> Result<(), RaftFault> {
-        for index in 0..self.registered {
+        for index in 0..self.active_listener_count {
             self.maybe_load_snapshot(cx, index, high_watermark)?;
             if let Some(next) = self.listeners[index].next_expected_offset()
                 && next < high_watermark
@@ -160,12 +161,12 @@ impl Shared {
             return Ok(());
         }
         let prefers_snapshot = self.rules.safeguards.snapshot_for_new_listener.is_present();
-        let newest = if next < high_watermark && (is_behind_start || prefers_snapshot) {
+        let snapshot = if next < high_watermark && (is_behind_start || prefers_snapshot) {
             self.log.latest_snapshot(cx.disk)?
         } else {
             None
         };
-        if let Some(checkpoint) = newest {
+        if let Some(checkpoint) = snapshot {
             self.load(index, &checkpoint);
         } else if is_new {
             self.listeners[index].begin_at_smallest_offset();
@@ -179,7 +180,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Gives a checkpoint to a listener.
+    /// Delivers a checkpoint to a listener.
     fn load(&mut self, index: usize, checkpoint: &Checkpoint) {
         let reader = SnapshotReader {
             snapshot_id: checkpoint.id(),
@@ -192,7 +193,7 @@ impl Shared {
 
     /// Only for an injected bug: sends the latest checkpoint to listeners that are already at its end offset.
     fn redeliver_snapshot(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
-        for index in 0..self.registered {
+        for index in 0..self.active_listener_count {
             let next = self.listeners[index].next_expected_offset();
             let latest = self.log.latest_snapshot_id();
             let Some(id) = latest.filter(|id| id.offset > 0 && Some(id.offset) == next) else {
@@ -213,9 +214,9 @@ impl Shared {
         Ok(self.log.read_committed(from, max_bytes)?)
     }
 
-    /// Gives a committed batch of the leader from memory to the listeners that wait for exactly this batch.
+    /// Delivers a committed batch of the leader from memory to the listeners that wait for exactly this batch.
     pub(super) fn commit_from_memory(&mut self, batch: &Batch) {
-        for index in 0..self.registered {
+        for index in 0..self.active_listener_count {
             let dispatcher = &mut self.listeners[index];
             if dispatcher.next_expected_offset() == Some(batch.base_offset()) {
                 dispatcher.commit_from_memory(batch.clone());
@@ -226,7 +227,7 @@ impl Shared {
 
     /// If a listener closed its reader inside the callback, the next poll is due immediately.
     fn wake_for_reader(&mut self, index: usize) {
-        if self.listeners[index].reads() == ReadMode::AtOnce {
+        if self.listeners[index].read_mode() == ReadMode::AtOnce {
             self.wakeup();
         }
     }

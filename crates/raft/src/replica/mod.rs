@@ -50,7 +50,7 @@ use crate::shutdown::Shutdown;
 use crate::timer::Timer;
 use crate::{RaftConfig, RaftFault, Role, VoterSet, WallClock};
 
-/// One replica of the metadata partition. It is a plain value with methods, and does not know the clock or the
+/// One replica of the metadata partition. It is a plain value with methods, and does not access the clock or the
 /// network.
 ///
 /// The caller provides time, the disk and the transport, and calls four groups of methods:
@@ -62,7 +62,7 @@ use crate::{RaftConfig, RaftFault, Role, VoterSet, WallClock};
 /// * **Take its output.** After every call that may change something, call [`Replica::poll_message`] until it returns
 ///   `None`, and [`Replica::poll_listener`] until it returns `None` for every listener. Messages can be sent
 ///   immediately, because the state that they depend on is already synced.
-/// * **Give it tasks.** Listeners call [`listener::RaftClient`] during their own work. Other tasks are
+/// * **Submit operations.** Listeners call [`listener::RaftClient`] during their own work. Other operations are
 ///   [`Replica::create_snapshot`] and [`Replica::shutdown`]. These methods never send a message themselves, but they
 ///   make the next poll due.
 /// * **Inspect it.** Getters change nothing.
@@ -88,8 +88,9 @@ impl Replica {
     }
 
     /// The response to `API_VERSIONS`. A real server answers this request without the raft thread.
+    #[deprecated = "RENAME api_versions_response"]
     pub fn answer_api_versions(&self) -> ApiVersionsResponse {
-        self.shared.answer_api_versions()
+        self.shared.api_versions_response()
     }
 
     pub fn config(&self) -> &RaftConfig {
@@ -143,7 +144,7 @@ impl Replica {
 
     /// The newest voter set, committed or not.
     pub fn voters(&self) -> &VoterSet {
-        self.shared.partition.last_voter_set()
+        self.shared.voters()
     }
 
     /// The newest kraft.version of the log, committed or not.
@@ -167,7 +168,7 @@ impl Replica {
         }
     }
 
-    /// The random numbers, so that the caller can set or read them.
+    /// The source of random numbers, so that the caller can script or inspect them.
     pub fn draws_mut(&mut self) -> &mut Draws {
         &mut self.shared.draws
     }
@@ -184,7 +185,7 @@ impl Replica {
             return;
         }
         config.clock = clock;
-        self.shared.waiting_fetches.move_deadlines(jump_ms);
+        self.shared.waiting_fetches.shift_deadlines(jump_ms);
         self.shared.log.move_deletions(jump_ms);
     }
 
@@ -195,7 +196,7 @@ impl Replica {
             .is_none_or(|shutdown| !shutdown.is_complete)
     }
 
-    /// Begins a graceful shutdown. A leader resigns, and ends when another leader is known or after `timeout_ms`.
+    /// Begins a graceful shutdown. A leader resigns, and stops when another leader is known or after `timeout_ms`.
     pub fn shutdown(&mut self, now: Time, timeout_ms: i64) {
         let timer = Timer::new(self.shared.config.clock.millis(now), timeout_ms);
         self.shared.shutdown = Some(Shutdown {
@@ -217,7 +218,7 @@ impl Replica {
             return Time::MAX;
         }
         let schedule = &self.shared.schedule;
-        let state = if schedule.waiting.woken {
+        let role_deadline = if schedule.waiting.woken {
             schedule.since
         } else {
             schedule.due
@@ -227,7 +228,7 @@ impl Replica {
             .into_iter()
             .flatten()
             .min();
-        state.min(background.map_or(Time::MAX, |ms| self.shared.config.clock.time_of(ms)))
+        role_deadline.min(background.map_or(Time::MAX, |ms| self.shared.config.clock.time_of(ms)))
     }
 
     /// Whether Kafka's thread polls without waiting. The model skips those iterations.
@@ -242,7 +243,7 @@ impl Replica {
         self.shared.waiting_fetches.next_deadline_ms().is_some()
     }
 
-    /// What the raft thread waits for.
+    /// The poll timeout and the wakeup flag of the raft thread.
     pub fn waiting(&self) -> Waiting {
         self.shared.schedule.waiting
     }

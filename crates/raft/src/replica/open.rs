@@ -29,7 +29,7 @@ impl Replica {
     ///
     /// # Errors
     ///
-    /// Returns an error if a real process would end at its start: unreadable files, a missing checkpoint, or neither
+    /// Returns an error if a real process would exit at startup: unreadable files, a missing checkpoint, or neither
     /// voters nor bootstrap servers.
     pub fn open(
         config: RaftConfig,
@@ -68,11 +68,7 @@ impl Replica {
         draws: Draws,
         log: MetadataLog,
     ) -> Result<Replica, RaftFault> {
-        let static_voters = if config.static_voters.is_empty() {
-            VoterSet::empty()
-        } else {
-            VoterSet::from_addresses(&config.listener_name, &config.static_voters)
-        };
+        let static_voters = VoterSet::from_addresses(&config.listener_name, &config.static_voters);
         let servers = bootstrap_nodes(&config);
         if servers.is_empty() {
             return Err(RaftFault::illegal(
@@ -98,15 +94,15 @@ impl Replica {
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),
-            buffers: BufferPool::new(),
+            buffers: BufferPool::default(),
             listeners: Vec::new(),
-            registered: 0,
+            active_listener_count: 0,
             shutdown: None,
-            cleaner: Timer::new(now_ms, CLEANING_INTERVAL_MS),
+            cleanup_timer: Timer::new(now_ms, CLEANING_INTERVAL_MS),
             outbox: VecDeque::new(),
             next_correlation_id: 0,
             fetched_snapshot: None,
-            part_files: 0,
+            part_file_count: 0,
             schedule: PollSchedule {
                 waiting: Waiting {
                     woken: false,
@@ -142,7 +138,7 @@ impl Replica {
             }
             SingleVoterStart::LeaderDuringInitialize => {
                 if self.shared.is_only_voter() && self.role.role() != Role::Candidate {
-                    self.stand_for_election(cx)?;
+                    self.start_election(cx)?;
                 } else {
                     self.restore_state(cx)?;
                 }
@@ -155,8 +151,8 @@ impl Replica {
         match &self.role {
             State::Candidate(candidate) => {
                 let order = self.shared.rules.raft.granting_voters_order;
-                let elected = candidate.elected(order);
-                self.on_become_candidate(cx, elected)
+                let election_win = candidate.election_win(order);
+                self.on_become_candidate(cx, election_win)
             }
             State::Follower(_) => {
                 self.on_become_follower();
@@ -167,16 +163,17 @@ impl Replica {
     }
 }
 
+/// The syncs and checks of the log, without those that the release lacks or that an injected bug (mutant) removes.
 fn safety_steps(rules: &Rules) -> SafetySteps {
     let safeguards = &rules.safeguards;
-    let unless = |is_omitted: bool| {
+    let omit_if = |is_omitted: bool| {
         if is_omitted {
             Step::Omitted
         } else {
             Step::Done
         }
     };
-    let step = |rule: Safeguard| unless(!rule.is_present());
+    let step = |rule: Safeguard| omit_if(!rule.is_present());
     SafetySteps {
         sync_new_names: step(safeguards.new_segment_names_synced),
         sync_epochs: step(safeguards.leader_epochs_synced),
@@ -184,14 +181,14 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
         verify_snapshots: step(safeguards.snapshot_checksums_verified),
         keep_old_segments: step(safeguards.only_snapshots_free_segments),
         require_first_snapshot: step(safeguards.log_start_needs_snapshot),
-        sync_snapshot_names: unless(mutant!(rules, CheckpointNameNotSynced)),
-        cut_torn_ends: unless(mutant!(rules, TornEndStays)),
-        start_at_snapshot: unless(mutant!(rules, LogStartsTooLate)),
-        keep_first_snapshot: unless(mutant!(rules, CheckpointDeletedEarly)),
-        keep_first_segment: unless(mutant!(rules, StartSegmentDeleted)),
+        sync_snapshot_names: omit_if(mutant!(rules, CheckpointNameNotSynced)),
+        cut_torn_ends: omit_if(mutant!(rules, TornEndStays)),
+        start_at_snapshot: omit_if(mutant!(rules, LogStartsTooLate)),
+        keep_first_snapshot: omit_if(mutant!(rules, CheckpointDeletedEarly)),
+        keep_first_segment: omit_if(mutant!(rules, StartSegmentDeleted)),
         complete_epochs: step(safeguards.epochs_are_complete),
-        note_epochs: unless(mutant!(rules, EpochsNotNoted)),
-        find_divergence: unless(mutant!(rules, DivergenceOverlooked)),
+        note_epochs: omit_if(mutant!(rules, EpochsNotNoted)),
+        find_divergence: omit_if(mutant!(rules, DivergenceOverlooked)),
     }
 }
 

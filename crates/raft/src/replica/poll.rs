@@ -10,7 +10,7 @@ use crate::role::State;
 use crate::{MessageQueue, RaftFault};
 
 impl Replica {
-    /// Does one iteration of the raft thread: the due work of the role, then at most one message, then the listeners.
+    /// Does one iteration of the raft thread: polls the role, handles at most one message, and updates the listeners.
     ///
     /// This matches `KafkaRaftClient.poll`. If an error or the end of a shutdown stops the iteration earlier, no
     /// message is taken from the queue.
@@ -32,8 +32,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Does what the raft thread does from one wait for a message to the next: it takes at most one message, updates the listeners, and
-    /// does the due work of the role.
+    /// Runs the raft thread until it next blocks on its queue: handles at most one message, updates the listeners, and polls the role.
     ///
     /// If the message changes the role, or a role change is due after it, the rest is left to the next call. The caller can then see
     /// every role, and inject a fault before the role acts.
@@ -46,8 +45,8 @@ impl Replica {
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
         let cx = &mut self.begin_event(now, disk)?;
-        let waited = self.shared.schedule.waiting.timeout_ms.is_some();
-        if waited {
+        let was_waiting = self.shared.schedule.waiting.timeout_ms.is_some();
+        if was_waiting {
             let before = (self.role(), self.epoch());
             self.end_wait(cx, queue)?;
             if (self.role(), self.epoch()) != before {
@@ -58,7 +57,7 @@ impl Replica {
         let Some(outcome) = self.poll_role(cx)? else {
             return Ok(());
         };
-        if waited && matches!(outcome, PollOutcome::Change(_)) {
+        if was_waiting && matches!(outcome, PollOutcome::Change(_)) {
             self.shared.schedule.continue_at(now);
             return Ok(());
         }
@@ -71,7 +70,7 @@ impl Replica {
         Ok(Cx { now_ms, disk })
     }
 
-    /// Does the due work of the role; `None` if the shutdown is complete.
+    /// Handles the timeouts and requests of the role; `None` if the shutdown is complete.
     fn poll_role(&mut self, cx: &mut Cx<'_>) -> Result<Option<PollOutcome>, RaftFault> {
         if self.maybe_complete_shutdown(cx.now_ms) {
             return Ok(None);
@@ -79,7 +78,7 @@ impl Replica {
         self.poll_current_state(cx).map(Some)
     }
 
-    /// Ends the first half of an iteration: changes the role if this is due, and computes how long the thread then waits for a message.
+    /// Applies the role change in `outcome`, if any, and computes how long the thread then waits for a message.
     fn begin_wait(
         &mut self,
         cx: &mut Cx<'_>,
@@ -116,7 +115,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The second half of an iteration. Returns whether there was a message.
+    /// Handles at most one message and updates the listeners. Returns whether there was a message.
     fn end_wait(
         &mut self,
         cx: &mut Cx<'_>,
@@ -133,9 +132,9 @@ impl Replica {
         Ok(has_message)
     }
 
-    /// Does the work of Kafka's other threads: answers fetches whose timeout has expired, and removes `.deleted` files.
+    /// Does the work of Kafka's other threads: completes fetches whose timeout has expired, and removes `.deleted` files.
     ///
-    /// [`Replica::poll`] calls this first, and [`Replica::next_poll`] includes its time.
+    /// [`Replica::poll`] calls this first, and [`Replica::next_poll`] includes these deadlines.
     pub fn run_background(&mut self, now: Time, disk: &mut dyn Disk) -> Result<(), RaftFault> {
         let now_ms = self.shared.config.clock.millis(now);
         self.shared.expire_fetches(now_ms);
@@ -160,7 +159,7 @@ impl Replica {
             .is_some_and(|leader| leader != self.shared.config.node_id)
     }
 
-    /// Does the due work of the role, without a change of the role.
+    /// Polls the current role. A role change is returned, but not applied.
     fn poll_current_state(&mut self, cx: &mut Cx<'_>) -> Result<PollOutcome, RaftFault> {
         let shared = &mut self.shared;
         match &mut self.role {
@@ -174,11 +173,11 @@ impl Replica {
     }
 
     fn maybe_clean(&mut self, cx: &mut Cx<'_>) -> Result<i64, RaftFault> {
-        if self.shared.cleaner.is_expired(cx.now_ms) {
+        if self.shared.cleanup_timer.is_expired(cx.now_ms) {
             self.shared.log.maybe_clean(cx.disk, cx.now_ms)?;
-            self.shared.cleaner.reset(CLEANING_INTERVAL_MS);
+            self.shared.cleanup_timer.reset(CLEANING_INTERVAL_MS);
         }
-        Ok(self.shared.cleaner.remaining_ms(cx.now_ms))
+        Ok(self.shared.cleanup_timer.remaining_ms(cx.now_ms))
     }
 }
 

@@ -1,5 +1,6 @@
 //! The work of a follower during a poll: it fetches, and sends its voter information to the leader.
 
+use raft_log::checkpoint::RawSnapshotWriter;
 use records::ReplicaKey;
 use releases::Safeguard;
 use releases::raft::{
@@ -15,7 +16,6 @@ use crate::message::{
 };
 use crate::partition_state::is_reconfig_supported;
 use crate::role::{EpochState, Follower};
-use crate::snapshot_download::SnapshotDownload;
 use crate::{AutoJoinSetting, RaftFault, VoterAbility};
 
 /// Maximum number of bytes in a fetch request, in releases where this is not configurable.
@@ -43,13 +43,13 @@ impl Follower {
         let backoff_ms = if shared.shutdown.is_some() {
             0
         } else if self.fetch_timer.is_expired(cx.now_ms) {
-            return Ok(PollOutcome::Change(RoleChange::StandForElection));
+            return Ok(PollOutcome::Change(RoleChange::StartElection));
         } else if self.update_voter_timer.is_expired(cx.now_ms) {
-            self.end_update_voter_period(shared, cx)?
+            self.on_update_voter_timeout(shared, cx)?
         } else if safeguards.unattached_voter_fetches.is_present() {
             self.maybe_send_fetch_to_best_node(shared, cx)?
         } else {
-            // Before KAFKA-17030, a voter never asks the bootstrap servers.
+            // Before KAFKA-17030, a voter never fetches from the bootstrap servers.
             self.maybe_send_fetch_or_fetch_snapshot(shared, cx)?
         };
         let fetch_ms = self.fetch_timer.remaining_ms(cx.now_ms);
@@ -60,15 +60,15 @@ impl Follower {
         Ok(PollOutcome::Wait(backoff_ms.min(fetch_ms).min(update_ms)))
     }
 
-    /// The period for voter updates has ended. Sends the voter information to the leader, if this is necessary.
-    fn end_update_voter_period(
+    /// Sends `UPDATE_RAFT_VOTER` if the leader needs this voter's information, or else fetches. Returns the time to wait in ms.
+    fn on_update_voter_timeout(
         &mut self,
         shared: &mut Shared,
         cx: &Cx<'_>,
     ) -> Result<i64, RaftFault> {
         if self.should_send_update_voter(shared) {
             let leader = self.leader_node(&shared.config.listener_name)?;
-            let sent = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
+            let result = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
                 match shared.rules.safeguards.update_voter_can_be_sent {
                     Safeguard::Present => Ok(self.build_update_voter(shared)),
                     Safeguard::Missing => Err(RaftFault::illegal(
@@ -78,12 +78,12 @@ impl Follower {
             })?;
             let restart = match shared.rules.raft.update_voter {
                 UpdateVoter::WhenOutOfDate => true,
-                UpdateVoter::AlsoToEveryLeader => sent.request_sent,
+                UpdateVoter::AlsoToEveryLeader => result.request_sent,
             };
             if restart {
                 self.restart_update_voter_period(cx.now_ms);
             }
-            return Ok(sent.time_to_wait_ms);
+            return Ok(result.time_to_wait_ms);
         }
         let wait_ms = match shared.rules.raft.update_voter_idle {
             UpdateVoterIdle::FetchesFromLeader => {
@@ -99,7 +99,7 @@ impl Follower {
 
     fn should_send_update_voter(&self, shared: &Shared) -> bool {
         if is_reconfig_supported(shared.partition.last_kraft_version()) {
-            let voters = shared.partition.last_voter_set();
+            let voters = shared.voters();
             return voters.voter_node_needs_update(&shared.local_voter_node());
         }
         match shared.rules.raft.update_voter {
@@ -123,9 +123,9 @@ impl Follower {
             return Ok(PollOutcome::Wait(0));
         }
         let safeguards = &shared.rules.safeguards;
-        let looks_for_leader = safeguards.joins_only_a_live_leader.is_present()
+        let has_lost_leader = safeguards.joins_only_a_live_leader.is_present()
             && self.fetch_timer.is_expired(cx.now_ms);
-        let join_ms = if shared.should_auto_join() && !looks_for_leader {
+        let join_ms = if shared.should_auto_join() && !has_lost_leader {
             self.update_voter_timer.remaining_ms(cx.now_ms)
         } else {
             i64::MAX
@@ -144,23 +144,20 @@ impl Follower {
     /// asks to remove that voter.
     fn join_voters(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
-        let sent = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
-            let own_entry = shared
-                .partition
-                .last_voter_set()
-                .voter(shared.config.node_id);
-            Ok::<_, RaftFault>(match own_entry {
-                Some(old) => shared.build_remove_voter(old.voter_key),
+        let result = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
+            let local_entry = shared.voters().voter(shared.config.node_id);
+            Ok::<_, RaftFault>(match local_entry {
+                Some(old_voter) => shared.build_remove_voter(old_voter.voter_key),
                 None => shared.build_add_voter(),
             })
         })?;
-        if sent.request_sent {
+        if result.request_sent {
             self.restart_update_voter_period(cx.now_ms);
         }
-        Ok(sent.time_to_wait_ms)
+        Ok(result.time_to_wait_ms)
     }
 
-    /// Fetches from the leader. If the leader does not answer, it fetches from a bootstrap server to learn the new
+    /// Fetches from the leader. If the leader does not respond, it fetches from a bootstrap server to learn the new
     /// leader.
     fn maybe_send_fetch_to_best_node(
         &mut self,
@@ -194,16 +191,16 @@ impl Follower {
         cx: &Cx<'_>,
     ) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
-        let sent = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
+        let result = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
             match &self.fetching_snapshot {
                 Some(download) => Ok(self.build_fetch_snapshot(shared, download)),
                 None => shared.build_fetch_request(self),
             }
         })?;
-        Ok(sent.time_to_wait_ms)
+        Ok(result.time_to_wait_ms)
     }
 
-    fn build_fetch_snapshot(&self, shared: &Shared, download: &SnapshotDownload) -> Request {
+    fn build_fetch_snapshot(&self, shared: &Shared, download: &RawSnapshotWriter) -> Request {
         let local = shared.local_key();
         Request::FetchSnapshot(FetchSnapshotRequest {
             cluster_id: Some(shared.config.cluster_id.clone()),
@@ -217,8 +214,8 @@ impl Follower {
                 FetchLimit::Configured => shared.config.fetch_snapshot_max_bytes,
             },
             current_leader_epoch: self.epoch,
-            snapshot_id: download.snapshot_id,
-            position: download.writer.size() as i64,
+            snapshot_id: download.id(),
+            position: download.size() as i64,
         })
     }
 
@@ -278,11 +275,11 @@ impl Shared {
         })
     }
 
-    fn build_remove_voter(&self, old: ReplicaKey) -> Request {
+    fn build_remove_voter(&self, old_voter: ReplicaKey) -> Request {
         Request::RemoveRaftVoter(RemoveRaftVoterRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
-            voter_id: old.id.0,
-            voter_directory_id: old.directory_id_or_zero(),
+            voter_id: old_voter.id.0,
+            voter_directory_id: old_voter.directory_id_or_zero(),
         })
     }
 }

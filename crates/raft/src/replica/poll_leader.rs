@@ -47,7 +47,7 @@ impl Leader {
         let targets = match rule {
             BeginQuorumEpochTargets::EveryVoter => {
                 let order = shared.rules.raft.voter_keys_order;
-                let mut keys = shared.partition.last_voter_set().set_of_keys(order);
+                let mut keys = shared.voters().keys_in_set_order(order);
                 keys.retain(|key| key.id != self.local_id());
                 // Kafka collects the remaining keys into a new `HashSet`, which changes their order.
                 HashTable::new().sort(&mut keys, ReplicaKey::hash_code);
@@ -55,11 +55,11 @@ impl Leader {
             }
             BeginQuorumEpochTargets::SilentVoters => self.silent_voters(cx.now_ms),
             BeginQuorumEpochTargets::UnacknowledgedVoters => {
-                let waiting = self
+                let unacked_voters = self
                     .voter_states()
                     .iter()
                     .filter(|state| !state.has_acknowledged_leader);
-                waiting.map(|state| state.key).collect()
+                unacked_voters.map(|state| state.key).collect()
             }
         };
         let wait_ms = shared.maybe_send_to_voters(cx, &targets, |shared, voter| {

@@ -1,7 +1,7 @@
 use records::{NodeId, ReplicaKey};
 
 use crate::Endpoints;
-use crate::role::Elected;
+use crate::role::ElectionWin;
 
 /// The result of a role's work in one poll.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,10 +18,10 @@ pub(super) enum PollOutcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum RoleChange {
     /// Begin an election, as a prospective or as a candidate, depending on the release.
-    StandForElection,
+    StartElection,
     /// Become a candidate in the next epoch.
     Candidate,
-    Leader(Elected),
+    Leader(ElectionWin),
     Unattached {
         epoch: i32,
         leader: Option<NodeId>,

@@ -26,13 +26,13 @@ impl Unattached {
                 return Ok(PollOutcome::Wait(remaining_ms));
             }
             if self.election_timer.is_expired(cx.now_ms) {
-                return Ok(PollOutcome::Change(RoleChange::StandForElection));
+                return Ok(PollOutcome::Change(RoleChange::StartElection));
             }
         }
         let election_ms = self.election_timer.remaining_ms(cx.now_ms);
         let rules = &shared.rules.safeguards;
         if !rules.only_voters_stand.is_present() && self.voted_key.is_some() && election_ms == 0 {
-            return Ok(PollOutcome::Change(RoleChange::StandForElection));
+            return Ok(PollOutcome::Change(RoleChange::StartElection));
         }
         if !rules.unattached_voter_fetches.is_present() && shared.is_voter() {
             return Ok(PollOutcome::Wait(election_ms));
@@ -63,7 +63,7 @@ impl Prospective {
         Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
     }
 
-    /// A prospective that would not win follows the known leader, or looks for one.
+    /// The role after a lost pre-vote: Follower if the endpoints of the leader are known, or else Unattached.
     pub(super) fn role_after_loss(&self, rules: &Rules) -> RoleChange {
         if mutant!(rules, LostPreVoteIsIgnored) {
             return RoleChange::Candidate;
@@ -90,14 +90,14 @@ impl Candidate {
             remaining_ms
         } else if self.is_backing_off {
             return Ok(match self.backoff_timer.remaining_ms(cx.now_ms) {
-                0 => PollOutcome::Change(RoleChange::StandForElection),
+                0 => PollOutcome::Change(RoleChange::StartElection),
                 remaining_ms => PollOutcome::Wait(remaining_ms),
             });
         } else if self.election_timer.is_expired(cx.now_ms) {
             return Ok(match shared.rules.raft.election_loss {
                 ElectionLoss::BacksOff => PollOutcome::Wait(self.start_backing_off(shared, cx)),
                 ElectionLoss::BacksOffAfterRejection | ElectionLoss::WaitsForTimeout => {
-                    PollOutcome::Change(RoleChange::StandForElection)
+                    PollOutcome::Change(RoleChange::StartElection)
                 }
             });
         } else {
@@ -108,22 +108,17 @@ impl Candidate {
         Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
     }
 
-    /// A candidate that cannot win waits before its next election, in the releases that do so.
+    /// Starts the election backoff if the candidate can no longer win, in the releases that have this backoff.
     pub(super) fn maybe_back_off(&mut self, shared: &mut Shared, cx: &Cx<'_>) {
-        if !self.election.is_vote_rejected() || self.is_backing_off {
-            return;
-        }
-        match shared.rules.raft.election_loss {
-            ElectionLoss::BacksOff | ElectionLoss::BacksOffAfterRejection => {
-                self.start_backing_off(shared, cx);
-            }
-            ElectionLoss::WaitsForTimeout => {}
+        let has_backoff = shared.rules.raft.election_loss != ElectionLoss::WaitsForTimeout;
+        if has_backoff && self.election.is_vote_rejected() && !self.is_backing_off {
+            self.start_backing_off(shared, cx);
         }
     }
 
     fn start_backing_off(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> i64 {
         let losses = self.retries.max(1) - 1;
-        let span = 2 << losses.min(10);
+        let factor_bound = 2 << losses.min(10);
         let max_ms = shared.config.election_backoff_max_ms;
         let (rules, draws) = (&shared.rules.raft, &mut shared.draws);
         let backoff_ms = match (rules.election_backoff, rules.election_loss) {
@@ -132,8 +127,8 @@ impl Candidate {
             }
             (ElectionBackoff::Jittered, loss) => {
                 let factor = match loss {
-                    ElectionLoss::BacksOff => 1 + draws.next_int(span),
-                    _ => draws.next_int_between(1, span),
+                    ElectionLoss::BacksOff => 1 + draws.next_int(factor_bound),
+                    _ => draws.next_int_between(1, factor_bound),
                 };
                 let longest_ms = max_ms + draws.next_int(RETRY_BACKOFF_BASE_MS);
                 (RETRY_BACKOFF_BASE_MS * factor).min(longest_ms)
@@ -170,11 +165,11 @@ impl Shared {
         kind: VoteKind,
     ) -> Result<Request, RaftFault> {
         let (end, local) = (self.end_of_log()?, self.local_key());
-        let raised = kind == VoteKind::PreVote && mutant!(self.rules, PreVoteRaisesEpoch);
+        let bumps_epoch = kind == VoteKind::PreVote && mutant!(self.rules, PreVoteRaisesEpoch);
         Ok(Request::Vote(VoteRequest {
             cluster_id: Some(self.config.cluster_id.clone()),
             voter_id: voter.id.0,
-            replica_epoch: epoch + i32::from(raised),
+            replica_epoch: epoch + i32::from(bumps_epoch),
             replica_id: local.id.0,
             replica_directory_id: local.directory_id_or_zero(),
             voter_directory_id: voter.directory_id_or_zero(),
@@ -201,10 +196,10 @@ impl Resigned {
         }
         let mut request_ms = i64::MAX;
         for node in nodes {
-            let sent = shared.maybe_send_request(cx.now_ms, &node, |shared| {
+            let result = shared.maybe_send_request(cx.now_ms, &node, |shared| {
                 Ok::<_, RaftFault>(self.build_end_quorum_epoch(shared))
             })?;
-            request_ms = request_ms.min(sent.time_to_wait_ms);
+            request_ms = request_ms.min(result.time_to_wait_ms);
         }
         if let Some(remaining_ms) = shared.shutdown_remaining_ms(cx.now_ms) {
             return Ok(PollOutcome::Wait(remaining_ms.min(request_ms)));

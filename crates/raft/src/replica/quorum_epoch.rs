@@ -1,11 +1,10 @@
-//! `BEGIN_QUORUM_EPOCH` and `END_QUORUM_EPOCH`.
+//! Handles the requests and responses of `BEGIN_QUORUM_EPOCH` and `END_QUORUM_EPOCH`.
 
 use records::{NodeId, ReplicaKey};
 use releases::raft::UnnamedSuccessor;
 
 use super::Replica;
 use super::request_context::RequestContext;
-use super::response::LeaderHint;
 use super::shared::{Cx, leader_endpoint, leader_id_or_sentinel};
 use crate::message::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, Errors, Node, QuorumEpochPartitionResponse,
@@ -44,7 +43,7 @@ impl Replica {
     /// The leader's endpoints from its request, or else from the voter set.
     fn resolve_leader_endpoints(&self, leader: i32, from_request: &Endpoints) -> Endpoints {
         if from_request.is_empty() {
-            let voters = self.shared.partition.last_voter_set();
+            let voters = self.shared.voters();
             voters.listeners(NodeId(leader))
         } else {
             from_request.clone()
@@ -89,6 +88,7 @@ impl Replica {
         let max_ms = self.shared.config.election_backoff_max_ms;
         let backoff_ms = match position {
             Some(0) => 0,
+            None if preferred.is_empty() => 0,
             None if self.shared.rules.raft.unnamed_successor == UnnamedSuccessor::StandsAtOnce => 0,
             None => max_ms,
             Some(position) => {
@@ -97,12 +97,7 @@ impl Replica {
                 max_ms.min(base_ms.wrapping_shl(shift(position - 1)))
             }
         };
-        // If there are no preferred successors, this replica does not wait.
-        if preferred.is_empty() {
-            0
-        } else {
-            i64::from(backoff_ms)
-        }
+        i64::from(backoff_ms)
     }
 
     fn quorum_epoch_response(
@@ -135,9 +130,9 @@ impl Replica {
             return Ok(Some(ResponseOutcome::Failed));
         };
         let endpoint = response.node_endpoint.as_ref();
-        let hint: LeaderHint =
-            self.shared
-                .leader_hint(partition.leader_id, partition.leader_epoch, endpoint);
+        let hint = self
+            .shared
+            .leader_hint(partition.leader_id, partition.leader_epoch, endpoint);
         match self.maybe_handle_common_response(cx, partition.error_code, &hint)? {
             Some(outcome) => Ok(Some(outcome)),
             None if partition.error_code != Errors::NONE => Ok(Some(ResponseOutcome::Failed)),
@@ -161,7 +156,7 @@ impl Replica {
             return Err(RaftFault::illegal(format!(
                 "{voter} acknowledges the epoch and is no voter"
             ))
-            .asserting(crate::Assertion::ResponderIsVoter));
+            .with_assertion(crate::Assertion::ResponderIsVoter));
         }
         Ok(ResponseOutcome::Handled)
     }

@@ -62,7 +62,7 @@ impl Replica {
             State::Follower(follower) => Ok((follower, &mut self.shared)),
             _ => Err(
                 RaftFault::illegal(format!("expected to be Follower, but is {role}"))
-                    .asserting(crate::Assertion::IsFollower),
+                    .with_assertion(crate::Assertion::IsFollower),
             ),
         }
     }
@@ -88,7 +88,7 @@ impl Replica {
     ) -> Result<Option<ResponseOutcome>, RaftFault> {
         let mut endpoints = hint.endpoints.clone();
         if let Some(leader) = hint.leader.filter(|_| endpoints.is_empty()) {
-            endpoints = self.shared.partition.last_voter_set().listeners(leader);
+            endpoints = self.shared.voters().listeners(leader);
         }
         let current = self.role.epoch();
         if hint.epoch < current || error == Errors::UNKNOWN_LEADER_EPOCH {
@@ -119,7 +119,7 @@ impl Replica {
             Errors::INVALID_REQUEST => Err(RaftFault::illegal(
                 "an answer says INVALID_REQUEST to a request of our own",
             )
-            .asserting(crate::Assertion::RequestIsValid)),
+            .with_assertion(crate::Assertion::RequestIsValid)),
             _ => Ok(None),
         }
     }
@@ -138,7 +138,7 @@ impl Replica {
                 LeaderAndEpoch { leader, epoch },
                 self.role.leader_and_epoch()
             ))
-            .asserting(crate::Assertion::LeaderIsConsistent));
+            .with_assertion(crate::Assertion::LeaderIsConsistent));
         }
         if epoch > self.role.epoch() {
             return match leader {
@@ -169,7 +169,7 @@ impl Shared {
     /// The leader with this id in a message; `None` if there is none, or if the release ignores it.
     pub(super) fn known_leader(&self, id: i32) -> Option<NodeId> {
         let is_ignored = self.rules.raft.unknown_voter == UnknownVoter::LeaderIgnored
-            && self.partition.last_voter_set().voter(NodeId(id)).is_none();
+            && self.voters().voter(NodeId(id)).is_none();
         (id >= 0 && !is_ignored).then_some(NodeId(id))
     }
 
@@ -182,7 +182,7 @@ impl Shared {
     ) -> LeaderHint {
         let leader = self.known_leader(leader_id);
         let endpoints = match (leader, endpoint) {
-            (Some(leader), None) => self.partition.last_voter_set().listeners(leader),
+            (Some(leader), None) => self.voters().listeners(leader),
             (Some(leader), Some(endpoint)) if endpoint.node_id == leader.0 => {
                 Endpoints::new([(self.config.listener_name.clone(), endpoint.address.clone())])
             }

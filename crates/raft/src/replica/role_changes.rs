@@ -10,13 +10,8 @@ use super::shared::{Cx, Shared};
 use crate::accumulator::Accumulator;
 use crate::message::Errors;
 use crate::partition_state::is_reconfig_supported;
-use crate::role::{Elected, Leader, State};
+use crate::role::{ElectionWin, Leader, State};
 use crate::{Endpoints, RaftFault, control_batch};
-
-/// Number of full batches that may wait for the append.
-const MAX_NUMBER_OF_BATCHES: usize = 10;
-
-pub(super) const MAX_BATCH_SIZE_BYTES: usize = raft_log::batch::MAX_BATCH_SIZE_BYTES;
 
 impl Replica {
     pub(super) fn change_role(
@@ -25,9 +20,9 @@ impl Replica {
         change: RoleChange,
     ) -> Result<(), RaftFault> {
         match change {
-            RoleChange::StandForElection => self.stand_for_election(cx),
+            RoleChange::StartElection => self.start_election(cx),
             RoleChange::Candidate => self.transition_to_candidate(cx),
-            RoleChange::Leader(elected) => self.on_become_leader(cx, elected),
+            RoleChange::Leader(election_win) => self.on_become_leader(cx, election_win),
             RoleChange::Unattached { epoch, leader } => {
                 self.transition_to_unattached(cx, epoch, leader)
             }
@@ -43,7 +38,7 @@ impl Replica {
     }
 
     /// Begins an election: with a pre-vote or directly as a candidate, depending on the release.
-    pub(super) fn stand_for_election(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
+    pub(super) fn start_election(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match self.shared.rules.raft.pre_vote {
             PreVote::Asked => {
                 if self.become_prospective(cx)? {
@@ -57,36 +52,38 @@ impl Replica {
     }
 
     pub(super) fn transition_to_candidate(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
-        let elected = self.become_candidate(cx)?;
+        let election_win = self.become_candidate(cx)?;
         self.announce_leader();
-        self.on_become_candidate(cx, elected)
+        self.on_become_candidate(cx, election_win)
     }
 
-    /// A candidate with a majority leads immediately. Its own vote can already be a majority.
+    /// Becomes the leader if the candidate's own vote is a majority. Otherwise resets the connections for the election.
     pub(super) fn on_become_candidate(
         &mut self,
         cx: &mut Cx<'_>,
-        elected: Option<Elected>,
+        election_win: Option<ElectionWin>,
     ) -> Result<(), RaftFault> {
-        if let Some(elected) = elected {
-            return self.on_become_leader(cx, elected);
+        if let Some(election_win) = election_win {
+            return self.on_become_leader(cx, election_win);
         }
         self.shared.requests.reset_all();
         Ok(())
     }
 
-    fn on_become_leader(&mut self, cx: &mut Cx<'_>, elected: Elected) -> Result<(), RaftFault> {
-        let epoch = elected.epoch;
+    fn on_become_leader(
+        &mut self,
+        cx: &mut Cx<'_>,
+        election_win: ElectionWin,
+    ) -> Result<(), RaftFault> {
+        let epoch = election_win.epoch;
         let accumulator = Accumulator::new(
             epoch,
             self.shared.log.end_offset(),
             self.shared.config.append_linger_ms,
-            MAX_BATCH_SIZE_BYTES,
-            MAX_NUMBER_OF_BATCHES,
-        )
-        .with_shared_batches(self.shared.config.shared_batches)
-        .with_drain_rule(self.shared.rules.raft.batch_drain);
-        let mut leader = self.leader_of_new_epoch(cx, elected, accumulator)?;
+            self.shared.config.shared_batches,
+            self.shared.rules.raft.batch_drain,
+        );
+        let mut leader = self.leader_of_new_epoch(cx, election_win, accumulator)?;
         if !mutant!(self.shared.rules, LeadershipNotStored) {
             self.store_election(cx, &leader)?;
         }
@@ -121,7 +118,8 @@ impl Replica {
     ) -> Result<(), RaftFault> {
         self.shared
             .fail_waiting_fetches(&*self.role, Errors::NOT_LEADER_OR_FOLLOWER);
-        self.become_resigned(cx, preferred_successors)?;
+        let state = self.resigned_state(cx, self.role.epoch(), preferred_successors);
+        self.memory_transition_to(cx, state)?;
         self.announce_resigned_leader();
         self.shared.requests.reset_all();
         Ok(())
@@ -152,7 +150,7 @@ impl Replica {
         match &mut self.role {
             State::Follower(follower) => {
                 if let Some(download) = follower.fetching_snapshot.take() {
-                    download.writer.abandon(cx.disk)?;
+                    download.abandon(cx.disk)?;
                 }
             }
             State::Leader(leader) => {
@@ -199,11 +197,7 @@ impl Leader {
             }
         }
         self.accumulator
-            .append_control(cx.now_ms, &mut shared.buffers, |builder| {
-                for record in &records {
-                    control_batch::append(builder, record);
-                }
-            });
+            .append_control(cx.now_ms, &mut shared.buffers, &records);
         Ok(())
     }
 }

@@ -61,8 +61,8 @@ impl Shared {
         let mut shortest_ms = i64::MAX;
         for voter in self.in_request_order(voters)?.iter() {
             let to = self.voter_node(voter.id)?;
-            let sent = self.maybe_send_request(cx.now_ms, &to, |shared| build(shared, *voter))?;
-            shortest_ms = shortest_ms.min(sent.time_to_wait_ms);
+            let result = self.maybe_send_request(cx.now_ms, &to, |shared| build(shared, *voter))?;
+            shortest_ms = shortest_ms.min(result.time_to_wait_ms);
         }
         Ok(shortest_ms)
     }
@@ -76,23 +76,23 @@ impl Shared {
         if order == RequestOrder::ByKey {
             return Ok(Cow::Borrowed(voters));
         }
-        let hashed = voters.iter().map(|key| {
+        let key_hashes = voters.iter().map(|key| {
             let node = self.voter_node(key.id)?;
             Ok((*key, node.hash_code(self.rules.raft.node_hash)))
         });
-        let mut hashed = hashed.collect::<Result<Vec<_>, RaftFault>>()?;
-        hashed.sort_unstable();
-        HashTable::new().sort(&mut hashed, |(key, _)| key.id.0);
+        let mut key_hashes = key_hashes.collect::<Result<Vec<_>, RaftFault>>()?;
+        key_hashes.sort_unstable();
+        HashTable::new().sort(&mut key_hashes, |(key, _)| key.id.0);
         if order == RequestOrder::ByNode {
-            HashTable::new().sort(&mut hashed, |(_, hash)| *hash);
+            HashTable::new().sort(&mut key_hashes, |(_, hash)| *hash);
         }
-        Ok(hashed.into_iter().map(|(key, _)| key).collect())
+        Ok(key_hashes.into_iter().map(|(key, _)| key).collect())
     }
 
     /// The address of a voter.
     pub(super) fn voter_node(&self, id: NodeId) -> Result<Node, RaftFault> {
         let listener = &self.config.listener_name;
-        match self.partition.last_voter_set().address(id, listener) {
+        match self.voters().address(id, listener) {
             Some(address) => Ok(Node {
                 id: id.0,
                 address: address.clone(),
@@ -110,18 +110,18 @@ impl Shared {
         state: &dyn EpochState,
     ) -> Result<i64, RaftFault> {
         let is_per_voter = self.rules.raft.request_tracking == RequestTracking::PerVoter;
-        let ready = if is_per_voter {
+        let ready_node = if is_per_voter {
             self.requests.find_last_ready_voter(now_ms, &mut self.draws)
         } else {
             self.requests
                 .find_ready_bootstrap_server(now_ms, &mut self.draws)
         };
-        match ready {
+        match ready_node {
             Some(node) => {
-                let sent = self.maybe_send_request(now_ms, &node, |shared| {
+                let result = self.maybe_send_request(now_ms, &node, |shared| {
                     shared.build_fetch_request(state)
                 })?;
-                Ok(sent.time_to_wait_ms)
+                Ok(result.time_to_wait_ms)
             }
             None if is_per_voter => Ok(self.requests.backoff_before_any_voter(now_ms)),
             None => Ok(self

@@ -19,29 +19,30 @@ use crate::request_manager::RequestManager;
 use crate::role::EpochState;
 use crate::shutdown::Shutdown;
 use crate::timer::Timer;
-use crate::{Draws, RaftConfig, RaftFault, VoterNode};
+use crate::{Draws, RaftConfig, RaftFault, VoterNode, VoterSet};
 
 /// The state that a replica has in every role.
 #[derive(Clone, Debug)]
 pub(crate) struct Shared {
     pub(crate) config: Arc<RaftConfig>,
     pub(crate) rules: Arc<Rules>,
+    /// The source of random numbers.
     pub(crate) draws: Draws,
     pub(crate) log: MetadataLog,
     pub(crate) partition: PartitionState,
     pub(super) requests: RequestManager,
     pub(super) waiting_fetches: Purgatory<WaitingFetch>,
-    /// Appended batches that are not committed yet. After the commit, listeners receive their own batches from here.
+    /// Appended batches that are not committed yet. After the commit, they are delivered to listeners from memory.
     pub(super) uncommitted: Purgatory<CompletedBatch>,
     pub(super) buffers: BufferPool,
     pub(super) listeners: Vec<Dispatcher>,
     /// Number of listeners that already receive events. The others follow at the end of the next poll.
-    pub(super) registered: usize,
+    pub(super) active_listener_count: usize,
     pub(super) shutdown: Option<Shutdown>,
-    pub(super) cleaner: Timer,
+    pub(super) cleanup_timer: Timer,
     pub(super) outbox: VecDeque<Outbound>,
     pub(super) next_correlation_id: i32,
-    pub(super) part_files: u64,
+    pub(super) part_file_count: u64,
     /// The last snapshot that has replaced the log.
     pub(super) fetched_snapshot: Option<OffsetAndEpoch>,
     pub(super) schedule: PollSchedule,
@@ -58,15 +59,16 @@ pub(super) struct PollSchedule {
 }
 
 impl PollSchedule {
-    /// The thread does not wait for a message. It continues at `now` with the work of the role.
+    /// Schedules the next poll of the role at `now`, without waiting for a message.
     pub(super) fn continue_at(&mut self, now: Time) {
         self.waiting.timeout_ms = None;
         (self.since, self.due) = (now, now);
     }
 }
 
-/// What Kafka's raft thread waits for between two polls.
+/// The wait state of Kafka's raft thread between two polls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME WaitState"]
 pub struct Waiting {
     /// An event has happened that the next poll should handle immediately.
     pub woken: bool,
@@ -94,14 +96,17 @@ impl Shared {
         }
     }
 
+    /// The newest voter set, committed or not.
+    pub(crate) fn voters(&self) -> &VoterSet {
+        self.partition.last_voter_set()
+    }
+
     pub(crate) fn is_voter(&self) -> bool {
-        self.partition.last_voter_set().is_voter(self.local_key())
+        self.voters().is_voter(self.local_key())
     }
 
     pub(super) fn is_only_voter(&self) -> bool {
-        self.partition
-            .last_voter_set()
-            .is_only_voter(self.local_key())
+        self.voters().is_only_voter(self.local_key())
     }
 
     pub(crate) fn end_of_log(&self) -> Result<OffsetAndEpoch, RaftFault> {
@@ -130,15 +135,15 @@ impl Shared {
 
     /// The number in the name of the next `.part` file. Kafka draws it at random.
     pub(super) fn next_part_number(&mut self) -> u64 {
-        self.part_files += 1;
-        self.part_files
+        self.part_file_count += 1;
+        self.part_file_count
     }
 
     pub(super) fn reply(&mut self, token: u64, response: Response) {
         self.outbox.push_back(Outbound::Reply { token, response });
     }
 
-    pub(super) fn answer_api_versions(&self) -> ApiVersionsResponse {
+    pub(super) fn api_versions_response(&self) -> ApiVersionsResponse {
         let kraft_version = Some(self.config.supported_kraft_version);
         ApiVersionsResponse {
             error_code: Errors::NONE,

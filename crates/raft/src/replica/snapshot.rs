@@ -60,7 +60,7 @@ impl Replica {
         }
         match (
             self.shared.rules.raft.snapshot_alignment,
-            self.base_offset_of_batch_with(id.offset),
+            self.batch_base_offset(id.offset),
         ) {
             (SnapshotAlignment::BatchBoundary, Some(base_offset)) if base_offset != id.offset => {
                 return Err(CreateSnapshotError::InsideBatch { id, base_offset });
@@ -76,7 +76,7 @@ impl Replica {
         let Some(raw) = self.shared.log.create_new_snapshot(disk, id, number)? else {
             return Ok(None);
         };
-        // If these checks fail, the `.part` file stays.
+        // An error from this point on leaves the `.part` file on disk.
         let quorum = self.kraft_records_at(id.offset - 1)?;
         let now_ms = self.shared.config.clock.millis(now);
         let writer = SnapshotWriter::new(raw, last_contained_log_timestamp, quorum, now_ms)?;
@@ -84,7 +84,7 @@ impl Replica {
     }
 
     /// Base offset of the committed batch that contains an offset; `None` from the high watermark on.
-    fn base_offset_of_batch_with(&self, offset: i64) -> Option<i64> {
+    fn batch_base_offset(&self, offset: i64) -> Option<i64> {
         let batches = self.shared.log.read_committed(offset, 1).ok()?;
         batches.first().map(raft_log::batch::Batch::base_offset)
     }
@@ -92,9 +92,9 @@ impl Replica {
     /// The level of kraft.version and the voters that apply at an offset.
     fn kraft_records_at(&self, offset: i64) -> Result<KRaftRecords, CreateSnapshotError> {
         let version = self.shared.partition.kraft_version_at(offset);
-        let newest = mutant!(self.shared.rules, CheckpointWithNewestVoters);
-        let at = if newest { i64::MAX } else { offset };
-        let voters = self.shared.partition.voter_set_at(at);
+        let uses_latest_voters = mutant!(self.shared.rules, CheckpointWithNewestVoters);
+        let voters_offset = if uses_latest_voters { i64::MAX } else { offset };
+        let voters = self.shared.partition.voter_set_at(voters_offset);
         if !is_reconfig_supported(version) {
             return match voters {
                 None => Ok(KRaftRecords::Absent),
@@ -123,11 +123,11 @@ impl Replica {
         self.shared
             .buffers
             .record_snapshot_use(&frozen.buffer_steps);
-        let still_needed = match self.shared.rules.raft.voters_after_checkpoint {
+        let retain_from = match self.shared.rules.raft.voters_after_checkpoint {
             VotersAfterCheckpoint::LastInCheckpoint => id.offset - 1,
             VotersAfterCheckpoint::LastUpToEndOffset => id.offset,
         };
-        self.shared.partition.truncate_old_entries(still_needed);
+        self.shared.partition.truncate_old_entries(retain_from);
         self.shared.log.on_snapshot_frozen(id);
         Ok(())
     }

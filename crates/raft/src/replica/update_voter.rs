@@ -115,7 +115,7 @@ impl Leader {
         let is_dynamic = is_reconfig_supported(kraft_version);
         let voters = match (&self.kraft_version_upgrade, entry) {
             (_, Some((offset, voters))) if is_dynamic && offset < high_watermark => voters,
-            (KRaftVersionUpgrade::CollectsVoters(voters), _) if !is_dynamic => voters.clone(),
+            (KRaftVersionUpgrade::CollectingVoters(voters), _) if !is_dynamic => voters.clone(),
             _ if !is_dynamic && !can_upgrade => return Ok(Errors::UNSUPPORTED_VERSION),
             _ => return Ok(Errors::REQUEST_TIMED_OUT),
         };
@@ -138,7 +138,7 @@ impl Leader {
         if is_dynamic {
             self.append_voters_record(&mut shared.buffers, cx.now_ms, &updated);
         } else {
-            self.kraft_version_upgrade = KRaftVersionUpgrade::CollectsVoters(updated);
+            self.kraft_version_upgrade = KRaftVersionUpgrade::CollectingVoters(updated);
         }
         if can_upgrade {
             self.update_check_quorum(voter_key, cx.now_ms)?;

@@ -22,7 +22,7 @@ impl Leader {
             return Err(UpgradeError::FutureEpoch { epoch, current });
         }
         let from = shared.partition.last_kraft_version();
-        let persisted = shared.partition.last_voter_set();
+        let log_voters = shared.voters();
         let to = version;
         let invalid = |reason: &str| {
             let reason = reason.to_owned();
@@ -37,10 +37,10 @@ impl Leader {
             KRaftVersionUpgrade::Requested(_) => return invalid("another upgrade is under way"),
             _ if from == version => return Ok(()),
             _ if from > version => return invalid("kraft.version never goes down"),
-            KRaftVersionUpgrade::Nothing => return invalid("there is no such upgrade"),
-            KRaftVersionUpgrade::CollectsVoters(voters) => voters.clone(),
+            KRaftVersionUpgrade::Unavailable => return invalid("there is no such upgrade"),
+            KRaftVersionUpgrade::CollectingVoters(voters) => voters.clone(),
         };
-        if !voters.voter_ids().eq(persisted.voter_ids()) {
+        if !voters.voter_ids().eq(log_voters.voter_ids()) {
             return illegal("some voters have not told their endpoints yet");
         }
         if !voters.supports_version(version) {
@@ -53,17 +53,17 @@ impl Leader {
             return Ok(());
         }
         self.kraft_version_upgrade = KRaftVersionUpgrade::Requested(version);
-        let forgets_version = mutant!(shared.rules, VotersWithoutVersion);
-        let voters_changed = voters != *persisted && !mutant!(shared.rules, VersionWithoutVoters);
+        let omits_version = mutant!(shared.rules, VotersWithoutVersion);
+        let voters_changed = voters != *log_voters && !mutant!(shared.rules, VersionWithoutVoters);
+        let mut records = Vec::new();
+        if !omits_version {
+            records.push(control_batch::kraft_version(version));
+        }
+        if voters_changed || omits_version {
+            records.push(control_batch::voters(&voters));
+        }
         self.accumulator
-            .append_control(now_ms, &mut shared.buffers, |builder| {
-                if !forgets_version {
-                    control_batch::append(builder, &control_batch::kraft_version(version));
-                }
-                if voters_changed || forgets_version {
-                    control_batch::append(builder, &control_batch::voters(&voters));
-                }
-            });
+            .append_control(now_ms, &mut shared.buffers, &records);
         Ok(())
     }
 }

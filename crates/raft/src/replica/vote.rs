@@ -99,7 +99,7 @@ impl Replica {
     ) -> Result<ResponseOutcome, RaftFault> {
         let is_prospective = self.role.role() == Role::Prospective;
         if response.error_code == Errors::UNSUPPORTED_VERSION && is_prospective {
-            // This voter belongs to a release without pre-vote, so it can only be asked for its vote.
+            // The voter does not support pre-vote, so start a standard election.
             self.transition_to_candidate(cx)?;
             return Ok(ResponseOutcome::Handled);
         }
@@ -121,12 +121,12 @@ impl Replica {
         if error != Errors::NONE {
             return Ok(ResponseOutcome::Failed);
         }
-        let answer = if partition.vote_granted {
+        let vote = if partition.vote_granted {
             VoteState::Granted
         } else {
             VoteState::Rejected
         };
-        self.record_vote(cx, NodeId(source.id), answer)?;
+        self.record_vote(cx, NodeId(source.id), vote)?;
         Ok(ResponseOutcome::Handled)
     }
 
@@ -134,23 +134,20 @@ impl Replica {
         &mut self,
         cx: &mut Cx<'_>,
         voter: NodeId,
-        answer: VoteState,
+        vote: VoteState,
     ) -> Result<(), RaftFault> {
-        tracing::debug!(%voter, epoch = self.role.epoch(), ?answer, "hears a vote");
+        tracing::debug!(%voter, epoch = self.role.epoch(), answer = ?vote, "hears a vote");
         let change = match &mut self.role {
             State::Prospective(prospective) => {
-                prospective.record_vote(&self.shared.rules, voter, answer)?
+                prospective.record_vote(&self.shared.rules, voter, vote)?
             }
             State::Candidate(candidate) => {
-                candidate.record_vote(&mut self.shared, cx, voter, answer)?
+                candidate.record_vote(&mut self.shared, cx, voter, vote)?
             }
             // The replica was already elected, or the election has ended.
             _ => None,
         };
-        match change {
-            Some(change) => self.change_role(cx, change),
-            None => Ok(()),
-        }
+        change.map_or(Ok(()), |change| self.change_role(cx, change))
     }
 }
 
@@ -163,11 +160,11 @@ impl Prospective {
         &mut self,
         rules: &Rules,
         voter: NodeId,
-        answer: VoteState,
+        vote: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
-        let previous = self.election.record(voter, answer);
+        let previous = self.election.record(voter, vote);
         previous.ok_or_else(|| not_a_voter(voter))?;
-        Ok(match answer {
+        Ok(match vote {
             VoteState::Granted => {
                 let won = self.election.is_vote_granted() || mutant!(rules, OnePreVoteIsEnough);
                 won.then_some(RoleChange::Candidate)
@@ -186,20 +183,20 @@ impl Candidate {
         shared: &mut Shared,
         cx: &Cx<'_>,
         voter: NodeId,
-        answer: VoteState,
+        vote: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
         let previous = self.election.vote_of(voter);
         let previous = previous.ok_or_else(|| not_a_voter(voter))?;
-        if previous != VoteState::Unrecorded && previous != answer {
+        if previous != VoteState::Unrecorded && previous != vote {
             return Err(RaftFault::illegal(format!(
                 "voter {voter} changed its vote"
             )));
         }
-        self.election.record(voter, answer);
-        match answer {
+        self.election.record(voter, vote);
+        match vote {
             VoteState::Granted => {
-                let elected = self.elected(shared.rules.raft.granting_voters_order);
-                return Ok(elected.map(RoleChange::Leader));
+                let election_win = self.election_win(shared.rules.raft.granting_voters_order);
+                return Ok(election_win.map(RoleChange::Leader));
             }
             VoteState::Rejected | VoteState::Unrecorded => self.maybe_back_off(shared, cx),
         }

@@ -33,23 +33,23 @@ impl Replica {
         cluster_id: Option<&str>,
     ) -> Result<(&mut Leader, &mut Shared), Refusal> {
         if !self.has_valid_cluster_id(cluster_id) {
-            let given = cluster_id.unwrap_or_default();
+            let actual = cluster_id.unwrap_or_default();
             let local = &self.shared.config.cluster_id;
-            let message = format!("cluster id {given} was given, this cluster's is {local}");
+            let message = format!("cluster id {actual} was given, this cluster's is {local}");
             return Err(Refusal::because(Errors::INCONSISTENT_CLUSTER_ID, message));
         }
         let epoch = self.role.epoch();
         self.leader_for_epoch(epoch).map_err(Refusal::failed)
     }
 
-    /// Handles the leader's response to a controller that joins by itself (4.2+).
+    /// Handles the leader's response to an auto-join request (4.2+). `benign_error` means that the change was already made.
     pub(super) fn handle_join_response(
         &mut self,
         cx: &mut Cx<'_>,
         error: Errors,
-        already_done: Errors,
+        benign_error: Errors,
     ) -> Result<ResponseOutcome, RaftFault> {
-        if ![Errors::NONE, Errors::REQUEST_TIMED_OUT, already_done].contains(&error) {
+        if ![Errors::NONE, Errors::REQUEST_TIMED_OUT, benign_error].contains(&error) {
             return Ok(ResponseOutcome::Failed);
         }
         let (follower, _) = self.follower_mut()?;
@@ -66,14 +66,13 @@ impl Leader {
         now_ms: i64,
         voters: &VoterSet,
     ) -> i64 {
-        self.accumulator.append_control(now_ms, buffers, |builder| {
-            control_batch::append(builder, &control_batch::voters(voters));
-        })
+        let record = control_batch::voters(voters);
+        self.accumulator.append_control(now_ms, buffers, &[record])
     }
 
     /// Checks the requirements for a change: no other change is in progress, the last change is committed, and
     /// kraft.version is 1.
-    fn changeable_voters(
+    fn voters_for_change(
         &mut self,
         shared: &mut Shared,
         now_ms: i64,
@@ -126,7 +125,7 @@ impl Leader {
                 "the request has no endpoint for listener {listener}"
             )));
         };
-        let voters = self.changeable_voters(shared, cx.now_ms, "adding")?;
+        let voters = self.voters_for_change(shared, cx.now_ms, "adding")?;
         if voters.voter(voter_key.id).is_some() {
             let message = format!("{voter_key} has the id of one of the voters {voters}");
             return Err(Refusal::because(Errors::DUPLICATE_VOTER, message));
@@ -135,8 +134,8 @@ impl Leader {
             id: voter_key.id.0,
             address,
         };
-        let sent = shared.maybe_send_request(cx.now_ms, &to, |_| Ok(Request::ApiVersions))?;
-        if !sent.request_sent {
+        let result = shared.maybe_send_request(cx.now_ms, &to, |_| Ok(Request::ApiVersions))?;
+        if !result.request_sent {
             let message = format!("{voter_key} cannot be asked for its versions now");
             return Err(Refusal::because(Errors::REQUEST_TIMED_OUT, message));
         }
@@ -144,7 +143,7 @@ impl Leader {
             voter_key,
             voter_endpoints: request.listeners,
             ack_when_committed: request.ack_when_committed,
-            timeout: Timer::new(cx.now_ms, sent.time_to_wait_ms),
+            timeout: Timer::new(cx.now_ms, result.time_to_wait_ms),
             token: Some(context.token),
             last_offset: None,
         });
@@ -160,14 +159,14 @@ impl Leader {
         response: &ApiVersionsResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
         let kraft_version = shared.partition.last_kraft_version();
-        let last_voters = shared.partition.last_voter_set();
-        let Some(adding) = &self.add_voter else {
+        let last_voters = shared.voters();
+        let Some(addition) = &self.add_voter else {
             return Ok(ResponseOutcome::Handled);
         };
-        if adding.last_offset.is_some() || adding.voter_key.id.0 != source.id {
+        if addition.last_offset.is_some() || addition.voter_key.id.0 != source.id {
             return Ok(ResponseOutcome::Handled);
         }
-        let (key, error) = (adding.voter_key, response.error_code);
+        let (key, error) = (addition.voter_key, response.error_code);
         if error != Errors::NONE {
             let message = format!("{key} answered API_VERSIONS with {error}");
             self.finish_add_voter(shared, Refusal::because(Errors::REQUEST_TIMED_OUT, message));
@@ -188,23 +187,20 @@ impl Leader {
         }
         let node = VoterNode {
             voter_key: key,
-            listeners: adding.voter_endpoints.clone(),
+            listeners: addition.voter_endpoints.clone(),
             supported_kraft_version: range,
         };
         let voters = last_voters.add_voter(node).ok_or_else(|| {
             RaftFault::illegal(format!("{key} cannot be added to the voters {last_voters}"))
         })?;
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &voters);
-        let mut reply_to = None;
-        if let Some(adding) = &mut self.add_voter {
-            adding.last_offset = Some(last_offset);
-            let early = mutant!(shared.rules, AddedVoterAnsweredEarly);
-            if !adding.ack_when_committed || early {
-                reply_to = adding.token.take();
+        if let Some(addition) = &mut self.add_voter {
+            addition.last_offset = Some(last_offset);
+            let replies_early = mutant!(shared.rules, AddedVoterAnsweredEarly);
+            let replies_now = !addition.ack_when_committed || replies_early;
+            if let Some(token) = addition.token.take_if(|_| replies_now) {
+                shared.reply(token, Response::AddRaftVoter(success()));
             }
-        }
-        if let Some(token) = reply_to {
-            shared.reply(token, Response::AddRaftVoter(success()));
         }
         Ok(ResponseOutcome::Handled)
     }
@@ -223,7 +219,7 @@ impl Leader {
             let message = "the request names no voter with its directory".to_owned();
             return Err(Refusal::because(Errors::INVALID_REQUEST, message));
         }
-        let voters = self.changeable_voters(shared, cx.now_ms, "removing")?;
+        let voters = self.voters_for_change(shared, cx.now_ms, "removing")?;
         let Some(remaining) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
             return Err(Refusal::because(Errors::VOTER_NOT_FOUND, message));
@@ -242,14 +238,14 @@ impl Leader {
     }
 
     fn finish_add_voter(&mut self, shared: &mut Shared, response: VoterChangeResponse) {
-        if let Some(token) = self.add_voter.take().and_then(|adding| adding.token) {
+        if let Some(token) = self.add_voter.take().and_then(|addition| addition.token) {
             shared.reply(token, Response::AddRaftVoter(response));
         }
     }
 
     fn finish_remove_voter(&mut self, shared: &mut Shared, response: VoterChangeResponse) {
-        if let Some(removing) = self.remove_voter.take() {
-            shared.reply(removing.token, Response::RemoveRaftVoter(response));
+        if let Some(removal) = self.remove_voter.take() {
+            shared.reply(removal.token, Response::RemoveRaftVoter(response));
         }
     }
 
@@ -261,21 +257,21 @@ impl Leader {
 
     /// Ends a change whose timeout has passed. Returns the time until the next timeout, in ms.
     pub(super) fn expire_voter_changes(&mut self, shared: &mut Shared, now_ms: i64) -> i64 {
-        let adding = self
+        let add_ms = self
             .add_voter
             .as_mut()
-            .map(|adding| adding.timeout.remaining_ms(now_ms));
-        let removing = self
+            .map(|addition| addition.timeout.remaining_ms(now_ms));
+        let remove_ms = self
             .remove_voter
             .as_mut()
-            .map(|removing| removing.timeout.remaining_ms(now_ms));
-        if adding == Some(0) {
+            .map(|removal| removal.timeout.remaining_ms(now_ms));
+        if add_ms == Some(0) {
             self.finish_add_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
         }
-        if removing == Some(0) {
+        if remove_ms == Some(0) {
             self.finish_remove_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
         }
-        [adding, removing]
+        [add_ms, remove_ms]
             .into_iter()
             .flatten()
             .filter(|ms| *ms != 0)
@@ -290,18 +286,18 @@ impl Leader {
         shared: &mut Shared,
         high_watermark: i64,
     ) {
-        let added = self
+        let addition_offset = self
             .add_voter
             .as_ref()
-            .and_then(|adding| adding.last_offset);
-        let removed = self
+            .and_then(|addition| addition.last_offset);
+        let removal_offset = self
             .remove_voter
             .as_ref()
-            .map(|removing| removing.last_offset);
-        if added.is_some_and(|offset| high_watermark > offset) {
+            .map(|removal| removal.last_offset);
+        if addition_offset.is_some_and(|offset| high_watermark > offset) {
             self.finish_add_voter(shared, success());
         }
-        if removed.is_some_and(|offset| high_watermark > offset) {
+        if removal_offset.is_some_and(|offset| high_watermark > offset) {
             let error = if mutant!(shared.rules, RemovalCalledFailed) {
                 Errors::VOTER_NOT_FOUND
             } else {

@@ -17,22 +17,22 @@ pub(crate) struct Candidate {
     pub(crate) election_timer: Timer,
     /// Number of elections in a row so far.
     pub(crate) retries: u32,
-    /// The backoff after a lost election. It is created with the candidate, and ignores later backward clock jumps.
+    /// The backoff after a lost election. The timer is created with the candidate, so its time never falls below that moment.
     pub(crate) backoff_timer: Timer,
     pub(crate) is_backing_off: bool,
 }
 
-/// A candidate with the votes of a majority.
+/// The epoch that a candidate won, and the voters that elected it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Elected {
+pub(crate) struct ElectionWin {
     pub(crate) epoch: i32,
     pub(crate) granting_voters: Vec<NodeId>,
 }
 
 impl Candidate {
-    /// The data for the new leader; `None` if there is no majority yet.
-    pub(crate) fn elected(&self, order: SetOrder) -> Option<Elected> {
-        self.election.is_vote_granted().then(|| Elected {
+    /// The result of the election; `None` if there is no majority yet.
+    pub(crate) fn election_win(&self, order: SetOrder) -> Option<ElectionWin> {
+        self.election.is_vote_granted().then(|| ElectionWin {
             epoch: self.epoch,
             granting_voters: self.election.granting_voters(order),
         })

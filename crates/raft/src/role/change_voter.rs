@@ -3,7 +3,7 @@ use records::ReplicaKey;
 use crate::Endpoints;
 use crate::timer::Timer;
 
-/// A voter that is being added. The leader first asks for its versions, then appends the voter set, and then waits
+/// A voter that is being added. The leader first sends it `API_VERSIONS`, then appends the voter set, and then waits
 /// for the commit.
 ///
 /// Source: `4.4:raft/…/internals/AddVoterHandlerState.java`.
@@ -13,7 +13,7 @@ pub(crate) struct AddVoter {
     pub(crate) voter_endpoints: Endpoints,
     pub(crate) ack_when_committed: bool,
     pub(crate) timeout: Timer,
-    /// The request that waits for the result; `None` after it was answered.
+    /// Identifies the pending `ADD_RAFT_VOTER` request; `None` after the response was sent.
     pub(crate) token: Option<u64>,
     /// Offset of the VOTERS record, after the append.
     pub(crate) last_offset: Option<i64>,

@@ -52,6 +52,8 @@ pub(crate) enum VoteKind {
     Vote,
 }
 
+/// Whether an Unattached or Prospective replica grants a vote to `replica`.
+///
 /// Source: `unattachedOrProspectiveCanGrantVote` in `4.4:raft/…/QuorumState.java`.
 pub(super) fn can_grant_without_leader(
     state: &dyn EpochState,

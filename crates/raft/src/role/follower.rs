@@ -1,9 +1,9 @@
+use raft_log::checkpoint::RawSnapshotWriter;
 use records::digest_text::Text as _;
 use records::{NodeId, ReplicaKey};
 
 use super::{EpochState, LogComparison, VoteKind};
 use crate::message::Node;
-use crate::snapshot_download::SnapshotDownload;
 use crate::timer::Timer;
 use crate::{Endpoints, ListenerName, RaftFault};
 
@@ -23,12 +23,12 @@ pub(crate) struct Follower {
     pub(crate) update_voter_timer: Timer,
     /// Whether the leader answered a fetch in this epoch. If so, the follower rejects pre-votes.
     pub(crate) has_fetched_from_leader: bool,
-    /// Whether the leader has resigned, in a release that remembers this.
+    /// Whether the leader has resigned. Only set in releases where a resignation lets the follower grant pre-votes.
     pub(crate) has_leader_resigned: bool,
     /// With kraft.version 0: whether the leader of this epoch knows the endpoints and versions of this voter.
     pub(crate) has_updated_leader: bool,
     /// The checkpoint that the follower is fetching instead of batches.
-    pub(crate) fetching_snapshot: Option<SnapshotDownload>,
+    pub(crate) fetching_snapshot: Option<RawSnapshotWriter>,
 }
 
 impl Follower {
@@ -65,9 +65,7 @@ impl Follower {
                 self.high_watermark.to_text()
             )));
         }
-        let moved = self.high_watermark != Some(offset);
-        self.high_watermark = Some(offset);
-        Ok(moved)
+        Ok(self.high_watermark.replace(offset) != Some(offset))
     }
 }
 

@@ -5,10 +5,10 @@ use crate::VoterSet;
 /// Source: `4.4:raft/…/internals/KRaftVersionUpgrade.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum KRaftVersionUpgrade {
-    /// There is nothing to do: kraft.version is already 1, or the release cannot raise it.
-    Nothing,
+    /// No upgrade is possible: kraft.version is already 1, or the release cannot raise it.
+    Unavailable,
     /// kraft.version is 0. The leader collects the information that the voters send about themselves.
-    CollectsVoters(VoterSet),
+    CollectingVoters(VoterSet),
     /// This version was requested, and its records are not appended yet.
     Requested(i16),
 }

@@ -1,3 +1,4 @@
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use determinism::java::{HashTable, sort_as_immutable_set};
@@ -11,7 +12,7 @@ use super::epoch_state::{EpochState, LogComparison, VoteKind};
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
 use super::{AddVoter, RemoveVoter, ReplicaState};
 use crate::accumulator::Accumulator;
-use crate::quorum::{HighWatermark, majority, next_high_watermark, replicated_to_majority};
+use crate::quorum::{majority, next_high_watermark, replicated_to_majority};
 use crate::timer::Timer;
 use crate::{Endpoints, RaftFault, VoterNode, VoterSet};
 
@@ -56,26 +57,26 @@ pub(crate) struct LeaderStart {
     pub(crate) rules: LeaderRules,
 }
 
-/// The rules that a leader follows.
+/// The release-specific behaviour of a leader, and the injected bugs (mutants).
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LeaderRules {
     check_quorum: CheckQuorum,
     commit_epoch: CommitEpoch,
     outside_voters: LeaderOutsideVoters,
-    /// KAFKA-16531
-    needs_more_outside_voters: Safeguard,
-    /// KAFKA-12181
+    /// A leader that is not a voter does not count itself for check-quorum (KAFKA-16531).
+    non_voter_excludes_itself: Safeguard,
+    /// A replica's fetch offset may decrease (KAFKA-12181).
     fetch_offset_may_go_back: Safeguard,
     mutants: Mutants,
 }
 
 impl LeaderRules {
-    pub(crate) fn of(rules: &Rules) -> Self {
+    pub(crate) fn new(rules: &Rules) -> Self {
         LeaderRules {
             check_quorum: rules.raft.check_quorum,
             commit_epoch: rules.raft.commit_epoch,
             outside_voters: rules.raft.leader_outside_voters,
-            needs_more_outside_voters: rules.safeguards.leader_outside_voters_needs_more,
+            non_voter_excludes_itself: rules.safeguards.leader_outside_voters_needs_more,
             fetch_offset_may_go_back: rules.safeguards.fetch_offset_may_go_back,
             mutants: rules.mutants,
         }
@@ -95,11 +96,15 @@ impl Leader {
         upgrade: KRaftVersionUpgrade,
         now_ms: i64,
     ) -> Self {
-        let voters = start.voter_set.set_of_nodes().into_iter().map(|node| {
-            let mut state = ReplicaState::new(node.voter_key, node.listeners.clone());
-            state.has_acknowledged_leader = node.is_voter(start.local.voter_key);
-            state
-        });
+        let voters = start
+            .voter_set
+            .nodes_in_set_order()
+            .into_iter()
+            .map(|node| {
+                let mut state = ReplicaState::new(node.voter_key, node.listeners.clone());
+                state.has_acknowledged_leader = node.is_voter(start.local.voter_key);
+                state
+            });
         Leader {
             check_quorum_timer: Timer::new(now_ms, check_quorum_timeout_ms(start.fetch_timeout_ms)),
             begin_quorum_epoch_timer: Timer::new(now_ms, 0),
@@ -232,12 +237,12 @@ impl Leader {
         }
         // If the leader is a voter, it counts itself.
         let counts_itself = self.voter(self.local_id()).is_some()
-            || !self.start.rules.needs_more_outside_voters.is_present();
-        let mut needed = majority(self.voters.len());
+            || !self.start.rules.non_voter_excludes_itself.is_present();
+        let mut required_count = majority(self.voters.len());
         if mutant!(mutants, CheckQuorumCountsOne) {
-            needed = needed.min(2);
+            required_count = required_count.min(2);
         }
-        if self.fetched_voters.len() + usize::from(counts_itself) >= needed {
+        if self.fetched_voters.len() + usize::from(counts_itself) >= required_count {
             self.fetched_voters.clear();
             self.restart_check_quorum_timer(now_ms);
         }
@@ -262,7 +267,7 @@ impl Leader {
             self.add_observer(ReplicaState::new(key, Endpoints::empty()));
         }
         let index = self.observers.iter().position(|state| state.key == key);
-        &mut self.observers[index.expect("the observer was just made sure of")]
+        &mut self.observers[index.expect("the observer exists or was just added")]
     }
 
     fn is_voter(&self, key: ReplicaKey) -> bool {
@@ -278,10 +283,7 @@ impl Leader {
     ) -> Result<Option<i64>, RaftFault> {
         let local = self.local_key();
         let state = self.replica_state_mut(local);
-        if state
-            .end_offset
-            .is_some_and(|previous| previous > end_offset)
-        {
+        if state.end_offset > Some(end_offset) {
             return Err(RaftFault::illegal(format!(
                 "the leader's end offset went from {} back to {end_offset}",
                 state.end_offset.to_text()
@@ -342,8 +344,8 @@ impl Leader {
             ends.extend(self.observer(self.local_key()).map(end));
         }
         if mutant!(self.start.rules.mutants, CommittedWithoutMajority) {
-            let own = self.voter(self.local_id()).and_then(end);
-            ends.extend([own, own]);
+            let local_end = self.voter(self.local_id()).and_then(end);
+            ends.extend([local_end, local_end]);
         }
         let (candidate, position) = replicated_to_majority(&mut ends, |(end, _)| end)?;
         let epoch_start_offset = match self.start.rules.commit_epoch {
@@ -351,34 +353,34 @@ impl Leader {
             CommitEpoch::AnyEpoch => -1,
         };
         let next = next_high_watermark(Some(candidate), self.high_watermark, epoch_start_offset);
-        let moves = matches!(next, HighWatermark::Advanced(_))
+        let has_changed = next.is_some()
             || (self.high_watermark == Some(candidate) && self.high_watermark_position != position);
-        moves.then(|| {
+        has_changed.then(|| {
             self.high_watermark = Some(candidate);
             self.high_watermark_position = position;
             candidate
         })
     }
 
-    /// Takes a new voter set. The states of replicas move between voters and observers.
+    /// Applies a new voter set. The states of replicas move between voters and observers.
     fn update_voters_and_observers(&mut self, last_voter_set: &VoterSet) {
-        let mut old = std::mem::take(&mut self.voters);
-        HashTable::copy_of_map(old.len()).sort(&mut old, |state| state.key.id.0);
+        let mut old_voters = std::mem::take(&mut self.voters);
+        HashTable::copy_of_map(old_voters.len()).sort(&mut old_voters, |state| state.key.id.0);
         let mut voters = Vec::with_capacity(last_voter_set.len());
-        for node in last_voter_set.set_of_nodes() {
+        for node in last_voter_set.nodes_in_set_order() {
             let key = node.voter_key;
-            let previous = old.iter().find(|state| state.matches(key)).cloned();
+            let previous = old_voters.iter().find(|state| state.matches(key)).cloned();
             let mut state = previous
                 .or_else(|| self.observer(key).cloned())
                 .unwrap_or_else(|| ReplicaState::new(key, node.listeners.clone()));
-            old.retain(|state| state.key.id != key.id);
+            old_voters.retain(|state| state.key.id != key.id);
             self.observers.retain(|state| state.key != key);
             state.key = key;
             state.listeners = node.listeners.clone();
             voters.push(state);
         }
         self.voters = in_map_order(voters);
-        for mut state in old {
+        for mut state in old_voters {
             state.listeners = Endpoints::empty();
             if self.observer(state.key).is_none() {
                 self.add_observer(state);
@@ -390,8 +392,8 @@ impl Leader {
     /// a bug.
     pub(crate) fn add_acknowledgement_from(&mut self, voter: NodeId) -> bool {
         let mut voters = self.voters.iter_mut();
-        let found = voters.find(|state| state.key.id == voter);
-        found
+        let state = voters.find(|state| state.key.id == voter);
+        state
             .map(|state| state.has_acknowledged_leader = true)
             .is_some()
     }
@@ -408,7 +410,7 @@ impl Leader {
     /// The other voters; the voter with the longest log comes first.
     pub(crate) fn other_voters_by_descending_end_offset(&self) -> Vec<ReplicaKey> {
         let mut states: Vec<&ReplicaState> = self.voters.iter().collect();
-        states.sort_by(|a, b| a.by_descending_end_offset(b));
+        states.sort_by_key(|state| (Reverse(state.end_offset), state.key));
         states.retain(|state| !state.matches(self.local_key()));
         states.into_iter().map(|state| state.key).collect()
     }

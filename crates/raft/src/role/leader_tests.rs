@@ -6,11 +6,12 @@ use proptest::prelude::*;
 use raft_log::log::LogPosition;
 use records::{NodeId, ReplicaKey, Uuid};
 use releases::Release;
+use releases::raft::BatchDrain;
 
 use super::kraft_version_upgrade::KRaftVersionUpgrade;
 use super::{EpochState, Leader, LeaderRules, LeaderStart};
 use crate::accumulator::Accumulator;
-use crate::{Endpoints, SupportedVersionRange, VoterNode, VoterSet};
+use crate::{Endpoints, SharedBatches, SupportedVersionRange, VoterNode, VoterSet};
 
 const EPOCH_START: i64 = 5;
 const LOCAL: i32 = 0;
@@ -41,22 +42,28 @@ fn position_at(offset: i64) -> LogPosition {
 
 /// A simple model: the last fetch offset of every replica, the end of the leader's log, the voters, and the committed
 /// offset.
-struct Naive {
-    ends: BTreeMap<i32, i64>,
+struct Model {
+    end_offsets: BTreeMap<i32, i64>,
     voters: Vec<i32>,
-    committed: Option<i64>,
+    high_watermark: Option<i64>,
 }
 
-impl Naive {
-    fn update_committed(&mut self) {
-        let has = |id: &&i32, offset: i64| self.ends.get(*id).is_some_and(|end| *end >= offset);
+impl Model {
+    fn update_high_watermark(&mut self) {
+        let has_reached =
+            |id: &&i32, offset: i64| self.end_offsets.get(*id).is_some_and(|end| *end >= offset);
         let on_majority = |offset: i64| {
-            2 * self.voters.iter().filter(|id| has(id, offset)).count() > self.voters.len()
+            2 * self
+                .voters
+                .iter()
+                .filter(|id| has_reached(id, offset))
+                .count()
+                > self.voters.len()
         };
         // The high watermark begins after the first record of the leader's epoch, and never moves back.
-        let from = self.committed.unwrap_or(EPOCH_START) + 1;
-        let newest = (from..200).take_while(|offset| on_majority(*offset)).last();
-        self.committed = newest.or(self.committed);
+        let from = self.high_watermark.unwrap_or(EPOCH_START) + 1;
+        let highest_offset = (from..200).take_while(|offset| on_majority(*offset)).last();
+        self.high_watermark = highest_offset.or(self.high_watermark);
     }
 }
 
@@ -90,11 +97,11 @@ proptest! {
             kraft_version: 1,
             granting_voters: vec![NodeId(0), NodeId(1)],
             fetch_timeout_ms: 2000,
-            rules: LeaderRules::of(&Release::V4_4_0.rules()),
+            rules: LeaderRules::new(&Release::V4_4_0.rules()),
         };
-        let accumulator = Accumulator::new(3, EPOCH_START, 25, 1 << 20, 10);
-        let mut leader = Leader::new(start, accumulator, KRaftVersionUpgrade::Nothing, 0);
-        let mut naive = Naive { ends: BTreeMap::new(), voters: vec![0, 1, 2], committed: None };
+        let accumulator = Accumulator::new(3, EPOCH_START, 25, SharedBatches::UntilDrain, BatchDrain::WhenComplete);
+        let mut leader = Leader::new(start, accumulator, KRaftVersionUpgrade::Unavailable, 0);
+        let mut model = Model { end_offsets: BTreeMap::new(), voters: vec![0, 1, 2], high_watermark: None };
         let mut end = EPOCH_START;
         for step in steps {
             match step {
@@ -102,23 +109,23 @@ proptest! {
                 Step::Fetch { id, offset } => {
                     let offset = offset.min(end);
                     leader.update_replica_state(key(id), 0, offset, position_at(offset)).expect("not the leader");
-                    naive.ends.insert(id, offset);
-                    if naive.voters.contains(&id) {
-                        naive.update_committed();
+                    model.end_offsets.insert(id, offset);
+                    if model.voters.contains(&id) {
+                        model.update_high_watermark();
                     }
-                    prop_assert_eq!(leader.high_watermark(), naive.committed);
+                    prop_assert_eq!(leader.high_watermark(), model.high_watermark);
                     continue;
                 }
                 // A voters record applies as soon as it is in the leader's own log.
                 Step::Voters { bits } => {
                     end += 1;
-                    naive.voters = (0..6).filter(|id| bits & (1 << id) != 0).collect();
+                    model.voters = (0..6).filter(|id| bits & (1 << id) != 0).collect();
                 }
             }
-            leader.update_local_state(end, position_at(end), &voter_set(&naive.voters)).expect("the log grows");
-            naive.ends.insert(LOCAL, end);
-            naive.update_committed();
-            prop_assert_eq!(leader.high_watermark(), naive.committed);
+            leader.update_local_state(end, position_at(end), &voter_set(&model.voters)).expect("the log grows");
+            model.end_offsets.insert(LOCAL, end);
+            model.update_high_watermark();
+            prop_assert_eq!(leader.high_watermark(), model.high_watermark);
         }
     }
 }

@@ -18,7 +18,7 @@ mod unattached;
 
 use std::ops::Deref;
 
-pub(crate) use candidate::{Candidate, Elected};
+pub(crate) use candidate::{Candidate, ElectionWin};
 pub(crate) use change_voter::{AddVoter, RemoveVoter};
 pub(crate) use epoch_state::{EpochState, LogComparison, VoteKind};
 pub(crate) use follower::Follower;
@@ -35,9 +35,9 @@ pub(crate) use unattached::Unattached;
 pub enum Role {
     /// The replica knows no leader. It may have voted.
     Unattached,
-    /// The replica asks whether it would win an election (KIP-996).
+    /// The replica requests pre-votes (KIP-996).
     Prospective,
-    /// The replica asks for votes.
+    /// The replica requests votes.
     Candidate,
     /// The replica fetches from a leader, as a voter or an observer.
     Follower,
@@ -78,8 +78,8 @@ pub(crate) enum State {
 }
 
 /// The part of the election state that is stored on disk.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Election {
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct ElectionState {
     pub(crate) epoch: i32,
     pub(crate) leader: Option<NodeId>,
     pub(crate) voted_key: Option<ReplicaKey>,

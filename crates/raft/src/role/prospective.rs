@@ -5,7 +5,7 @@ use crate::Endpoints;
 use crate::election::EpochElection;
 use crate::timer::Timer;
 
-/// A prospective asks the other voters whether they would vote for it, without starting a new epoch (KIP-996).
+/// A prospective replica asks the other voters whether they would vote for it, without starting a new epoch (KIP-996).
 ///
 /// Source: `4.4:raft/…/ProspectiveState.java`.
 #[derive(Clone, Debug)]

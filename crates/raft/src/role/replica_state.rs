@@ -1,5 +1,3 @@
-use std::cmp::Ordering;
-
 use raft_log::log::LogPosition;
 use records::ReplicaKey;
 
@@ -66,14 +64,6 @@ impl ReplicaState {
         self.end_position = position;
         self.has_acknowledged_leader = true;
     }
-
-    /// Sorts by end offset, the highest first, and then by replica key.
-    pub(crate) fn by_descending_end_offset(&self, other: &ReplicaState) -> Ordering {
-        other
-            .end_offset
-            .cmp(&self.end_offset)
-            .then_with(|| self.key.cmp(&other.key))
-    }
 }
 
 #[cfg(test)]
@@ -84,7 +74,7 @@ mod tests {
 
     /// Source: `LeaderState.ReplicaState.updateFollowerState` in 4.4:raft/src/main/java/org/apache/kafka/raft.
     #[test]
-    fn a_replica_is_caught_up_when_it_has_what_the_leader_had_at_its_last_fetch() {
+    fn fetches_update_the_last_caught_up_time() {
         let key = ReplicaKey::of_node(NodeId(2));
         let mut state = ReplicaState::new(key, Endpoints::empty());
         for (now_ms, fetch_offset, leader_end, caught_up_ms) in [
@@ -102,6 +92,6 @@ mod tests {
             assert_eq!(state.last_caught_up_ms, caught_up_ms, "at {now_ms} ms");
             assert_eq!(state.end_offset, Some(fetch_offset));
         }
-        assert_eq!(state.last_fetch_ms, 600, "it never goes back");
+        assert_eq!(state.last_fetch_ms, 600, "the fetch time is monotonic");
     }
 }

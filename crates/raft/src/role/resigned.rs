@@ -15,7 +15,7 @@ pub(crate) struct Resigned {
     pub(crate) endpoints: Endpoints,
     /// The voters at the time of the resignation.
     voters: Vec<NodeId>,
-    /// Voters that did not answer yet, in the order of Kafka's set.
+    /// Voters that have not responded yet, in the order of Kafka's set.
     pub(crate) unacked_voters: Vec<NodeId>,
     pub(crate) election_timer: Timer,
     /// The replicas that should lead next; the one with the longest log comes first.

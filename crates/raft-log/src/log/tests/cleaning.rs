@@ -3,7 +3,7 @@ use super::*;
 /// Ten committed records, with a checkpoint after each of the three full segments.
 fn three_checkpoints(config: LogConfig) -> Fixture {
     let mut fixture = Fixture::new(config);
-    (0..10).for_each(|_| drop(fixture.append(1, 1)));
+    fixture.append_batches(1, 10);
     for (offset, timestamp) in [(3, 100), (6, 200), (9, 300)] {
         fixture.snapshot(id(offset, 1), timestamp);
     }
@@ -19,7 +19,7 @@ fn clean(fixture: &mut Fixture, now_ms: i64) -> (bool, i64) {
 
 #[test]
 fn nothing_is_deleted_without_limits() {
-    let mut fixture = three_checkpoints(SMALL);
+    let mut fixture = three_checkpoints(SMALL_SEGMENTS);
     assert_eq!(clean(&mut fixture, i64::MAX), (false, 0));
 }
 
@@ -27,11 +27,11 @@ fn nothing_is_deleted_without_limits() {
 fn retention_by_age_keeps_the_latest_snapshot() {
     let mut fixture = three_checkpoints(LogConfig {
         retention_ms: 1_000,
-        ..SMALL
+        ..SMALL_SEGMENTS
     });
     assert_eq!(clean(&mut fixture, 1_100), (false, 0));
     assert_eq!(clean(&mut fixture, 1_101), (true, 6));
-    assert_eq!(fixture.names_with(".log").len(), 2);
+    assert_eq!(fixture.files_ending(".log").len(), 2);
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n1\n1 6\n");
     assert_eq!(clean(&mut fixture, 9_999), (true, 9));
     assert_eq!(clean(&mut fixture, 99_999), (false, 9));
@@ -40,7 +40,7 @@ fn retention_by_age_keeps_the_latest_snapshot() {
     fixture.reopen();
     assert_eq!(fixture.log.start_offset(), 9);
     assert_eq!(
-        fixture.names_with(".checkpoint"),
+        fixture.files_ending(".checkpoint"),
         ["00000000000000000009-0000000001.checkpoint"]
     );
 }
@@ -53,7 +53,7 @@ fn retention_by_size_deletes_the_oldest() {
     for (retention_bytes, expected) in cases {
         let mut fixture = three_checkpoints(LogConfig {
             retention_bytes,
-            ..SMALL
+            ..SMALL_SEGMENTS
         });
         assert_eq!(clean(&mut fixture, 0), expected);
     }
@@ -63,9 +63,9 @@ fn retention_by_size_deletes_the_oldest() {
 fn uncommitted_records_block_cleaning() {
     let mut fixture = Fixture::new(LogConfig {
         retention_bytes: 0,
-        ..SMALL
+        ..SMALL_SEGMENTS
     });
-    (0..10).for_each(|_| drop(fixture.append(1, 1)));
+    fixture.append_batches(1, 10);
     fixture.snapshot(id(3, 1), 0);
     fixture.snapshot(id(6, 1), 0);
     fixture.log.update_high_watermark(5);
@@ -74,8 +74,8 @@ fn uncommitted_records_block_cleaning() {
 
 #[test]
 fn closing_writes_a_producer_snapshot() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..4).for_each(|_| drop(fixture.append(1, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(1, 4);
     fixture.log.flush(&mut fixture.disk).unwrap();
     fixture.log.close(&mut fixture.disk).unwrap();
     assert!(fixture.has_file("00000000000000000004.snapshot"));

@@ -16,7 +16,7 @@ use crate::checkpoint::{KRaftRecords, SnapshotWriter};
 const DIR: &str = "data/__cluster_metadata-0";
 
 /// Small segments, which are full after three batches of one record (72 bytes each).
-const SMALL: LogConfig = LogConfig {
+const SMALL_SEGMENTS: LogConfig = LogConfig {
     segment_bytes: 3 * 72,
     segment_ms: 1_000,
     retention_bytes: -1,
@@ -56,6 +56,13 @@ impl Fixture {
         self.append_at(epoch, count, 0)
     }
 
+    /// Appends `count` batches of one record each.
+    fn append_batches(&mut self, epoch: i32, count: usize) {
+        for _ in 0..count {
+            self.append(epoch, 1);
+        }
+    }
+
     fn append_at(&mut self, epoch: i32, count: usize, now_ms: i64) -> Batch {
         let batch = batch_at(self.log.end_offset(), epoch, count, now_ms);
         let batches = std::slice::from_ref(&batch);
@@ -91,7 +98,7 @@ impl Fixture {
             .collect()
     }
 
-    fn names_with(&mut self, suffix: &str) -> Vec<String> {
+    fn files_ending(&mut self, suffix: &str) -> Vec<String> {
         self.names()
             .into_iter()
             .filter(|name| name.ends_with(suffix))
@@ -102,7 +109,7 @@ impl Fixture {
         self.disk.read(&format!("{DIR}/{name}")).unwrap()
     }
 
-    fn put(&mut self, name: &str, content: &[u8]) {
+    fn write_file(&mut self, name: &str, content: &[u8]) {
         let path = format!("{DIR}/{name}");
         self.disk.create(&path).unwrap();
         self.disk

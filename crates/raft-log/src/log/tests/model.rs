@@ -7,8 +7,8 @@ use super::*;
 #[derive(Clone, Debug)]
 enum Step {
     Append { epoch_bump: i32, count: usize },
-    Truncate { keep: usize },
-    Snapshot { back: usize },
+    Truncate { max_records: usize },
+    Snapshot { batches_back: usize },
     Clean,
     Reopen,
 }
@@ -16,8 +16,8 @@ enum Step {
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         6 => (0..3_i32, 1..4_usize).prop_map(|(epoch_bump, count)| Step::Append { epoch_bump, count }),
-        2 => (0..20_usize).prop_map(|keep| Step::Truncate { keep }),
-        2 => (0..5_usize).prop_map(|back| Step::Snapshot { back }),
+        2 => (0..20_usize).prop_map(|max_records| Step::Truncate { max_records }),
+        2 => (0..5_usize).prop_map(|batches_back| Step::Snapshot { batches_back }),
         1 => Just(Step::Clean),
         2 => Just(Step::Reopen),
     ]
@@ -26,7 +26,7 @@ fn step() -> impl Strategy<Value = Step> {
 struct Model {
     epochs: Vec<i32>,
     /// End offsets of batches. A truncation at these offsets removes no additional records.
-    ends: Vec<usize>,
+    batch_ends: Vec<usize>,
 }
 
 fn check(log: &MetadataLog, model: &Model) -> Result<(), TestCaseError> {
@@ -41,22 +41,22 @@ fn check(log: &MetadataLog, model: &Model) -> Result<(), TestCaseError> {
     }
     // The start offset is not stored on disk. After opening, the log begins with its first segment again, but the
     // epochs still begin at the later offset.
-    let first_known = log
+    let first_epoch_start = log
         .epochs()
         .earliest()
         .map_or(i64::MAX, |entry| entry.start_offset);
     for offset in log.start_offset()..log.end_offset() {
         let read = log.read(offset, 1).unwrap();
         prop_assert!(read[0].base_offset() <= offset && offset <= read[0].last_offset());
-        let epoch = (offset >= first_known).then(|| model.epochs[offset as usize]);
+        let epoch = (offset >= first_epoch_start).then(|| model.epochs[offset as usize]);
         prop_assert_eq!(log.epochs().epoch_at(offset), epoch);
     }
     match log.last_epoch() {
         Ok(epoch) => prop_assert_eq!(epoch, model.epochs.last().copied().unwrap_or(0)),
         // The log was cleaned, opened again, and truncated to the start of its first epoch.
-        Err(unknown) => {
+        Err(error) => {
             prop_assert_eq!(log.epochs().latest(), None);
-            prop_assert_ne!(unknown.snapshot.offset, log.start_offset());
+            prop_assert_ne!(error.snapshot.offset, log.start_offset());
         }
     }
     Ok(())
@@ -66,9 +66,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(128))]
     #[test]
     fn the_log_agrees_with_a_list_of_epochs(steps in proptest::collection::vec(step(), 1..40)) {
-        let config = LogConfig { segment_bytes: 200, retention_bytes: 400, ..SMALL };
+        let config = LogConfig { segment_bytes: 200, retention_bytes: 400, ..SMALL_SEGMENTS };
         let mut fixture = Fixture::new(config);
-        let mut model = Model { epochs: Vec::new(), ends: vec![0] };
+        let mut model = Model { epochs: Vec::new(), batch_ends: vec![0] };
         let mut epoch = 1;
         for step in steps {
             match step {
@@ -76,25 +76,25 @@ proptest! {
                     epoch += epoch_bump;
                     fixture.append(epoch, count);
                     model.epochs.resize(model.epochs.len() + count, epoch);
-                    model.ends.push(model.epochs.len());
+                    model.batch_ends.push(model.epochs.len());
                 }
-                Step::Truncate { keep } => {
+                Step::Truncate { max_records } => {
                     let committed = fixture.log.high_watermark() as usize;
-                    model.ends.retain(|end| *end <= keep.max(committed));
-                    let end = model.ends.last().copied().unwrap_or(0).max(committed);
-                    model.ends.push(end);
+                    model.batch_ends.retain(|end| *end <= max_records.max(committed));
+                    let end = model.batch_ends.last().copied().unwrap_or(0).max(committed);
+                    model.batch_ends.push(end);
                     model.epochs.truncate(end);
                     fixture.log.truncate_to(&mut fixture.disk, end as i64, 0).unwrap();
                     epoch = epoch.max(1) + 1;
                 }
-                Step::Snapshot { back } => {
-                    let at = model.ends[model.ends.len().saturating_sub(1 + back)];
-                    let covered = at as i64 > fixture.log.start_offset();
-                    if let Some(last) = at.checked_sub(1).filter(|_| covered) {
-                        let high_watermark = fixture.log.high_watermark().max(at as i64);
+                Step::Snapshot { batches_back } => {
+                    let offset = model.batch_ends[model.batch_ends.len().saturating_sub(1 + batches_back)];
+                    let is_after_start = offset as i64 > fixture.log.start_offset();
+                    if let Some(last) = offset.checked_sub(1).filter(|_| is_after_start) {
+                        let high_watermark = fixture.log.high_watermark().max(offset as i64);
                         fixture.log.update_high_watermark(high_watermark);
-                        let id = id(at as i64, model.epochs[last]);
-                        if !fixture.log.snapshot_ids().any(|known| known == id) {
+                        let id = id(offset as i64, model.epochs[last]);
+                        if !fixture.log.snapshot_ids().any(|existing_id| existing_id == id) {
                             fixture.snapshot(id, 0);
                         }
                     }

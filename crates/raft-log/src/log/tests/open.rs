@@ -21,7 +21,7 @@ fn a_new_directory_gets_an_empty_log() {
 
 #[test]
 fn appends_survive_reopening() {
-    let mut fixture = Fixture::new(SMALL);
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
     let batches: Vec<Batch> = [1, 1, 1, 2, 2, 4]
         .map(|epoch| fixture.append(epoch, 1))
         .to_vec();
@@ -37,7 +37,7 @@ fn appends_survive_reopening() {
         "0\n3\n1 0\n2 3\n4 5\n"
     );
     assert_eq!(
-        fixture.names_with(".snapshot"),
+        fixture.files_ending(".snapshot"),
         [
             "00000000000000000003.snapshot",
             "00000000000000000006.snapshot"
@@ -52,24 +52,24 @@ fn a_log_cut_at_any_byte_ends_with_its_last_whole_batch() {
     for count in [1, 3, 2] {
         fixture.append(1, count);
     }
-    let whole = fixture.file("00000000000000000000.log");
+    let content = fixture.file("00000000000000000000.log");
     let ends: Vec<(u64, i64)> = std::iter::once((0, 0))
         .chain(fixture.log.batches().scan(0, |position, batch| {
             *position += batch.size() as u64;
             Some((*position, batch.next_offset()))
         }))
         .collect();
-    for cut in 0..=whole.len() {
-        fixture.put("00000000000000000000.log", &whole[..cut]);
+    for length in 0..=content.len() {
+        fixture.write_file("00000000000000000000.log", &content[..length]);
         fixture.reopen();
-        let (size, end_offset) = *ends.iter().rfind(|(end, _)| *end <= cut as u64).unwrap();
+        let (size, end_offset) = *ends.iter().rfind(|(end, _)| *end <= length as u64).unwrap();
         assert_eq!(
             (fixture.log.size(), fixture.log.end_offset()),
             (size, end_offset)
         );
         assert_eq!(fixture.file("00000000000000000000.log").len() as u64, size);
         match fixture.log.recovery() {
-            [] => assert_eq!(size, cut as u64),
+            [] => assert_eq!(size, length as u64),
             [
                 RecoveryStep::TruncatedSegment {
                     valid_bytes,
@@ -78,7 +78,8 @@ fn a_log_cut_at_any_byte_ends_with_its_last_whole_batch() {
                     ..
                 },
             ] => {
-                assert_eq!((*valid_bytes, valid_bytes + lost_bytes), (size, cut as u64));
+                assert_eq!(*valid_bytes, size);
+                assert_eq!(valid_bytes + lost_bytes, length as u64);
                 assert_eq!(cause.damage, Damage::Torn);
             }
             other => panic!("{other:?}"),
@@ -88,11 +89,11 @@ fn a_log_cut_at_any_byte_ends_with_its_last_whole_batch() {
 
 #[test]
 fn recovery_truncates_at_a_corrupt_batch() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..9).for_each(|_| drop(fixture.append(1, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(1, 9);
     let mut bytes = fixture.file("00000000000000000003.log").to_vec();
     bytes[72 + 65] ^= 1;
-    fixture.put("00000000000000000003.log", &bytes);
+    fixture.write_file("00000000000000000003.log", &bytes);
     fixture.reopen();
     assert_eq!(fixture.log.end_offset(), 4);
     assert_eq!(fixture.file("00000000000000000003.log").len(), 72);
@@ -110,11 +111,11 @@ fn recovery_truncates_at_a_corrupt_batch() {
     fixture.append(2, 1);
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n2 4\n");
     fixture.run_deletions(60_000);
-    assert!(fixture.names_with(".deleted").is_empty());
+    assert!(fixture.files_ending(".deleted").is_empty());
 }
 
 #[test]
-fn a_missing_or_stale_epoch_file_is_made_from_the_log() {
+fn a_missing_or_stale_epoch_file_is_rebuilt() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     fixture.append(3, 1);
@@ -124,11 +125,11 @@ fn a_missing_or_stale_epoch_file_is_made_from_the_log() {
         .unwrap();
     fixture.reopen();
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n3 1\n");
-    fixture.put("leader-epoch-checkpoint", b"0\n3\n1 0\n3 1\n5 2\n");
+    fixture.write_file("leader-epoch-checkpoint", b"0\n3\n1 0\n3 1\n5 2\n");
     fixture.reopen();
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n3 1\n");
-    fixture.put("leader-epoch-checkpoint", b"garbage");
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    fixture.write_file("leader-epoch-checkpoint", b"garbage");
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(error) if error.position == 0));
 }
 
@@ -136,7 +137,7 @@ fn a_missing_or_stale_epoch_file_is_made_from_the_log() {
 fn recovery_removes_leftovers_and_orphaned_indexes() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
-    let removed = [
+    let stale_files = [
         "00000000000000000000-0000000000-123.checkpoint.part",
         "00000000000000000000-0000000000.checkpoint.deleted",
         "00000000000000000007.index",
@@ -144,23 +145,20 @@ fn recovery_removes_leftovers_and_orphaned_indexes() {
         "00000000000000000007.snapshot",
         "00000000000000000007.timeindex",
     ];
-    let kept = [
+    let kept_files = [
         "00000000000000000000.index",
         "quorum-state",
         "quorum-state.tmp",
     ];
-    for name in removed.iter().chain(&kept) {
-        fixture.put(name, b"x");
+    for name in stale_files.iter().chain(&kept_files) {
+        fixture.write_file(name, b"x");
     }
     fixture.reopen();
-    let names = fixture.names();
-    assert!(kept.iter().all(|name| fixture.has_file(name)), "{names:?}");
-    assert!(
-        !removed.iter().any(|name| fixture.has_file(name)),
-        "{names:?}"
-    );
+    for name in stale_files.iter().chain(&kept_files) {
+        assert_eq!(fixture.has_file(name), kept_files.contains(name), "{name}");
+    }
     // The recovery does not report producer state files.
-    assert_eq!(fixture.log.recovery().len(), removed.len() - 1);
+    assert_eq!(fixture.log.recovery().len(), stale_files.len() - 1);
 }
 
 #[test]
@@ -172,8 +170,8 @@ fn malformed_file_names_are_fatal() {
         ("x.index", "x.index"),
     ] {
         let mut fixture = Fixture::new(LogConfig::default());
-        fixture.put(name, b"");
-        let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+        fixture.write_file(name, b"");
+        let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
         assert!(error.to_string().contains(found), "{error}");
     }
 }
@@ -181,21 +179,21 @@ fn malformed_file_names_are_fatal() {
 #[test]
 fn the_topic_id_must_be_that_of_the_metadata_log() {
     let mut fixture = Fixture::new(LogConfig::default());
-    fixture.put(
+    fixture.write_file(
         partition_metadata::FILE_NAME,
         b"version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAg",
     );
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert!(matches!(error, OpenError::InconsistentTopicId { .. }));
-    fixture.put(partition_metadata::FILE_NAME, b"");
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    fixture.write_file(partition_metadata::FILE_NAME, b"");
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(_)));
 }
 
 #[test]
 fn a_checkpoint_ahead_of_the_log_restarts_it() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..5).for_each(|_| drop(fixture.append(2, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(2, 5);
     fixture.snapshot(id(3, 2), 0);
     fixture.snapshot(id(9, 2), 0);
     fixture.reopen();
@@ -206,7 +204,7 @@ fn a_checkpoint_ahead_of_the_log_restarts_it() {
         fixture.log.recovery(),
         [RecoveryStep::RestartedAtSnapshot { id: id(9, 2) }]
     );
-    assert_eq!(fixture.names_with(".log"), ["00000000000000000009.log"]);
+    assert_eq!(fixture.files_ending(".log"), ["00000000000000000009.log"]);
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n0\n");
     fixture.reopen();
     assert_eq!(fixture.offsets(), (9, 9));
@@ -214,14 +212,14 @@ fn a_checkpoint_ahead_of_the_log_restarts_it() {
 
 #[test]
 fn a_log_that_starts_above_zero_needs_a_checkpoint() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..5).for_each(|_| drop(fixture.append(1, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(1, 5);
     fixture
         .disk
         .remove(&format!("{DIR}/00000000000000000000.log"))
         .unwrap();
     fixture.snapshot(id(2, 1), 0);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert_eq!(
         error,
         OpenError::InconsistentSnapshots {
@@ -243,26 +241,26 @@ fn a_renamed_checkpoint_is_listed_but_unreadable() {
     ] {
         let mut fixture = Fixture::new(LogConfig {
             missing_snapshot,
-            ..SMALL
+            ..SMALL_SEGMENTS
         });
         fixture.append(1, 1);
-        fixture.put("00000000000000000001-0000000001-old.checkpoint", b"");
+        fixture.write_file("00000000000000000001-0000000001-old.checkpoint", b"");
         fixture.reopen();
         assert_eq!(fixture.log.latest_snapshot_id(), Some(id(1, 1)));
         let read = fixture.log.latest_snapshot(&mut fixture.disk);
         assert_eq!(read.is_err(), fails, "{read:?}");
-        let known = fixture.log.latest_snapshot_id();
-        assert_eq!(known.is_some(), fails, "{known:?}");
+        let latest_id = fixture.log.latest_snapshot_id();
+        assert_eq!(latest_id.is_some(), fails, "{latest_id:?}");
     }
 }
 
 #[test]
 fn a_checkpoint_under_another_name_cannot_be_removed() {
-    let mut fixture = Fixture::new(SMALL);
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append(1, 1);
-    fixture.put("00000000000000000001-0000000001-old.checkpoint", b"");
+    fixture.write_file("00000000000000000001-0000000001-old.checkpoint", b"");
     fixture.snapshot(id(2, 1), 0);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     let OpenError::Disk(error) = error else {
         panic!("{error}");
     };
@@ -279,8 +277,8 @@ fn decreasing_offsets_are_reported_with_their_position() {
     fixture.append(1, 1);
     let mut bytes = fixture.file("00000000000000000000.log").to_vec();
     bytes[72..80].copy_from_slice(&0_i64.to_be_bytes());
-    fixture.put("00000000000000000000.log", &bytes);
-    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0).unwrap_err();
+    fixture.write_file("00000000000000000000.log", &bytes);
+    let error = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0).unwrap_err();
     assert!(matches!(error, OpenError::Corrupt(error) if error.position == 72));
 }
 
@@ -288,32 +286,27 @@ fn decreasing_offsets_are_reported_with_their_position() {
 fn a_magic_above_2_is_fatal_rather_than_truncated() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
-    let whole = fixture.file("00000000000000000000.log").to_vec();
-    for (magic, refused) in [
+    let content = fixture.file("00000000000000000000.log").to_vec();
+    for (magic, is_fatal) in [
         (0_u8, false),
         (1, false),
         (3, true),
         (127, true),
         (128, false),
     ] {
-        let mut bytes = whole.clone();
+        let mut bytes = content.clone();
         bytes[16] = magic;
-        fixture.put("00000000000000000000.log", &bytes);
-        let opened = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0);
-        assert_eq!(opened.is_err(), refused, "magic {magic}");
+        fixture.write_file("00000000000000000000.log", &bytes);
+        let result = MetadataLog::open(&mut fixture.disk, DIR, SMALL_SEGMENTS, 0);
+        assert_eq!(result.is_err(), is_fatal, "magic {magic}");
     }
 }
 
 #[test]
-fn a_log_cleaned_up_to_its_end_restarts_there() {
-    let steps = SafetySteps {
-        complete_epochs: Step::Omitted,
-        ..SafetySteps::ALL
-    };
-    let mut fixture = Fixture::new(LogConfig {
-        steps,
-        ..LogConfig::default()
-    });
+fn a_fully_cleaned_log_restarts_at_its_checkpoint() {
+    let mut config = LogConfig::default();
+    config.steps.complete_epochs = Step::Omitted;
+    let mut fixture = Fixture::new(config);
     fixture.append(1, 1);
     fixture.append(1, 1);
     fixture.log.update_high_watermark(2);
@@ -336,27 +329,22 @@ fn a_log_cleaned_up_to_its_end_restarts_there() {
 /// Simulates a crash after cleaning rewrote the epoch file, but before it deleted the old segment.
 #[test]
 fn epochs_that_the_file_lacks_are_read_from_the_log() {
-    for (complete_epochs, known) in [
+    for (complete_epochs, expected) in [
         (Step::Done, vec![(1, 0), (3, 2)]),
         (Step::Omitted, vec![(3, 3)]),
     ] {
-        let steps = SafetySteps {
-            complete_epochs,
-            ..SafetySteps::ALL
-        };
-        let mut fixture = Fixture::new(LogConfig {
-            steps,
-            ..LogConfig::default()
-        });
+        let mut config = LogConfig::default();
+        config.steps.complete_epochs = complete_epochs;
+        let mut fixture = Fixture::new(config);
         for epoch in [1, 1, 3, 3] {
             fixture.append(epoch, 1);
         }
-        fixture.put("leader-epoch-checkpoint", b"0\n1\n3 3\n");
+        fixture.write_file("leader-epoch-checkpoint", b"0\n1\n3 3\n");
         fixture.reopen();
         let epochs = fixture.log.epochs().entries().iter();
         let epochs: Vec<_> = epochs
             .map(|entry| (entry.epoch, entry.start_offset))
             .collect();
-        assert_eq!(epochs, known);
+        assert_eq!(epochs, expected);
     }
 }

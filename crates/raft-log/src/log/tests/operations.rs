@@ -5,10 +5,10 @@ use crate::log::{
 
 #[test]
 fn a_segment_rolls_when_it_is_full() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..7).for_each(|_| drop(fixture.append(1, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(1, 7);
     assert_eq!(
-        fixture.names_with(".log"),
+        fixture.files_ending(".log"),
         [
             "00000000000000000000.log",
             "00000000000000000003.log",
@@ -16,10 +16,10 @@ fn a_segment_rolls_when_it_is_full() {
         ]
     );
     assert_eq!(fixture.log.size(), 7 * 72);
-    let large = batch_at(7, 1, 40, 0);
+    let large_batch = batch_at(7, 1, 40, 0);
     let error = fixture
         .log
-        .append_as_leader(&mut fixture.disk, &[large], 1, 0)
+        .append_as_leader(&mut fixture.disk, &[large_batch], 1, 0)
         .unwrap_err();
     assert!(matches!(
         error,
@@ -32,7 +32,7 @@ fn a_segment_rolls_when_it_is_full() {
 
 #[test]
 fn a_segment_rolls_when_it_is_old() {
-    let mut fixture = Fixture::new(SMALL);
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
     fixture.append_at(1, 1, 5_000);
     fixture.append_at(1, 1, 6_000);
     assert_eq!(fixture.log.segments().count(), 1);
@@ -64,17 +64,17 @@ fn an_append_must_begin_at_the_log_end() {
             found: 1
         }
     );
-    let follower = |log: &mut MetadataLog, disk: &mut MemDisk, batches: &[Batch]| {
+    let replicate = |log: &mut MetadataLog, disk: &mut MemDisk, batches: &[Batch]| {
         log.append_as_follower(disk, batches, 3, 0)
     };
     let Fixture { disk, log } = &mut fixture;
-    assert_eq!(follower(log, disk, &[]), Err(LogAppendError::Empty));
-    let back = [batch_at(2, 1, 2, 0), batch_at(3, 1, 1, 0)];
+    assert_eq!(replicate(log, disk, &[]), Err(LogAppendError::Empty));
+    let overlapping_batches = [batch_at(2, 1, 2, 0), batch_at(3, 1, 1, 0)];
     let error = LogAppendError::UnexpectedOffset {
         expected: 4,
         found: 3,
     };
-    assert_eq!(follower(log, disk, &back), Err(error));
+    assert_eq!(replicate(log, disk, &overlapping_batches), Err(error));
     assert_eq!(log.end_offset(), 2);
 }
 
@@ -107,7 +107,7 @@ fn an_append_shares_the_batch_with_the_disk() {
 
 #[test]
 fn reads_begin_with_the_batch_that_holds_the_offset() {
-    let mut fixture = Fixture::new(SMALL);
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
     let first = fixture.append(1, 2);
     let second = fixture.append(1, 1);
     let third = fixture.append(1, 1);
@@ -126,7 +126,7 @@ fn reads_begin_with_the_batch_that_holds_the_offset() {
 
 #[test]
 fn truncation_removes_batches_segments_and_epochs() {
-    let mut fixture = Fixture::new(SMALL);
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
     for epoch in [1, 1, 2, 2, 3, 3, 3] {
         fixture.append(epoch, 1);
     }
@@ -142,9 +142,9 @@ fn truncation_removes_batches_segments_and_epochs() {
     log.truncate_to(disk, 2, 0).unwrap();
     assert_eq!(log.end(), Ok(id(2, 1)));
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n1\n1 0\n");
-    assert_eq!(fixture.names_with(".log"), ["00000000000000000000.log"]);
+    assert_eq!(fixture.files_ending(".log"), ["00000000000000000000.log"]);
     assert_eq!(
-        fixture.names_with(".log.deleted"),
+        fixture.files_ending(".log.deleted"),
         [
             "00000000000000000003.log.deleted",
             "00000000000000000006.log.deleted"
@@ -171,8 +171,8 @@ fn truncating_to_the_end_removes_an_empty_epoch() {
 
 #[test]
 fn a_fetched_checkpoint_restarts_the_log() {
-    let mut fixture = Fixture::new(SMALL);
-    (0..4).for_each(|_| drop(fixture.append(1, 1)));
+    let mut fixture = Fixture::new(SMALL_SEGMENTS);
+    fixture.append_batches(1, 4);
     let restart = |fixture: &mut Fixture| {
         fixture
             .log
@@ -185,8 +185,8 @@ fn a_fetched_checkpoint_restarts_the_log() {
     assert_eq!(restart(&mut fixture), Truncated::AtSnapshot(id(3, 2)));
     assert_eq!(fixture.log.end(), Ok(id(3, 2)));
     assert_eq!(fixture.log.high_watermark(), 3);
-    assert_eq!(fixture.names_with(".log"), ["00000000000000000003.log"]);
-    assert_eq!(fixture.names_with(".log.deleted").len(), 2);
+    assert_eq!(fixture.files_ending(".log"), ["00000000000000000003.log"]);
+    assert_eq!(fixture.files_ending(".log.deleted").len(), 2);
     assert_eq!(fixture.log.snapshot_ids().collect::<Vec<_>>(), [id(3, 2)]);
     fixture.append(2, 1);
     fixture.reopen();
@@ -199,26 +199,26 @@ fn fetch_positions_are_validated() {
     for epoch in [2, 2, 4, 4, 4] {
         fixture.append(epoch, 1);
     }
-    let verdict = |log: &MetadataLog, offset, epoch| {
-        let verdict = log.validate_offset_and_epoch(offset, epoch).unwrap();
-        (verdict.validity, verdict.offset_and_epoch)
+    let validate = |log: &MetadataLog, offset, epoch| {
+        let result = log.validate_offset_and_epoch(offset, epoch).unwrap();
+        (result.validity, result.offset_and_epoch)
     };
     let log = &fixture.log;
-    assert_eq!(verdict(log, 0, 9), (Validity::Valid, id(0, 0)));
-    assert_eq!(verdict(log, 2, 2), (Validity::Valid, id(2, 2)));
-    assert_eq!(verdict(log, 3, 2), (Validity::Diverging, id(2, 2)));
-    assert_eq!(verdict(log, 3, 3), (Validity::Diverging, id(2, 2)));
-    assert_eq!(verdict(log, 6, 4), (Validity::Diverging, id(5, 4)));
-    assert_eq!(verdict(log, 5, 7), (Validity::Diverging, id(5, 4)));
-    assert_eq!(verdict(log, 1, 1), (Validity::Diverging, id(0, 1)));
+    assert_eq!(validate(log, 0, 9), (Validity::Valid, id(0, 0)));
+    assert_eq!(validate(log, 2, 2), (Validity::Valid, id(2, 2)));
+    assert_eq!(validate(log, 3, 2), (Validity::Diverging, id(2, 2)));
+    assert_eq!(validate(log, 3, 3), (Validity::Diverging, id(2, 2)));
+    assert_eq!(validate(log, 6, 4), (Validity::Diverging, id(5, 4)));
+    assert_eq!(validate(log, 5, 7), (Validity::Diverging, id(5, 4)));
+    assert_eq!(validate(log, 1, 1), (Validity::Diverging, id(0, 1)));
     fixture.snapshot(id(3, 4), 0);
     fixture.log.update_high_watermark(5);
     let Fixture { disk, log } = &mut fixture;
     assert!(log.delete_before_snapshot(disk, id(3, 4), 0).is_ok());
     assert_eq!(log.start_offset(), 3);
-    assert_eq!(verdict(log, 1, 2), (Validity::Snapshot, id(3, 4)));
-    assert_eq!(verdict(log, 3, 2), (Validity::Snapshot, id(3, 4)));
-    assert_eq!(verdict(log, 3, 4), (Validity::Valid, id(3, 4)));
+    assert_eq!(validate(log, 1, 2), (Validity::Snapshot, id(3, 4)));
+    assert_eq!(validate(log, 3, 2), (Validity::Snapshot, id(3, 4)));
+    assert_eq!(validate(log, 3, 4), (Validity::Valid, id(3, 4)));
     assert_eq!(log.end_offset_for_epoch(2), Ok(id(3, 4)));
 }
 
@@ -229,11 +229,11 @@ fn a_checkpoint_covers_only_committed_records() {
     fixture.log.update_high_watermark(3);
     fixture.append(1, 1);
     let check = |id| fixture.log.check_new_snapshot(id);
-    let beyond = SnapshotError::BeyondHighWatermark {
+    let error = SnapshotError::BeyondHighWatermark {
         id: id(4, 1),
         high_watermark: 3,
     };
-    assert_eq!(check(id(4, 1)), Err(beyond));
+    assert_eq!(check(id(4, 1)), Err(error));
     assert!(matches!(
         check(id(3, 2)),
         Err(SnapshotError::NotInLog { .. })
@@ -261,21 +261,21 @@ fn a_checkpoint_covers_only_committed_records() {
 }
 
 #[test]
-fn a_log_truncated_to_before_its_checkpoint_knows_no_epoch() {
+fn truncating_below_the_checkpoint_loses_the_last_epoch() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(3, 2);
     fixture.snapshot(id(2, 3), 0);
     fixture.log.truncate_to(&mut fixture.disk, 0, 0).unwrap();
-    let unknown = NoLastEpoch {
+    let error = NoLastEpoch {
         snapshot: id(2, 3),
         start_offset: 0,
         end_offset: 0,
     };
-    assert_eq!(fixture.log.last_epoch(), Err(unknown));
-    assert_eq!(fixture.log.end(), Err(unknown));
-    assert_eq!(fixture.log.end_offset_for_epoch(3), Err(unknown));
-    let checked = fixture.log.check_new_snapshot(id(0, 3));
-    assert_eq!(checked, Ok(IsNeeded::Yes), "offset 0 is valid in any epoch");
+    assert_eq!(fixture.log.last_epoch(), Err(error));
+    assert_eq!(fixture.log.end(), Err(error));
+    assert_eq!(fixture.log.end_offset_for_epoch(3), Err(error));
+    let result = fixture.log.check_new_snapshot(id(0, 3));
+    assert_eq!(result, Ok(IsNeeded::Yes), "offset 0 is valid in any epoch");
     fixture.append(4, 1);
     assert_eq!(fixture.log.end(), Ok(id(1, 4)));
 }
