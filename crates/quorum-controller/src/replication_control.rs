@@ -95,7 +95,7 @@ pub(crate) fn apply_broker_transition(
             }
             match transition {
                 BrokerTransition::LeaveIsr(NodeId(id)) => {
-                    change.isr.retain(|replica| *replica != id)
+                    change.isr.retain(|replica| *replica != id);
                 }
                 BrokerTransition::UncleanShutdown(NodeId(id)) => {
                     change.isr.retain(|replica| *replica != id);
@@ -120,12 +120,8 @@ pub(crate) fn fence_broker(
     };
     if !releases::mutant!(view.rules, FencedBrokerLeads) {
         let partitions = view.state.isr_index.partitions(broker.0);
-        apply_broker_transition(
-            view,
-            BrokerTransition::LeaveIsr(broker),
-            &partitions,
-            records,
-        )?;
+        let transition = BrokerTransition::LeaveIsr(broker);
+        apply_broker_transition(view, transition, &partitions, records)?;
     }
     let epoch = registration.broker_epoch;
     records.push(
@@ -188,12 +184,8 @@ pub(crate) fn begin_controlled_shutdown(
         records.push(VersionedRecord::new(1, record));
     }
     let partitions = view.state.isr_index.partitions(broker.0);
-    apply_broker_transition(
-        view,
-        BrokerTransition::LeaveIsr(broker),
-        &partitions,
-        records,
-    )
+    let transition = BrokerTransition::LeaveIsr(broker);
+    apply_broker_transition(view, transition, &partitions, records)
 }
 
 /// The records that remove a broker from all ISRs and ELRs, and then unregister it.
@@ -235,12 +227,8 @@ pub(crate) fn handle_broker_restart(
     };
     let partitions = state.isr_index.partitions(broker.0);
     if !is_unclean {
-        return apply_broker_transition(
-            view,
-            BrokerTransition::LeaveIsr(broker),
-            &partitions,
-            records,
-        );
+        let transition = BrokerTransition::LeaveIsr(broker);
+        return apply_broker_transition(view, transition, &partitions, records);
     }
     let transition = BrokerTransition::UncleanShutdown(broker);
     apply_broker_transition(view, transition, &partitions, records)?;
@@ -268,12 +256,8 @@ pub(crate) fn handle_offline_directories(
     let broker = NodeId(registration.broker_id);
     for directory in failed_dirs {
         let partitions = view.state.partitions_in_directory(directory);
-        apply_broker_transition(
-            view,
-            BrokerTransition::LeaveIsr(broker),
-            &partitions,
-            records,
-        )?;
+        let transition = BrokerTransition::LeaveIsr(broker);
+        apply_broker_transition(view, transition, &partitions, records)?;
     }
     let record = BrokerRegistrationChangeRecord {
         log_dirs: online,

@@ -249,7 +249,7 @@ mod tests {
         assert!(
             entries
                 .iter()
-                .entries(|(key, value)| **key < 3 && **value == 'a')
+                .all(|(key, value)| **key < 3 && **value == 'a')
         );
         assert_eq!((earlier.slot_bits, reverted.slot_bits), (1, 4));
         assert_eq!(
