@@ -13,6 +13,7 @@ pub mod cli;
 pub mod command;
 mod command_line;
 mod compat;
+mod defaulted_args;
 mod help;
 pub mod jars_args;
 pub mod log_args;

@@ -1,11 +1,14 @@
 //! Printing and formatting that several commands share.
 
 use std::io;
+use std::path::Path;
 
+use files::new_folder::{check_new_file, replace_file};
 use files::problems::LocatedProblem;
+use files::scenarios::ScenarioText;
 use records::NodeId;
 use terminal::console::Tone;
-use terminal::{CommandError, Console, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Prints a line in one tone on standard output.
 pub(crate) fn print_line(console: &mut Console, tone: Tone, text: &str) -> io::Result<()> {
@@ -21,10 +24,30 @@ pub(crate) fn reject(
     Ok(Exit::BadInput)
 }
 
-pub(crate) fn strings(items: &[impl ToString]) -> Vec<String> {
-    items.iter().map(ToString::to_string).collect()
+pub(crate) fn strings(items: impl IntoIterator<Item: ToString>) -> Vec<String> {
+    items.into_iter().map(|item| item.to_string()).collect()
+}
+
+pub(crate) fn join(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
+    strings(items).join(separator)
 }
 
 pub(crate) fn node_numbers(ids: &[NodeId]) -> Vec<i32> {
     ids.iter().map(|id| id.0).collect()
+}
+
+/// Checks that the output file of `option`, if there is one, can be created.
+pub(crate) fn check_output_file(path: Option<&Path>, option: &str) -> Result<(), Diagnosis> {
+    path.map_or(Ok(()), |path| check_new_file(path, option))
+}
+
+/// Replaces the content of a scenario file. `command` names the caller in the error message.
+pub(crate) fn overwrite(source: &ScenarioText, text: &str, command: &str) -> Result<(), Diagnosis> {
+    let text = files::rule_files::with_file_names(text, &source.path);
+    replace_file(&source.path, &text).map_err(|error| {
+        let advice = format!("{command} needs the right to write to this file and to its folder");
+        Diagnosis::new(format!("the scenario cannot be written: {error}"))
+            .at(&source.name)
+            .advice(advice)
+    })
 }

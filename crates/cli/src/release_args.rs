@@ -10,6 +10,8 @@ use engine::run::BugOverrides;
 use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
 use terminal::{CommandError, Diagnosis};
 
+use crate::output::strings;
+
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {
@@ -51,13 +53,12 @@ impl QuirkArgs {
             let what = format!("--with {both} and --without {both} contradict each other");
             return Err(Diagnosis::new(what).advice("keep one of them"));
         }
-        let named = |quirks: &[&'static str]| quirks.iter().map(|id| (*id).to_owned()).collect();
         if let Err(twice @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
             return Err(Diagnosis::new(twice.to_string()));
         }
         Ok(BugOverrides {
-            with: named(&self.added()),
-            without: named(&self.mended),
+            with: strings(self.added()),
+            without: strings(&self.mended),
         })
     }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
-use crate::output::print_line;
+use crate::output::{print_line, strings};
 
 #[derive(Default, Serialize)]
 pub(crate) struct Check {
@@ -29,9 +29,7 @@ impl From<CheckResult> for Check {
         match result {
             CheckResult::Passed { skipped } => {
                 check.result = "passed";
-                check
-                    .reasons
-                    .extend(skipped.iter().map(|skip| skip.reason().to_owned()));
+                check.reasons = strings(skipped.iter().map(|skip| skip.reason()));
             }
             CheckResult::Violated { status, causes } => {
                 (check.result, check.causes) = (status.name(), Some(causes));

@@ -14,6 +14,7 @@ use serde_json::json;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::{RunArgs, run_sources};
+use crate::output::strings;
 use crate::output_args::{OutputArgs, OutputForm};
 
 /// A bundled file: its relative path and its content.
@@ -232,11 +233,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
             .advice(write_first)
             .into());
     }
-    let names: Vec<String> = args
-        .paths
-        .iter()
-        .map(|path| path.display().to_string())
-        .collect();
+    let names = strings(args.paths.iter().map(|path| path.display()));
     for name in &names {
         if !select(std::slice::from_ref(name))?
             .iter()

@@ -11,7 +11,6 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use determinism::Time;
 use engine::playback::Options;
-use files::new_folder::check_new_file;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
@@ -25,7 +24,7 @@ use super::bench::process::peak_bytes;
 use super::outcomes;
 use super::run::page::print_search_warnings;
 use super::run::report::{RunReport, reproducer, with_text};
-use crate::output::{reject, strings};
+use crate::output::{check_output_file, reject, strings};
 use crate::output_args::OutputArgs;
 use crate::release_args::{QuirkArgs, release_parser};
 
@@ -121,9 +120,7 @@ impl ExhaustArgs {
 
 /// Runs the command.
 pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    args.write
-        .iter()
-        .try_for_each(|file| check_new_file(file, "--write"))?;
+    check_output_file(args.write.as_deref(), "--write")?;
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;

@@ -259,11 +259,7 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     let rules = release.rules();
     print_line(console, Tone::Strong, &release.title())?;
     let table = rules.features;
-    let name = |version| {
-        table
-            .metadata_version(version)
-            .map_or("?", |info| info.name)
-    };
+    let name = |version| page::version_name(&rules, version);
     writeln!(
         console.out,
         "metadata.version {} to {}, {} at most for production",

@@ -8,7 +8,6 @@ mod build_campaign;
 mod comparison;
 mod coverage;
 mod document;
-mod effort;
 mod failures;
 mod jars;
 pub mod merge;
@@ -30,12 +29,13 @@ pub(crate) use build_campaign::exploration_of;
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{SeedKind, shipped};
-use files::new_folder::{check_different, check_folder, check_new_file};
+use files::new_folder::{check_different, check_folder};
 use search::explore::{Profile, Reached};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
+use crate::output::{check_output_file, join};
 use crate::output_args::OutputForm;
 
 /// Refuses options that do not fit together, and files that cannot be written later.
@@ -86,19 +86,14 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
                 .advice("for faults with brokers, use --profile brokers"),
         );
     }
-    let files = [("--write", &args.write), ("--report", &args.report)];
     check_different(&[
-        files[0],
-        files[1],
+        ("--write", &args.write),
+        ("--report", &args.report),
         ("--keep", &args.keep),
         ("--coverage", &args.counting.coverage),
     ])?;
-    for (option, file) in files {
-        if let Some(file) = file {
-            check_new_file(file, option)?;
-        }
-    }
-    Ok(())
+    check_output_file(args.write.as_deref(), "--write")?;
+    check_output_file(args.report.as_deref(), "--report")
 }
 
 /// Runs the command.
@@ -195,8 +190,7 @@ fn print_resumed(
     }
     if let Some(first) = failed_earlier.first() {
         let again = args.repeat_command(first.from);
-        let seeds: Vec<String> = failed_earlier.iter().map(Seeds::to_string).collect();
-        let (seeds, folder) = (seeds.join(" "), args.failures.display());
+        let (seeds, folder) = (join(failed_earlier, " "), args.failures.display());
         writeln!(
             console.err,
             "failed in earlier runs: seeds {seeds}; see {folder}\n  again: {again}"

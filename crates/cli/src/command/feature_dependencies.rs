@@ -27,16 +27,9 @@ pub struct FeatureDependenciesArgs {
 pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
     let mut results = Vec::new();
-    let mut refusal = None;
-    for feature in &args.features {
-        match feature_dependencies(&rules, feature) {
-            Ok(dependencies) => results.push(dependencies),
-            Err(why) => {
-                refusal = Some(why);
-                break;
-            }
-        }
-    }
+    let status = args.features.iter().try_for_each(|feature| {
+        feature_dependencies(&rules, feature).map(|dependencies| results.push(dependencies))
+    });
     match args.output.form() {
         OutputForm::Json => {
             let features: Vec<_> = results.iter().map(document).collect();
@@ -46,13 +39,13 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
             .iter()
             .try_for_each(|dependencies| print(dependencies, console))?,
     }
-    match refusal {
-        Some(why) => {
+    match status {
+        Err(why) => {
             console.out.flush()?;
             writeln!(console.err, "{why}")?;
             Ok(Exit::Failed)
         }
-        None => Ok(Exit::Held),
+        Ok(()) => Ok(Exit::Held),
     }
 }
 
@@ -95,16 +88,10 @@ struct Entry<'a> {
 }
 
 fn document(dependencies: &FeatureDependencies) -> impl Serialize {
-    let needs = dependencies
-        .needs
-        .iter()
-        .map(|(name, level, _)| Requirement {
-            feature: name,
-            level: *level,
-        });
+    let requirement = |&(feature, level, _)| Requirement { feature, level };
     Entry {
         feature: &dependencies.name,
         level: dependencies.level,
-        requires: needs.collect(),
+        requires: dependencies.needs.iter().map(requirement).collect(),
     }
 }

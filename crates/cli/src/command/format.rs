@@ -24,6 +24,7 @@ use storage_tool::{
 };
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
+use crate::output::join;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
 
@@ -197,17 +198,12 @@ fn format(
     };
     if let Some((path, id)) = draws.unused_ids().next() {
         let given = path.map_or_else(|| id.to_string(), |path| format!("{path}={id}"));
-        let paths: Vec<&str> = plan
-            .directories
-            .iter()
-            .map(|directory| directory.path.as_str())
-            .collect();
+        let paths = join(plan.directories.iter().map(|dir| &dir.path), ", ");
         return Err(
             Diagnosis::new("an id is given for a directory that needs none")
                 .found(format!("--directory-id {given}"))
                 .expected(format!(
-                    "ids for directories about to be formatted: {}",
-                    paths.join(", ")
+                    "ids for directories about to be formatted: {paths}"
                 ))
                 .advice("a voter named by --initial-controllers has its id from there")
                 .into(),

@@ -10,6 +10,7 @@ use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
+use crate::output::join;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
 
@@ -63,11 +64,8 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
 fn print(info: &DirectoryInfo, console: &mut Console) -> std::io::Result<()> {
     print_list(console, ["log directory", "log directories"], &info.found)?;
     if let Some(metadata) = &info.metadata {
-        let pairs: Vec<String> = metadata
-            .iter()
-            .map(|(key, value)| format!("{key}={value}"))
-            .collect();
-        writeln!(console.out, "Found metadata: {{{}}}\n", pairs.join(", "))?;
+        let pairs = metadata.iter().map(|(key, value)| format!("{key}={value}"));
+        writeln!(console.out, "Found metadata: {{{}}}\n", join(pairs, ", "))?;
     }
     print_list(console, ["problem", "problems"], &info.problems)
 }

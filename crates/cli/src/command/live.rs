@@ -7,7 +7,7 @@ use std::io;
 use std::path::Path;
 
 use files::config_file::read_config;
-use files::new_folder::{Access, check_new_file};
+use files::new_folder::Access;
 use files::system_draws::random_uuid;
 use live::recording::Start;
 use live::{IgnoredProperties, LiveError, LiveNode, Options};
@@ -15,6 +15,8 @@ use node::Ended;
 use releases::Release;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use tracing::level_filters::LevelFilter;
+
+use crate::output::check_output_file;
 
 pub use self::args::LiveArgs;
 
@@ -64,9 +66,7 @@ fn serve(
             .at(path.display().to_string())
             .advice("correct the property; Kafka refuses it, too")
     })?;
-    args.record
-        .iter()
-        .try_for_each(|file| check_new_file(file, "--record"))?;
+    check_output_file(args.record.as_deref(), "--record")?;
     let mut options = Options::default();
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
     let ignored = IgnoredProperties::of(&config);

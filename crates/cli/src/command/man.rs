@@ -27,12 +27,9 @@ pub fn run(
 
 fn subcommand(root: &clap::Command, name: &str) -> Result<clap::Command, terminal::Diagnosis> {
     root.find_subcommand(name).cloned().ok_or_else(|| {
-        let known: Vec<&str> = root
-            .get_subcommands()
-            .map(clap::Command::get_name)
-            .collect();
+        let names = root.get_subcommands().map(clap::Command::get_name);
         terminal::Diagnosis::new("there is no such subcommand")
-            .expected(known.join(", "))
+            .expected(crate::output::join(names, ", "))
             .found(name.to_owned())
     })
 }

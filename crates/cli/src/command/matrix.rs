@@ -127,12 +127,8 @@ fn unused_rules(matrix: &Matrix) -> Vec<String> {
             .iter()
             .filter(|release| release.changes().iter().any(|change| change.id() == id));
         affected.any(|release| {
-            let others: Vec<RuleChange> = release
-                .changes()
-                .iter()
-                .copied()
-                .filter(|change| change.id() != id)
-                .collect();
+            let mut others = release.changes().to_vec();
+            others.retain(|change| change.id() != id);
             let base = release.base().with_rules(&others).ok();
             let without = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));
             without

@@ -7,7 +7,6 @@ use clap::Args;
 use engine::describe::visible;
 use engine::playback::Options;
 use engine::{expecting, migrated};
-use files::new_folder::replace_file;
 use files::scenarios;
 use scenario::action::Declaration;
 use scenario::{Command, Place, Statement, VERSION, versioned};
@@ -15,7 +14,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
 use super::run::{page, report};
-use crate::output::reject;
+use crate::output::{overwrite, reject};
 
 const AFTER_HELP: &str = "\
 A scenario without a `version` line gets version 1 and, if its transcript differs, the current transcript. This happens only if all its \
@@ -128,12 +127,7 @@ fn write(
     message: &str,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let path = &run.source.path;
-    replace_file(path, &files::rule_files::with_file_names(text, path)).map_err(|error| {
-        Diagnosis::new(format!("the scenario cannot be written: {error}"))
-            .at(&run.source.name)
-            .advice("migrate needs the right to write to this file and to its folder")
-    })?;
+    overwrite(&run.source, text, "migrate")?;
     writeln!(console.out, "{}: {message}", visible(&run.source.name))?;
     Ok(Exit::Held)
 }

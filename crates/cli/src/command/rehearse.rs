@@ -128,13 +128,8 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
         .iter()
         .chain(&cluster.inputs.inventory().brokers())
         .any(|id| !is_controller(id));
-    if !has_brokers
-        && args
-            .path
-            .steps
-            .iter()
-            .any(|step| matches!(step, TypedStep::RollBrokers(_)))
-    {
+    let mut steps = args.path.steps.iter();
+    if !has_brokers && steps.any(|step| matches!(step, TypedStep::RollBrokers(_))) {
         return Err(Diagnosis::new(
             "there is no broker to roll: none is given, and the metadata name no other one",
         )

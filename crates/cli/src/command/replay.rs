@@ -130,15 +130,15 @@ pub(crate) fn run_with(
         return Err(Diagnosis::new(what).advice(advice).into());
     }
     let run = |options: &Options| -> Result<Replayed, ReplayError> {
-        let source = scenarios::find_one(&args.scenario)?;
-        let report = run::report_with_secrets(source, options, secrets)?;
-        Ok(Replayed::of(report))
+        let source = scenarios::find_one(&args.scenario).map_err(ReplayError::Input)?;
+        let report = run::report_with_secrets(source, options, secrets);
+        report.map(Replayed::of).map_err(ReplayError::Scenario)
     };
     let runs = || {
         let Some(path) = &args.recorded else {
             return Ok((run(&as_written)?, run(&changed)?));
         };
-        let mut first = recorded(path)?;
+        let mut first = read_recording(path).map_err(ReplayError::Input)?;
         if secrets == Secrets::Redacted {
             for event in &mut first.trace {
                 event.what = output_without_secrets(&event.what);
@@ -169,18 +169,6 @@ enum ReplayError {
     Input(Diagnosis),
 }
 
-impl From<LocatedProblem> for ReplayError {
-    fn from(problem: LocatedProblem) -> Self {
-        ReplayError::Scenario(problem)
-    }
-}
-
-impl From<Diagnosis> for ReplayError {
-    fn from(problem: Diagnosis) -> Self {
-        ReplayError::Input(problem)
-    }
-}
-
 impl Replayed {
     /// What the trace contains besides the usual events: `--trace=messages,disk` adds messages and disk operations.
     fn detail(&self) -> Detail {
@@ -208,7 +196,7 @@ impl Replayed {
     }
 }
 
-fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
+fn read_recording(path: &Path) -> Result<Replayed, Diagnosis> {
     let unreadable = |found: String| {
         Diagnosis::new("the recorded run cannot be read")
             .at(path.display().to_string())
@@ -230,18 +218,14 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
             _ => format!("text that is not JSON, at line {line}, column {column}"),
         })
     })?;
-    let (count, mut runs) = (recorded.scenarios.len(), recorded.scenarios.into_iter());
-    match (runs.next(), count) {
-        (Some(mut run), 1) => {
-            for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
-                if let Some(node) = event.node {
-                    (event.kind, event.release) = compat::event_kind_and_release(node, &event.what);
-                }
-            }
-            Ok(run)
+    let [mut run] = <[Replayed; 1]>::try_from(recorded.scenarios)
+        .map_err(|runs| unreadable(format!("{} scenarios", runs.len())))?;
+    for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
+        if let Some(node) = event.node {
+            (event.kind, event.release) = compat::event_kind_and_release(node, &event.what);
         }
-        _ => Err(unreadable(format!("{count} scenarios"))),
     }
+    Ok(run)
 }
 
 #[derive(Serialize)]
@@ -337,7 +321,7 @@ fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<Stri
         .zip(second)
         .filter(|(left, right)| left.what != right.what);
     let pairs: BTreeSet<_> = pairs
-        .filter_map(|(left, right)| Some((left.release()?, right.release()?)))
+        .filter_map(|(left, right)| Some((left.release.as_ref()?, right.release.as_ref()?)))
         .collect();
     let describe = |(left, right)| format!("{left} in the first run, {right} in the second");
     pairs.into_iter().map(describe).collect()
@@ -349,10 +333,6 @@ impl ReplayedEvent {
         (self.at_us, self.node) == (other.at_us, other.node)
             && (is_same_output(&self.what, &other.what)
                 || self.release.is_some() && other.release.is_some())
-    }
-
-    fn release(&self) -> Option<&str> {
-        self.release.as_deref()
     }
 
     /// Says whether the events differ only in time, only in text, or entirely.

@@ -17,11 +17,10 @@ use campaign::Seeds;
 use campaign::jobs::MAX_JOBS;
 use clap::Args;
 use engine::observer::JournalEntry;
-use engine::playback as simulated;
-use engine::playback::Options;
+use engine::playback::{self, Options};
 use files::json::Secrets;
 use files::loader::Loader;
-use files::new_folder::{Access, check_different, check_new_file, replace_file};
+use files::new_folder::{Access, check_different};
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
 use files::{json, scenarios};
@@ -35,6 +34,7 @@ use self::report::{RunReport, RunStatus};
 use super::outcomes;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::log_args::LogArgs;
+use crate::output::{check_output_file, overwrite};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, build_parser};
 use crate::trace_args::TraceArgs;
@@ -272,9 +272,7 @@ fn check_outputs(args: &RunArgs, sources: &[ScenarioText]) -> Result<(), Command
     if let Some(dir) = &args.keep {
         keep::check(sources, dir)?;
     }
-    if let Some(file) = &args.report {
-        check_new_file(file, "--report")?;
-    }
+    check_output_file(args.report.as_deref(), "--report")?;
     Ok(())
 }
 
@@ -398,8 +396,8 @@ fn run_once(
     }
     let shared = load.shared.clone();
     let run = match secrets {
-        Secrets::Shown => simulated::run_with_secrets,
-        Secrets::Redacted => simulated::run_with_shared_files,
+        Secrets::Shown => playback::run_with_secrets,
+        Secrets::Redacted => playback::run_with_shared_files,
     };
     let mut outcome =
         run(&scenario, options, &mut |path| load.load(path), shared).map_err(located)?;
@@ -431,13 +429,13 @@ fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec
     let options = Options {
         detail,
         // The journal includes the commands only if states are recorded.
-        states: simulated::States::Recorded,
+        states: playback::States::Recorded,
         ..options.clone()
     };
     let mut load = |path: &str| loader.loaded.get(path).cloned().ok_or_else(String::new);
     // A run with too many messages fails, and then no cause is shown.
     let outcome =
-        simulated::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
+        playback::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
     let indices = cause_of_violation(&journal);
     indices.into_iter().map(|at| journal[at].clone()).collect()
@@ -451,14 +449,7 @@ fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), Command
         if report.outcome.mismatches.is_empty() && is_written {
             continue;
         }
-        let path = &report.source.path;
-        replace_file(path, &files::rule_files::with_file_names(&blessed, path)).map_err(
-            |error| {
-                Diagnosis::new(format!("the scenario cannot be written: {error}"))
-                    .at(&report.source.name)
-                    .advice("--bless needs the right to write to this file and to its folder")
-            },
-        )?;
+        overwrite(&report.source, &blessed, "--bless")?;
         report.outcome.ignore_transcript();
         writeln!(console.err, "blessed {}", report.source.name)?;
     }

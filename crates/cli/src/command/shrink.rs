@@ -12,7 +12,7 @@ use engine::describe::{counted, visible};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
 use files::json::Secrets;
-use files::new_folder::{Access, check_new_file};
+use files::new_folder::Access;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
@@ -29,7 +29,7 @@ use super::run;
 use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
-use crate::output::reject;
+use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputForm};
 
 const AFTER_HELP: &str = "\
@@ -161,20 +161,16 @@ pub(crate) fn run_with(
     if args.scenario.is_dir() && args.write.is_none() && jars.is_empty() {
         return shrink_folder(args, rerun, console);
     }
-    if let Some(path) = &args.write {
-        check_new_file(path, "--write")?;
-    }
+    check_output_file(args.write.as_deref(), "--write")?;
     let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, jars, &jobs, args.effort.effort);
     jars_args::check_drivers(jars.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
-        Ok(shrunk) => shrunk,
+        Ok(None) => return nothing_to_shrink(source, jars, console),
+        Ok(Some(shrunk)) => shrunk,
         Err(problem) => return reject(console, &problem),
-    };
-    let Some(shrunk) = shrunk else {
-        return nothing_to_shrink(source, jars, console);
     };
     let text = if shrunk.is_given {
         source.text.clone()
@@ -198,7 +194,19 @@ pub(crate) fn run_with(
     };
     match args.output.form() {
         OutputForm::Json => {
-            let document = document(source, &shrunk, &text, interrupted);
+            let document = Document {
+                file: &source.name,
+                violation: &shrunk.violation,
+                commands_before: shrunk.commands_before,
+                commands: shrunk.commands,
+                runs: shrunk.runs,
+                is_given: shrunk.is_given,
+                interrupted,
+                scenario: &text,
+                expectation: shrunk.expectation.as_deref(),
+                known_bugs: &shrunk.bugs,
+                checks: super::checks::document(&shrunk.checks),
+            };
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {
@@ -231,27 +239,6 @@ struct Document<'a> {
     expectation: Option<&'a str>,
     known_bugs: &'a [&'static str],
     checks: super::checks::Document,
-}
-
-fn document<'a>(
-    source: &'a ScenarioText,
-    shrunk: &'a Shortest,
-    text: &'a str,
-    interrupted: bool,
-) -> Document<'a> {
-    Document {
-        file: &source.name,
-        violation: &shrunk.violation,
-        commands_before: shrunk.commands_before,
-        commands: shrunk.commands,
-        runs: shrunk.runs,
-        is_given: shrunk.is_given,
-        interrupted,
-        scenario: text,
-        expectation: shrunk.expectation.as_deref(),
-        known_bugs: &shrunk.bugs,
-        checks: super::checks::document(&shrunk.checks),
-    }
 }
 
 fn nothing_to_shrink(

@@ -12,7 +12,7 @@ use engine::judge::AddedFaults;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::loader::Loader;
-use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
+use files::new_folder::{NewFolder, check_different, check_new_folder};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
@@ -28,7 +28,7 @@ use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
 use crate::builds::Builds;
-use crate::output::reject;
+use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, build_parser};
 
@@ -97,9 +97,7 @@ pub(crate) fn run_with(
     if let Some(dir) = &args.write {
         check_new_folder(dir, "--write")?;
     }
-    if let Some(file) = &args.report {
-        check_new_file(file, "--report")?;
-    }
+    check_output_file(args.report.as_deref(), "--report")?;
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, loaded) = match with_files(&source) {

@@ -13,7 +13,7 @@ use terminal::{CommandError, Console};
 
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
 use crate::command::rehearse::{text, tool_outputs};
-use crate::output::print_line;
+use crate::output::{join, print_line};
 
 /// Without `--verbose`, the output has at most this many lines. The constants below limit its sections.
 const MAX_LINES: usize = 25;
@@ -131,17 +131,13 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     if procedures.is_empty() {
         lines.push(line(Tone::Strong, no_procedure_message(diagnosis)));
         let backup = script(&diagnosis.backup);
+        let heading = "back up all nodes before any start or change:";
         if verbose || lines.len() + 1 + backup.len() <= free_lines {
-            lines.push(line(
-                Tone::Strong,
-                "back up all nodes before any start or change:",
-            ));
+            lines.push(line(Tone::Strong, heading));
             lines.extend(backup);
         } else {
-            lines.push(line(
-                Tone::Strong,
-                "back up all nodes before any start or change: --procedure 0 prints the commands",
-            ));
+            let hint = format!("{heading} --procedure 0 prints the commands");
+            lines.push(line(Tone::Strong, hint));
         }
         return lines;
     }
@@ -167,15 +163,11 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         lines.push(line(Tone::Warning, warning));
     }
     if !verbose {
-        let rest = (shown < procedures.len())
-            .then(|| format!("; --verbose shows all {}", procedures.len()));
-        lines.push(line(
-            Tone::Faint,
-            format!(
-                "--procedure N prints the commands{}",
-                rest.unwrap_or_default()
-            ),
-        ));
+        let mut hint = "--procedure N prints the commands".to_owned();
+        if shown < procedures.len() {
+            hint = format!("{hint}; --verbose shows all {}", procedures.len());
+        }
+        lines.push(line(Tone::Faint, hint));
     }
     lines
 }
@@ -309,10 +301,9 @@ fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
 
 fn print_nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
     writeln!(console.out)?;
-    diagnosis
-        .facts
-        .iter()
-        .try_for_each(|facts| print_node(console, facts))?;
+    for facts in &diagnosis.facts {
+        print_node(console, facts)?;
+    }
     if diagnosis.facts.len() == 1 || diagnosis.facts.iter().all(|facts| facts.log.1 == 0) {
         return Ok(());
     }
@@ -343,8 +334,7 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     parts.push(format!("kraft.version {}", facts.kraft_version));
     let voters = facts.voter_ids();
     if !voters.is_empty() {
-        let ids: Vec<String> = voters.iter().map(ToString::to_string).collect();
-        parts.push(format!("voters {}", ids.join(", ")));
+        parts.push(format!("voters {}", join(&voters, ", ")));
     }
     if let Some((key, epoch)) = &facts.vote {
         parts.push(format!("voted for {} in epoch {epoch}", key.id));
@@ -358,8 +348,8 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     let name = console.paint(Tone::Strong, &format!("node {}", facts.node));
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
     for (place, why) in &facts.damage {
-        let place = place.to_string();
-        writeln!(console.out, "  {}: {}", visible(&place), visible(why))?;
+        let description = format!("{place}: {why}");
+        writeln!(console.out, "  {}", visible(&description))?;
     }
     Ok(())
 }

@@ -1,11 +1,14 @@
 //! The rules in which releases differ, and those that decide an activation.
 
 use std::io;
+use std::iter::zip;
 
 use releases::{KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+
+use crate::output::join;
 
 /// The rules that affect activation, in addition to those of the `bootstrap` component.
 const ACTIVATION_RULES: [&str; 8] = [
@@ -124,43 +127,27 @@ impl Comparison {
         for row in &self.rows {
             let name = console.paint(Tone::Strong, &row[0].full_name());
             writeln!(console.out, "{name}: {}", row[0].question)?;
-            let cells: Vec<_> = names
-                .iter()
-                .zip(row)
-                .map(|(name, rule)| (*name, rule.behaviour))
-                .collect();
-            for group in cells.chunk_by(|entry, next| entry.1 == next.1) {
-                let names: Vec<_> = group.iter().map(|(name, _)| *name).collect();
+            let behaviours: Vec<_> = zip(names, row.iter().map(|rule| rule.behaviour)).collect();
+            for group in behaviours.chunk_by(|entry, next| entry.1 == next.1) {
+                let releases = join(group.iter().map(|(name, _)| name), ", ");
                 let (_, behaviour) = group[0];
-                writeln!(
-                    console.out,
-                    "  {} ({})\n    {}",
-                    behaviour.name,
-                    names.join(", "),
-                    behaviour.sentence
-                )?;
+                writeln!(console.out, "  {} ({releases})", behaviour.name)?;
+                writeln!(console.out, "    {}", behaviour.sentence)?;
             }
         }
         for (what, values) in &self.others {
-            let cells: Vec<String> = names
-                .iter()
-                .zip(values)
-                .map(|(name, value)| format!("{name}: {value}"))
-                .collect();
+            let columns = zip(names, values).map(|(name, value)| format!("{name}: {value}"));
             let heading = console.paint(Tone::Strong, what);
-            writeln!(console.out, "{heading}\n  {}", cells.join("; "))?;
+            writeln!(console.out, "{heading}\n  {}", join(columns, "; "))?;
         }
         Ok(())
     }
 
     pub(super) fn document(&self) -> impl Serialize {
-        let rules = self.rows.iter().map(|row| {
-            let behaviours: Vec<&str> = row.iter().map(|rule| rule.behaviour.name).collect();
-            RuleDifference {
-                rule: row[0].full_name(),
-                question: row[0].question,
-                behaviours,
-            }
+        let rules = self.rows.iter().map(|row| RuleDifference {
+            rule: row[0].full_name(),
+            question: row[0].question,
+            behaviours: row.iter().map(|rule| rule.behaviour.name).collect(),
         });
         let others = self
             .others

@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Write as _};
 
+use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules};
 
@@ -36,11 +37,7 @@ fn write_page(page: &mut String) -> fmt::Result {
     for rule_set in RuleSet::ALL {
         let rules = rules_without_bugs(rule_set);
         let table = rules.features;
-        let name = |version| {
-            table
-                .metadata_version(version)
-                .map_or("?", |info| info.name)
-        };
+        let name = |version| version_name(&rules, version);
         writeln!(
             page,
             "| {rule_set} | {} | {} | {} | {} |",
@@ -50,10 +47,7 @@ fn write_page(page: &mut String) -> fmt::Result {
             name(table.latest_testing)
         )?;
     }
-    let columns: Vec<Vec<RuleRow>> = RuleSet::ALL
-        .iter()
-        .map(|rule_set| rules_without_bugs(*rule_set).rows())
-        .collect();
+    let columns = RuleSet::ALL.map(|rule_set| rules_without_bugs(rule_set).rows());
     write_overview(page, &columns)?;
     let mut component = "";
     for (at, row) in columns[0].iter().enumerate() {
@@ -71,10 +65,7 @@ fn write_page(page: &mut String) -> fmt::Result {
 /// One row for each rule and one column for each line of releases. A cell is blank if the behaviour is the same as in
 /// the previous column.
 fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
-    let names: Vec<&str> = RuleSet::ALL
-        .iter()
-        .map(|rule_set| rule_set.name())
-        .collect();
+    let names = RuleSet::ALL.map(RuleSet::name);
     writeln!(
         page,
         "\n## Overview\n\nAn empty cell has the behaviour of the previous column.\n"
@@ -195,4 +186,10 @@ fn title(component: &str) -> &str {
         "safeguards" => "the safeguards added by bug fixes",
         other => other,
     }
+}
+
+/// The name of a metadata.version, or `?` if the release does not know the version.
+pub(super) fn version_name(rules: &Rules, version: MetadataVersion) -> &'static str {
+    let info = rules.features.metadata_version(version);
+    info.map_or("?", |info| info.name)
 }

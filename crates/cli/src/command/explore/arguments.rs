@@ -17,6 +17,7 @@ use super::profile_parser::ProfileParser;
 use super::release_set::ReleaseSet;
 use crate::command::shrink::EffortArgs;
 use crate::log_args::LogArgs;
+use crate::output::join;
 use crate::output_args::OutputArgs;
 use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
@@ -174,9 +175,8 @@ pub struct ExploreArgs {
     /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
     #[arg(long, conflicts_with = "table")]
     pub verbose: bool,
-    // Parsing `effort` takes its value out of the matches, so this comes first.
     #[command(flatten)]
-    pub(super) effort_source: super::effort::EffortSource,
+    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -204,6 +204,16 @@ pub struct ExploreArgs {
 }
 
 impl ExploreArgs {
+    /// The shrinking budget, in simulated events. `is_reduced` lowers the default, but never an explicit `--effort`.
+    pub(super) fn shrink_budget(&self, is_reduced: bool) -> u64 {
+        const REDUCED_BUDGET: u64 = 200_000;
+        if is_reduced && self.defaulted.contains("effort") {
+            REDUCED_BUDGET
+        } else {
+            self.effort.effort
+        }
+    }
+
     /// Whether an option needs the run of a single seed.
     pub(super) fn shows_one_seed(&self) -> bool {
         self.write.is_some()
@@ -305,8 +315,7 @@ impl ExploreArgs {
 
     /// The releases in the syntax of `--kafka`.
     pub(super) fn kafka_argument(&self) -> String {
-        let sets: Vec<String> = self.kafka.iter().map(ReleaseSet::to_string).collect();
-        sets.join(",")
+        join(&self.kafka, ",")
     }
 
     pub(super) fn situation_names(&self) -> Vec<&'static str> {
@@ -358,12 +367,8 @@ impl ExploreArgs {
             ),
         }];
         if !selection.situations.is_empty() {
-            let names: Vec<&str> = selection
-                .situations
-                .iter()
-                .map(|situation| situation.name())
-                .collect();
-            words.push(format!("--situation {}", names.join(",")));
+            let names = selection.situations.iter().map(|kind| kind.name());
+            words.push(format!("--situation {}", join(names, ",")));
         }
         words.extend(selection.voters.map(|voters| format!("--voters {voters}")));
         let quorum = selection.quorum.map(QuorumKind::name);

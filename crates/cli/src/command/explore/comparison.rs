@@ -35,11 +35,9 @@ pub(super) fn headline(summary: &Summary) -> String {
 }
 
 pub(super) fn not_loaded(summary: &Summary) -> Vec<&str> {
-    summary
-        .changed_classes
-        .iter()
-        .filter(|(_, is_loaded)| !**is_loaded)
-        .map(|(class, _)| class.as_str())
+    let classes = summary.changed_classes.iter();
+    classes
+        .filter_map(|(class, is_loaded)| (!is_loaded).then_some(class.as_str()))
         .collect()
 }
 

@@ -10,7 +10,7 @@ use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
-use crate::output::print_line;
+use crate::output::{join, print_line};
 
 /// Unreached coverage points are not reported for smaller campaigns.
 const MIN_SEEDS_TO_REPORT: u64 = 100;
@@ -89,15 +89,12 @@ fn print_unreached(
     if missing.is_empty() || summary.ran() < MIN_SEEDS_TO_REPORT {
         return Ok(());
     }
-    let named: Vec<String> = missing
-        .iter()
-        .take(MAX_LISTED)
-        .map(|point| format!("{} {}", point.kind, point.what))
-        .collect();
+    let labels = missing.iter().take(MAX_LISTED);
+    let labels = labels.map(|point| format!("{} {}", point.kind, point.what));
     let more = match missing.len().saturating_sub(MAX_LISTED) {
         0 => String::new(),
         more => format!("; and {more} more (--coverage FILE lists them)"),
     };
-    let line = format!("not reached: {}{more}", named.join("; "));
+    let line = format!("not reached: {}{more}", join(labels, "; "));
     print_line(console, Tone::Faint, &line)
 }

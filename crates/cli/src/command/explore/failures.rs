@@ -106,15 +106,9 @@ fn shrinking<'a>(
     let share = |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full effort, because its shortest scenario is the point of injecting it.
     let causes = &distinct.violation.known_bugs;
-    let is_injected = args
-        .quirks
-        .planted
-        .iter()
-        .any(|id| causes.iter().any(|cause| cause == id));
-    let effort = args.effort_source.events(
-        args.effort,
-        args.has_jars() || !causes.is_empty() && !is_injected,
-    );
+    let injected_bugs = &args.quirks.planted;
+    let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
+    let effort = args.shrink_budget(args.has_jars() || !causes.is_empty() && !is_injected);
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
     let is_hang = args.has_jars()
         && distinct.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
@@ -197,12 +191,9 @@ fn shrink_failure(
         .collect();
     let original = as_scenario::run_without_causes(args, outcome)?;
     let violation = outcome.violations.iter().find(|violation| {
+        let exit_reason = violation.breach.exit_reason();
         violation.id == distinct.violation.id
-            && violation
-                .breach
-                .exit_reason()
-                .map(node::ExitReason::stored_name)
-                == distinct.violation.exit
+            && exit_reason.map(node::ExitReason::stored_name) == distinct.violation.exit
             && (!args.has_jars()
                 || invariants::signature(violation) == distinct.violation.signature)
     });
@@ -241,27 +232,22 @@ pub(super) fn runs_to_show(
     // `keep` has returned the failures in the same order.
     let mut cached_runs = kept.into_iter().map(|failure| failure.written?.run);
     let groups = summary.groups();
-    let remaining = (1..=groups.len()).rev();
-    let runs =
-        groups
-            .iter()
-            .map(|group| group.worst)
-            .zip(remaining)
-            .map(|(distinct, remaining)| {
-                let (id, seed) = (&distinct.violation.id, distinct.earliest);
-                let what = format!("{id}: looking for a shorter scenario");
-                let search = shrinking(args, runner, distinct, what, remaining);
-                let mut run = match cached_runs.next().flatten() {
-                    Some(run) => run,
-                    None => shrink_failure(args, campaign, distinct, &search)?.2,
-                };
-                let count = counted(distinct.count, "seed");
-                run.outcome.title = Some(format!(
-                    "{id} is violated in {count}, for example seed {seed}"
-                ));
-                run.source.name = format!("{id}-{seed}.scenario");
-                Ok(run)
-            });
+    let runs = groups.iter().enumerate().map(|(at, group)| {
+        let (distinct, remaining) = (group.worst, groups.len() - at);
+        let (id, seed) = (&distinct.violation.id, distinct.earliest);
+        let what = format!("{id}: looking for a shorter scenario");
+        let search = shrinking(args, runner, distinct, what, remaining);
+        let mut run = match cached_runs.next().flatten() {
+            Some(run) => run,
+            None => shrink_failure(args, campaign, distinct, &search)?.2,
+        };
+        let count = counted(distinct.count, "seed");
+        run.outcome.title = Some(format!(
+            "{id} is violated in {count}, for example seed {seed}"
+        ));
+        run.source.name = format!("{id}-{seed}.scenario");
+        Ok(run)
+    });
     runs.collect()
 }
 
@@ -274,15 +260,14 @@ fn write(
 ) -> Result<WrittenFailure, Diagnosis> {
     let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, search)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
-    let mut written = WrittenFailure {
-        commands: shrunk.commands,
-        is_cut_short: search.is_over(),
-        run: None,
-    };
+    let is_cut_short = search.is_over();
     let summary = document(args, distinct, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
-    written.run = args.report.is_some().then_some(report);
-    Ok(written)
+    Ok(WrittenFailure {
+        commands: shrunk.commands,
+        is_cut_short,
+        run: args.report.is_some().then_some(report),
+    })
 }
 
 pub(super) fn write_folder(

@@ -73,12 +73,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         }
         return Ok(());
     }
-    let quirks = &args.quirks;
-    if args.new_only
-        || !quirks.planted.is_empty()
-        || !quirks.mended.is_empty()
-        || !quirks.rules.is_empty()
-    {
+    if args.new_only || !args.quirks.added().is_empty() || !args.quirks.mended.is_empty() {
         let what = "known bugs and rules cannot be switched in jars";
         return Err(Diagnosis::new(what).advice(
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",

@@ -7,11 +7,12 @@ use campaign::shard::{ShardFile, ShardProblem, merged};
 use campaign::{Ended, Ledger, LedgerFiles, Runner};
 use clap::Args;
 use engine::describe::visible;
-use files::new_folder::{check_different, check_folder, check_new_file};
+use files::new_folder::{check_different, check_folder};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::{report, stored_options};
 use crate::command::shrink::EffortArgs;
+use crate::output::check_output_file;
 use crate::output_args::OutputArgs;
 
 const AFTER_HELP: &str = "\
@@ -36,9 +37,8 @@ pub struct MergeArgs {
     /// Write no failures, and do not shrink them
     #[arg(long, conflicts_with = "failures")]
     pub no_failures: bool,
-    // Parsing `effort` takes its value out of the matches, so this comes first.
     #[command(flatten)]
-    pub(super) effort_source: super::effort::EffortSource,
+    pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
     /// The search for shorter scenarios.
     #[command(flatten)]
     pub effort: EffortArgs,
@@ -98,12 +98,9 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     (args.failures, args.no_failures, args.effort) =
         (merge.failures.clone(), merge.no_failures, merge.effort);
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());
-    (args.verbose, args.effort_source) = (merge.verbose, merge.effort_source);
+    (args.verbose, args.defaulted) = (merge.verbose, merge.defaulted.clone());
     check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
-    merge
-        .report
-        .iter()
-        .try_for_each(|file| check_new_file(file, "--report"))?;
+    check_output_file(merge.report.as_deref(), "--report")?;
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }

@@ -65,7 +65,7 @@ pub(super) fn shrunk(
         .chain(known)
         .collect();
     let effort = if args.writes_failures() {
-        args.effort_source.events(args.effort, args.has_jars())
+        args.shrink_budget(args.has_jars())
     } else {
         0
     };

@@ -8,6 +8,7 @@ use campaign::{Campaign, Ended, Runner, Seeds, Summary};
 use engine::describe::counted;
 use engine::judge::describe_causes;
 use files::json;
+use releases::Release;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
 use terminal::console::Tone;
@@ -17,7 +18,7 @@ use super::arguments::ExploreArgs;
 use super::document::by_invariant;
 use super::page;
 use super::release_set::ReleaseSet;
-use crate::output::print_line;
+use crate::output::{join, print_line};
 use crate::output_args::OutputForm;
 
 /// How many voters are tried, unless a number is given.
@@ -28,6 +29,9 @@ const MAX_LISTED: usize = 3;
 /// One cell of the table: a release set, a quorum size and kind, and a fault situation.
 struct Cell {
     releases: ReleaseSet,
+    voters: u64,
+    quorum: QuorumKind,
+    situation: Situation,
     selection: Selection,
     campaign: Campaign,
 }
@@ -50,7 +54,6 @@ pub(super) fn run(
     let progress = page::progress(runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
-    let mut cut_short = false;
     if args.output.form() == OutputForm::Text {
         print_heading(console)?;
     }
@@ -72,9 +75,8 @@ pub(super) fn run(
         if args.output.form() == OutputForm::Text && row.summary.ran() > 0 {
             progress.suspend(|| print_row(console, args, &row))?;
         }
-        cut_short = row.ended == Ended::Interrupted;
         rows.push(row);
-        if cut_short {
+        if ended == Ended::Interrupted {
             break;
         }
     }
@@ -84,7 +86,7 @@ pub(super) fn run(
         OutputForm::Json => json::print(console, &document(args, &rows, &total))?,
         OutputForm::Text => total.print(console)?,
     }
-    Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(cut_short)))
+    Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
 }
 
 /// Release sets × voters × kinds of quorum × situations.
@@ -112,6 +114,9 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
                 };
                 cells.push(Cell {
                     releases: releases.clone(),
+                    voters,
+                    quorum,
+                    situation: *situation,
                     campaign: args.campaign(&releases.0, &selection)?,
                     selection,
                 });
@@ -126,23 +131,6 @@ fn pairs(voters: &[u64], quorums: &[QuorumKind]) -> Vec<(u64, QuorumKind)> {
         .iter()
         .flat_map(|voters| quorums.iter().map(|quorum| (*voters, *quorum)));
     pairs.collect()
-}
-
-impl Cell {
-    fn situation(&self) -> &'static str {
-        self.selection
-            .situations
-            .first()
-            .map_or("", |situation| situation.name())
-    }
-
-    fn voters(&self) -> u64 {
-        self.selection.voters.unwrap_or_default()
-    }
-
-    fn quorum(&self) -> &'static str {
-        self.selection.quorum.map_or("", QuorumKind::name)
-    }
 }
 
 /// The totals of all rows.
@@ -214,26 +202,22 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
         console.out,
         "{:<12} {:>6} {:<8} {:<21} {:>7} {failed} {:>12} {:>9}",
         cell.releases.to_string(),
-        cell.voters(),
-        cell.quorum(),
-        cell.situation(),
+        cell.voters,
+        cell.quorum.name(),
+        cell.situation.name(),
         summary.ran(),
         summary.events,
         seconds(took)
     )?;
     for outcome in summary.failures.iter().take(MAX_LISTED) {
-        let ids: Vec<String> = outcome
-            .violations
-            .iter()
-            .map(|violation| {
-                let causes = describe_causes(&violation.known_bugs);
-                format!("{} ({causes})", violation.id)
-            })
-            .collect();
+        let ids = outcome.violations.iter().map(|violation| {
+            let causes = describe_causes(&violation.known_bugs);
+            format!("{} ({causes})", violation.id)
+        });
         writeln!(
             console.out,
             "    {}: {}",
-            ids.join(", "),
+            join(ids, ", "),
             args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed)
         )?;
     }
@@ -297,15 +281,10 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
             }
         });
         CellDocument {
-            kafka: cell
-                .releases
-                .0
-                .iter()
-                .map(|release| release.name())
-                .collect(),
-            voters: cell.voters(),
-            quorum: cell.quorum(),
-            situation: cell.situation(),
+            kafka: cell.releases.0.iter().copied().map(Release::name).collect(),
+            voters: cell.voters,
+            quorum: cell.quorum.name(),
+            situation: cell.situation.name(),
             ran: summary.ran(),
             failed: summary.failed,
             violations: by_invariant(summary),

@@ -18,7 +18,7 @@ use super::path_failures::FailedPath;
 use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
-use crate::output::print_line;
+use crate::output::{join, print_line};
 
 const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as requested"),
@@ -48,12 +48,8 @@ pub(super) fn print_tables(
     summary: &Summary,
 ) -> io::Result<()> {
     if summary.ran() > 1 && summary.failed > 0 {
-        let seeds: Vec<String> = summary
-            .failures
-            .iter()
-            .map(|result| result.seed.to_string())
-            .collect();
-        writeln!(console.out, "failing seeds: {}\n", seeds.join(" "))?;
+        let seeds = summary.failures.iter().map(|result| result.seed);
+        writeln!(console.out, "failing seeds: {}\n", join(seeds, " "))?;
     }
     if args.upgrade.sources_and_targets().is_some() {
         return Ok(());
@@ -94,20 +90,16 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
         let counts = OUTCOME_LABELS
             .into_iter()
             .map(|(end, label)| (summary.ends.times(&end), label));
-        let ends: Vec<String> = counts
+        let outcomes = counts
             .filter(|(count, _)| *count > 0)
-            .map(|(count, label)| format!("{count} {label}"))
-            .collect();
+            .map(|(count, label)| format!("{count} {label}"));
+        let outcomes = join(outcomes, ", ");
         let verdict = if failed == 0 {
             "passed".to_owned()
         } else {
             format!("{failed} failed")
         };
-        format!(
-            "{}; {verdict}; hash {:016x}",
-            ends.join(", "),
-            summary.hash()
-        )
+        format!("{outcomes}; {verdict}; hash {:016x}", summary.hash())
     };
     format!("{}: {paths}: {result}", args.subject())
 }

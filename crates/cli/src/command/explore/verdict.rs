@@ -11,7 +11,7 @@ use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::failures::FailureFolder;
-use crate::output::print_line;
+use crate::output::{join, print_line, strings};
 
 /// Without `--verbose`, no further entry is printed after this many lines.
 const MAX_LINES: usize = 20;
@@ -37,10 +37,7 @@ impl Entry<'_> {
         if topics.is_empty() {
             topics.extend(self.invariant_ids.first());
         }
-        let explain: Vec<String> = topics
-            .iter()
-            .map(|name| format!("kraftsim explain {name}"))
-            .collect();
+        let explain = strings(topics.iter().map(|name| format!("kraftsim explain {name}")));
         let explain = (!explain.is_empty()).then(|| format!(" ({})", explain.join("; ")));
         let first = format!(
             "{}: {}{}",
@@ -107,21 +104,13 @@ pub(super) fn print(
     let rest: Vec<Entry<'_>> = entries.collect();
     if !rest.is_empty() {
         let new = rest.iter().filter(|entry| entry.causes.is_empty()).count();
-        let causes: BTreeSet<&str> = rest
-            .iter()
-            .flat_map(|entry| entry.causes)
-            .map(String::as_str)
-            .collect();
-        let parts: Vec<String> = (new > 0)
-            .then(|| format!("{new} with no known cause"))
-            .into_iter()
-            .chain(causes.into_iter().map(str::to_owned))
-            .collect();
+        let causes: BTreeSet<_> = rest.iter().flat_map(|entry| entry.causes).collect();
+        let unexplained = (new > 0).then(|| format!("{new} with no known cause"));
         writeln!(
             console.out,
             "and {} more, which --verbose lists: {}",
             rest.len(),
-            parts.join(", ")
+            join(unexplained.iter().chain(causes), ", ")
         )?;
     }
     caveats(args, summary)

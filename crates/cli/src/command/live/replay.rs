@@ -9,7 +9,7 @@ use determinism::Digest;
 use engine::describe::{counted, visible};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
-use files::new_folder::{check_new_file, new_file, not_completed};
+use files::new_folder::{new_file, not_completed};
 use live::recording::{Reader, RecordedStep, RecordingError, Start};
 use node::{Ended, NodeStart};
 use scenario::Scenario;
@@ -19,7 +19,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use viewer::{Recording, Report, Status, Verdict};
 
 use super::args::LiveArgs;
-use crate::output::print_line;
+use crate::output::{check_output_file, print_line};
 
 const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
 
@@ -44,9 +44,7 @@ pub(super) fn run(
             .found(visible(&found))
     };
     let damaged = |error: RecordingError| unreadable(error.to_string());
-    args.report
-        .iter()
-        .try_for_each(|file| check_new_file(file, "--report"))?;
+    check_output_file(args.report.as_deref(), "--report")?;
     let file = disk::regular::open(path)
         .map_err(|error| unreadable(error.to_string()))?
         .file;

@@ -149,25 +149,20 @@ impl CellOutcome {
 
     /// A short code for the cell. The legend of the table explains it.
     pub(super) fn code(&self) -> String {
-        match (self.verdict, self.source) {
-            (PhaseVerdict::Exited, _) => "x".to_owned(),
-            (PhaseVerdict::NoLeader, _) => "o".to_owned(),
-            (PhaseVerdict::Active, SourceKind::None) => "-".to_owned(),
-            (PhaseVerdict::Active, source) => {
-                let letter = match source {
-                    SourceKind::LegacyFile => 'L',
-                    SourceKind::ZeroCheckpoint => 'Z',
-                    SourceKind::Default => 'D',
-                    SourceKind::Configured => 'C',
-                    SourceKind::None => '-',
-                };
-                let write = match self.write {
-                    Some(Write::Transaction) => "t",
-                    Some(Write::AtomicBatch) | None => "",
-                };
-                format!("{letter}{}{write}", self.records)
-            }
-        }
+        let letter = match (self.verdict, self.source) {
+            (PhaseVerdict::Exited, _) => return "x".to_owned(),
+            (PhaseVerdict::NoLeader, _) => return "o".to_owned(),
+            (_, SourceKind::None) => return "-".to_owned(),
+            (_, SourceKind::LegacyFile) => 'L',
+            (_, SourceKind::ZeroCheckpoint) => 'Z',
+            (_, SourceKind::Default) => 'D',
+            (_, SourceKind::Configured) => 'C',
+        };
+        let suffix = match self.write {
+            Some(Write::Transaction) => "t",
+            Some(Write::AtomicBatch) | None => "",
+        };
+        format!("{letter}{}{suffix}", self.records)
     }
 }
 

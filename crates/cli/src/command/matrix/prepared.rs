@@ -212,17 +212,14 @@ impl Prepared {
             let content = donor.disk.read(LEGACY_FILE)?;
             disk.put(LEGACY_FILE, content);
         }
-        let zero_checkpoint = |filter: fn(&Bytes) -> Bytes| {
+        let zero_checkpoint = || {
             let mut donor = Self::must_format(Release::V4_4_0, quorum, Some(newer));
-            donor
-                .disk
-                .read(ZERO_CHECKPOINT)
-                .map(|content| filter(&content))
+            donor.disk.read(ZERO_CHECKPOINT)
         };
         let content = match state {
             DirectoryState::Neither | DirectoryState::LegacyOnly => return Ok(()),
-            DirectoryState::LegacyAndControl => zero_checkpoint(control_batches)?,
-            DirectoryState::ZeroOnly | DirectoryState::Both => zero_checkpoint(Bytes::clone)?,
+            DirectoryState::LegacyAndControl => control_batches(&zero_checkpoint()?),
+            DirectoryState::ZeroOnly | DirectoryState::Both => zero_checkpoint()?,
         };
         disk.create_dir_all(PARTITION)?;
         disk.put(ZERO_CHECKPOINT, content);

@@ -17,6 +17,7 @@ use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
+use crate::output::strings;
 
 const NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
@@ -73,11 +74,7 @@ pub(super) fn save(
     let grids = tables.iter().map(|(title, rows)| Grid {
         title: title.clone(),
         note: NOTE,
-        columns: rows[0]
-            .1
-            .iter()
-            .map(|cell| cell.server.to_string())
-            .collect(),
+        columns: strings(rows[0].1.iter().map(|cell| cell.server)),
         rows: rows
             .iter()
             .map(|(name, cells)| GridRow {
@@ -96,11 +93,10 @@ pub(super) fn save(
 }
 
 fn latest_patches() -> Vec<Release> {
-    let latest_patch = |rules: RuleSet| {
-        let mut releases = with_quorum(&Release::ALL, QuorumKind::Dynamic)
-            .into_iter()
-            .rev();
-        releases.find(|release| release.rule_set() == rules)
+    let releases = with_quorum(&Release::ALL, QuorumKind::Dynamic);
+    let latest_patch = |rules| {
+        let mut candidates = releases.iter().copied();
+        candidates.rfind(|release| release.rule_set() == rules)
     };
     RuleSet::ALL.into_iter().filter_map(latest_patch).collect()
 }

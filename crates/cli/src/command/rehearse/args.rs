@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use campaign::jobs::MAX_JOBS;
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
+use clap::{Args, ValueEnum};
 use files::given::NodesArgs;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict;
@@ -49,9 +48,8 @@ pub struct CopiesArgs {
     /// The first seed: it decides delays, elections and pauses between starts
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    // It precedes `seeds`, because the derived parser removes each value that it reads.
     #[command(flatten)]
-    pub(in crate::command) seeds_source: SeedsSource,
+    pub(in crate::command) defaulted: crate::defaulted_args::DefaultedArgs,
     /// How many seeds are tried, beginning with --seed; or a range: A..B without B, A..=B with it. Without it, fewer are
     /// tried if brokers with very many partitions restart
     #[arg(long, value_name = "N|A..B", default_value_t = 32, value_parser = clap::value_parser!(u64).range(1..=MAX_SEEDS))]
@@ -65,35 +63,6 @@ pub struct CopiesArgs {
     /// How many runs happen at once; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
-}
-
-/// Whether `--seeds` was typed. It adds no option.
-#[derive(Clone, Copy, Debug)]
-pub(in crate::command) struct SeedsSource {
-    pub(super) is_given: bool,
-}
-
-impl Args for SeedsSource {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
-}
-
-impl FromArgMatches for SeedsSource {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(SeedsSource {
-            is_given: matches.value_source("seeds") != Some(ValueSource::DefaultValue),
-        })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
 }
 
 /// Arguments of `kraftsim rehearse`.
@@ -220,6 +189,8 @@ impl From<Requirement> for verdict::Requirement {
 
 #[cfg(test)]
 mod tests {
+    use clap::{Command, FromArgMatches as _};
+
     use super::*;
 
     #[test]
@@ -232,7 +203,7 @@ mod tests {
                 CopiesArgs::augment_args(Command::new("rehearse")).try_get_matches_from(words);
             let args = CopiesArgs::from_arg_matches(&matches.expect("the words are valid"))
                 .expect("they are complete");
-            assert_eq!(args.seeds_source.is_given, is_given);
+            assert_eq!(!args.defaulted.contains("seeds"), is_given);
         }
     }
 }

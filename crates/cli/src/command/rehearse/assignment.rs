@@ -59,11 +59,9 @@ pub(super) fn assign(
 ) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
     check_no_conflict(assignments)?;
     let mut assigned = before.clone();
-    for assignment in assignments
-        .iter()
-        .filter(|assignment| assignment.node.is_none())
-    {
-        assigned.extend(nodes.iter().map(|node| (*node, assignment.release)));
+    let default = assignments.iter().find(|entry| entry.node.is_none());
+    if let Some(default) = default {
+        assigned.extend(nodes.iter().map(|node| (*node, default.release)));
     }
     for assignment in assignments {
         let Some(node) = assignment.node else {
@@ -74,32 +72,15 @@ pub(super) fn assign(
         }
         assigned.insert(node, assignment.release);
     }
-    check_default_is_used(assignments, &assigned)?;
-    Ok(assigned)
-}
-
-/// Refuses a release for all nodes if every node overrides it, because it would be ignored.
-fn check_default_is_used(
-    assignments: &[Assignment],
-    assigned: &BTreeMap<NodeId, Release>,
-) -> Result<(), Diagnosis> {
-    let mut defaults = assignments
-        .iter()
-        .filter(|assignment| assignment.node.is_none());
-    let unused = defaults.find(|assignment| {
-        !assigned
-            .values()
-            .any(|release| *release == assignment.release)
-    });
-    match unused {
-        None => Ok(()),
-        Some(assignment) => Err(Diagnosis::new(format!(
-            "{} is given for all nodes, but every node has its own release",
-            assignment.release
-        ))
-        .expected("a node without a release of its own")
-        .advice("remove one of them; for a release after a restart, add another --then")),
+    if let Some(Assignment { release, .. }) = default
+        && !assigned.values().any(|other| other == release)
+    {
+        let what = format!("{release} is given for all nodes, but every node has its own release");
+        return Err(Diagnosis::new(what)
+            .expected("a node without a release of its own")
+            .advice("remove one of them; for a release after a restart, add another --then"));
     }
+    Ok(assigned)
 }
 
 /// Rejects two different releases for the same node, and two different defaults.

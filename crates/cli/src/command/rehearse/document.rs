@@ -128,24 +128,17 @@ fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
                 .answers
                 .iter()
                 .cloned()
-                .map(|(command, text)| Response {
-                    command,
-                    answer: text,
-                })
+                .map(|(command, answer)| Response { command, answer })
                 .collect(),
             way_back: phase.way_back.iter().map(rollback).collect(),
             rollback: phase.way_back.iter().map(rollback).collect(),
-            reasons: strings(&deduplicate(&phase.findings)),
+            reasons: strings(deduplicate(&phase.findings)),
         });
+    let violations = &group.example.violations;
     Outcome {
         seeds: group.runs.iter().map(|run| run.seed).collect(),
         phases: phases.collect(),
-        violations: group
-            .example
-            .violations
-            .iter()
-            .map(json::violation)
-            .collect(),
+        violations: violations.iter().map(json::violation).collect(),
         hash: format!("{:016x}", group.example.hash),
     }
 }
@@ -303,7 +296,7 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase 
         },
         simulated_us: phase.took.as_micros(),
         hash: format!("{:016x}", phase.hash),
-        reasons: strings(&deduplicate(&phase.findings)),
+        reasons: strings(deduplicate(&phase.findings)),
         nodes: by_node(subjects, phase, |_, node| node_summary(node)),
         log: by_node(subjects, phase, |subject, node| {
             let log = indexed_log(&node.disk, subject.server());

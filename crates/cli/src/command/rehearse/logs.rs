@@ -76,20 +76,13 @@ fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
     let last_common = common
         .checked_sub(1)
         .and_then(|last| Some(batches.get(last)?.last_offset()));
-    match last_common {
-        None if batches.is_empty() => writeln!(console.out, "  log of node {node}: empty")?,
-        None => writeln!(console.out, "  log of node {node}")?,
-        Some(last_common) if common == batches.len() => {
-            writeln!(
-                console.out,
-                "  log of node {node}: as before, up to offset {last_common}"
-            )?;
-        }
-        Some(last_common) => writeln!(
-            console.out,
-            "  log of node {node}: as before up to offset {last_common}, then"
-        )?,
-    }
+    let suffix = match last_common {
+        None if batches.is_empty() => ": empty".to_owned(),
+        None => String::new(),
+        Some(offset) if common == batches.len() => format!(": as before, up to offset {offset}"),
+        Some(offset) => format!(": as before up to offset {offset}, then"),
+    };
+    writeln!(console.out, "  log of node {node}{suffix}")?;
     if let (Some(lost), Some(last)) = (before.get(common), before.last()) {
         let (from, to) = (lost.base_offset(), last.last_offset());
         writeln!(

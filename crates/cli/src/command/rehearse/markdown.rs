@@ -44,10 +44,7 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
 fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
-        if matches!(
-            c,
-            '|' | '*' | '_' | '`' | '<' | '>' | '[' | ']' | '\\' | '#' | '&' | '~'
-        ) {
+        if r"|*_`<>[]\#&~".contains(c) {
             out.push('\\');
         }
         out.push(c);

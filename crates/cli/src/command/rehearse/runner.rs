@@ -115,7 +115,7 @@ impl<'a> Runner<'a> {
         let groups = plans
             .iter()
             .map(|plan| (plan, self.chosen_seeds(plan, args.seeds, leader)));
-        let max_records = (!args.seeds_source.is_given).then_some(MAX_RECORDS);
+        let max_records = args.defaulted.contains("seeds").then_some(MAX_RECORDS);
         self.run(&groups.collect::<Vec<_>>(), max_records)
     }
 

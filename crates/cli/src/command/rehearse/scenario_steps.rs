@@ -52,17 +52,12 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
         Command::Action(Action::Client(request)) => request_steps(request),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }?;
-    match steps
-        .iter()
-        .filter_map(TypedStep::release)
-        .find(|release| release.is_jars())
-    {
-        Some(_) => Err(
-            "a file cannot name jars; give this step as an option, such as --roll jars:DIR"
-                .to_owned(),
-        ),
-        None => Ok(steps),
+    let mut releases = steps.iter().filter_map(TypedStep::release);
+    if releases.any(releases::Release::is_jars) {
+        let error = "a file cannot name jars; give this step as an option, such as --roll jars:DIR";
+        return Err(error.to_owned());
     }
+    Ok(steps)
 }
 
 fn process_steps(action: &ProcessAction) -> Result<Vec<TypedStep>, String> {

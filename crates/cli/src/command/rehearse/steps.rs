@@ -1,7 +1,6 @@
 //! The steps of a path as they are typed: options whose order matters.
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
-use determinism::Time;
 use records::NodeId;
 use rehearse::StartEvent;
 use scenario::action::RELEASE_VERSION;
@@ -142,27 +141,16 @@ pub(super) fn is_step(name: &str) -> bool {
 
 impl Args for PathArgs {
     fn augment_args(command: Command) -> Command {
-        let command = command.arg(
-            Arg::new(SCENARIO_STEP)
-                .long(SCENARIO_STEP)
-                .hide(true)
-                .action(ArgAction::Append)
-                .value_parser(scenario_steps::parse),
-        );
-        let command = command.arg(
-            Arg::new(STEP_PLACE)
-                .long(STEP_PLACE)
-                .hide(true)
-                .action(ArgAction::Append)
-                .value_parser(|place: &str| Ok::<_, String>(TypedStep::Place(place.to_owned()))),
-        );
+        let option = |name: &'static str| Arg::new(name).long(name).action(ArgAction::Append);
+        let hidden_option = |name| option(name).hide(true);
+        let location = |text: &str| Ok::<_, String>(TypedStep::Place(text.to_owned()));
+        let command = command
+            .arg(hidden_option(SCENARIO_STEP).value_parser(scenario_steps::parse))
+            .arg(hidden_option(STEP_PLACE).value_parser(location));
         OPTIONS
             .iter()
             .fold(command, |command, (name, value, help, parser)| {
-                let arg = Arg::new(*name)
-                    .long(*name)
-                    .help(*help)
-                    .action(ArgAction::Append);
+                let arg = option(name).help(*help);
                 let arg = match *name {
                     "unsafe" => arg.num_args(0).default_missing_value("unsafe"),
                     "roll" => arg.num_args(1..=2).value_name(*value),
@@ -249,12 +237,10 @@ fn level(text: &str) -> Result<(String, String), String> {
 
 fn start_order(text: &str) -> Result<Vec<StartEvent>, String> {
     let parse_entry = |word: &str| match word.strip_prefix('+') {
-        Some(time) => parse_delay(time).map(StartEvent::Wait),
+        Some(time) => duration::parse(time)
+            .map(StartEvent::Wait)
+            .map_err(|problem| problem.to_string()),
         None => node(word).map(StartEvent::Start),
     };
     text.split(',').map(parse_entry).collect()
-}
-
-fn parse_delay(text: &str) -> Result<Time, String> {
-    duration::parse(text).map_err(|problem| problem.to_string())
 }

@@ -200,11 +200,6 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
         .collect()
 }
 
-fn ends_active(run: &Rehearsal) -> bool {
-    let last = run.phases.last();
-    last.is_some_and(|phase| phase.verdict == PhaseVerdict::Active)
-}
-
 /// Bootstrap files beside a non-empty log: no activation reads them any more.
 fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<SummaryLine> {
     let examples = results.endings.iter().map(|group| &group.example);
@@ -244,11 +239,8 @@ impl PhaseSummary {
         let example_phases = results.endings.first().map(|group| &group.example.phases);
         let mut lines = Vec::new();
         if let Some(phases) = example_phases {
-            let (before, now) = (
-                index.checked_sub(1).map(|before| &phases[before]),
-                &phases[index],
-            );
-            let facts = now.facts.as_ref();
+            let before = phases[..index].last();
+            let facts = phases[index].facts.as_ref();
             let facts = facts.and_then(|facts| descriptions::facts(before, facts));
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
@@ -420,15 +412,11 @@ fn outcomes(results: &Timings) -> Vec<String> {
 
 /// A short description of a run's outcome.
 fn describe_outcome(run: &Rehearsal) -> &'static str {
-    let last = run.phases.last();
-    if run.has_losses() {
-        "records are lost"
-    } else if ends_active(run) {
-        "a controller is active at the end"
-    } else if last.is_some_and(|phase| phase.verdict == PhaseVerdict::Exited) {
-        "every process exits"
-    } else {
-        "no controller is active at the end"
+    match run.phases.last().map(|phase| phase.verdict) {
+        _ if run.has_losses() => "records are lost",
+        Some(PhaseVerdict::Active) => "a controller is active at the end",
+        Some(PhaseVerdict::Exited) => "every process exits",
+        _ => "no controller is active at the end",
     }
 }
 

@@ -76,13 +76,10 @@ fn repeat_command(typed: &[String]) -> String {
     let mut words = vec!["kraftsim"];
     let mut arguments = typed.iter().skip(1).map(String::as_str);
     while let Some(argument) = arguments.next() {
-        let (name, has_value) = match argument.split_once('=') {
-            Some((name, _)) => (name, true),
-            None => (argument, false),
-        };
+        let name = argument.split('=').next().unwrap_or(argument);
         match NOT_REPEATED.iter().find(|(option, _)| *option == name) {
             None => words.push(argument),
-            Some((_, needs_value)) if *needs_value && !has_value => {
+            Some((_, true)) if !argument.contains('=') => {
                 arguments.next();
             }
             Some(_) => {}

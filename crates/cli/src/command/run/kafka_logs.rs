@@ -48,20 +48,14 @@ impl KafkaLogs {
 
     /// The name and the text of each node's log, and of the stack traces.
     pub(crate) fn files(&self) -> BTreeMap<String, String> {
-        let caveats = [
-            (
-                self.changes_run,
-                "# Logging has changed the run: a log statement of this build has a side effect.\n",
-            ),
-            (
-                self.logs.dropped > 0,
-                "# The earliest messages are omitted, because there are too many.\n",
-            ),
-        ];
-        let header: String = caveats
-            .into_iter()
-            .filter_map(|(applies, line)| applies.then_some(line))
-            .collect();
+        let mut header = String::new();
+        if self.changes_run {
+            header +=
+                "# Logging has changed the run: a log statement of this build has a side effect.\n";
+        }
+        if self.logs.dropped > 0 {
+            header += "# The earliest messages are omitted, because there are too many.\n";
+        }
         let mut files = BTreeMap::new();
         for (node, entry) in &self.logs.entries {
             let file = files

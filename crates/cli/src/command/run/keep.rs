@@ -174,16 +174,13 @@ fn names(directories: &[String]) -> BTreeMap<String, String> {
 #[cfg(test)]
 mod tests {
     use super::names;
+    use crate::output::strings;
 
     #[test]
     fn directory_names_are_unique_and_stay_inside_the_folder() {
         let names_for = |directories: &[&str]| {
-            let directories: Vec<String> = directories.iter().map(ToString::to_string).collect();
-            let names = names(&directories);
-            directories
-                .iter()
-                .map(|directory| names[directory].clone())
-                .collect::<Vec<_>>()
+            let names = names(&strings(directories));
+            strings(directories.iter().map(|directory| &names[*directory]))
         };
         assert_eq!(names_for(&["/data", "/a/b"]), ["data", "a-b"]);
         assert_eq!(names_for(&["/a/b", "/a-b"]), ["a-b", "directory-1"]);

@@ -16,7 +16,7 @@ use terminal::{CommandError, Console};
 
 use super::kafka_logs::KafkaLogs;
 use super::report::{RunReport, RunStatus};
-use crate::output::print_line;
+use crate::output::{print_line, strings};
 
 const MAX_CAUSAL_EVENTS: usize = 20;
 
@@ -369,13 +369,8 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
 /// Prints the lines that have warnings only with other seeds.
 fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let warned = report.schedules.iter().flat_map(|others| &others.warned);
-    let new = warned.filter(|(start, _)| {
-        report
-            .outcome
-            .warnings
-            .iter()
-            .all(|warning| warning.span.start != **start)
-    });
+    let printed = &report.outcome.warnings;
+    let new = warned.filter(|(start, _)| printed.iter().all(|old| old.span.start != **start));
     let new = new.map(|(_, (seed, warning, count))| {
         let what = format!(
             "{} (in {count} of the seeds, first with --seed {seed})",
@@ -441,11 +436,8 @@ fn print_diff(
         "did not print the lines that are in the scenario"
     };
     writeln!(console.out, "{name}:{line}: `{command}` {what}")?;
-    let shown = |lines: &[String]| -> Vec<String> {
-        let lines = lines.iter();
-        lines.map(|line| visible(line).into_owned()).collect()
-    };
-    let (expected, printed) = (&shown(&mismatch.expected), &shown(&mismatch.printed));
+    let escape = |lines: &[String]| strings(lines.iter().map(|line| visible(line)));
+    let (expected, printed) = (&escape(&mismatch.expected), &escape(&mismatch.printed));
     let head = expected
         .iter()
         .zip(printed)
