@@ -1,4 +1,4 @@
-//! [`Builds`]: the real Kafka builds (`jars:DIR`) among the releases of a command.
+//! Tracks the real Kafka builds that a command runs. A release argument `jars:DIR` selects a build instead of the model.
 
 use std::io;
 
@@ -10,7 +10,7 @@ use serde::Serialize;
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
-use crate::jars_args::{self, JarsArgs, JarsInUse, PREFIX};
+use crate::jars_args::{self, JarsArgs, JvmGuard, PREFIX};
 use crate::output::print_line;
 
 /// Reads `jars:DIR`, the name of a release, or a rule-set file.
@@ -30,7 +30,7 @@ pub(crate) fn argument(release: Release) -> String {
     }
 }
 
-/// `--jars` for `sweep`. It is not a field, because that would break callers that build `SweepArgs` with a literal.
+/// The `--jars` option of `sweep`. A new field in `SweepArgs` would break callers that use a struct literal.
 pub(crate) fn flags() -> Vec<Arg> {
     let command = JarsArgs::augment_args(Command::new("jars"));
     let flags = command.get_arguments().cloned();
@@ -54,40 +54,46 @@ pub(crate) fn overrides_on_jars_error() -> Diagnosis {
 /// The releases of a command that run real Kafka jars. Dropping this stops their JVMs.
 pub(crate) struct Builds {
     releases: Vec<Release>,
-    in_use: JarsInUse,
+    jvm_guard: JvmGuard,
 }
 
 impl Builds {
-    /// Ignores modelled releases.
-    pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
+    /// Collects the releases that run real jars, and ignores the modelled ones.
+    pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
         let releases: Vec<_> = releases
             .into_iter()
             .filter(|release| release.is_jars())
             .collect();
-        let in_use = JarsInUse::of(releases.iter().copied());
-        Builds { releases, in_use }
+        let jvm_guard = JvmGuard::new(releases.iter().copied());
+        Builds {
+            releases,
+            jvm_guard,
+        }
     }
 
     /// Rebinds the releases so that equal class paths share one release name, and different class paths get different names.
     pub(crate) fn unify<'a>(releases: impl IntoIterator<Item = &'a mut Release>) -> Self {
-        let mut known: Vec<(&Jars, Release)> = Vec::new();
+        let mut bindings: Vec<(&Jars, Release)> = Vec::new();
         for release in releases {
             let Some(jars) = Jars::of(*release) else {
                 continue;
             };
-            if let Some((_, same)) = known.iter().find(|(other, _)| other.path() == jars.path()) {
-                *release = *same;
+            if let Some((_, existing_release)) = bindings
+                .iter()
+                .find(|(other, _)| other.path() == jars.path())
+            {
+                *release = *existing_release;
             } else {
-                let earlier = known
+                let same_base_count = bindings
                     .iter()
                     .filter(|(other, _)| other.base() == jars.base())
                     .count();
-                let number = u8::try_from(earlier + 1).unwrap_or(u8::MAX);
+                let number = u8::try_from(same_base_count + 1).unwrap_or(u8::MAX);
                 *release = jars.bind(jars.base().of_jars(number));
-                known.push((jars, *release));
+                bindings.push((jars, *release));
             }
         }
-        Builds::of(known.into_iter().map(|(_, release)| release))
+        Builds::new(bindings.into_iter().map(|(_, release)| release))
     }
 
     pub(crate) fn releases(&self) -> &[Release] {
@@ -111,10 +117,10 @@ impl Builds {
         let Some(release) = self.releases.iter().find(is_unused) else {
             return Ok(());
         };
-        let what = format!(
+        let message = format!(
             "no controller and no tool has run the jars of {release}, so there is no verdict on them"
         );
-        Err(Diagnosis::new(what).advice(
+        Err(Diagnosis::new(message).advice(
             "brokers are always modelled; --jars binds each release once, \
              by the name that the scenario uses (4.4.0 by default)",
         ))
@@ -122,7 +128,7 @@ impl Builds {
 
     /// Prints the notes about the jars on standard error.
     pub(crate) fn print_notes(&self, console: &mut Console) -> io::Result<()> {
-        self.in_use.print_notes(console)
+        self.jvm_guard.print_notes(console)
     }
 
     /// Prints the checks and faults that do not apply to real nodes.
@@ -134,7 +140,7 @@ impl Builds {
         print_line(console, Tone::Faint, &line)
     }
 
-    /// Says how to run the scenarios that a command has written. They name jars, but never their paths.
+    /// Prints the `--jars` options that the written scenarios need, because scenario files never contain class paths.
     pub(crate) fn print_bindings(&self, console: &mut Console) -> io::Result<()> {
         if self.is_empty() {
             return Ok(());
@@ -146,9 +152,9 @@ impl Builds {
         )
     }
 
-    /// `None` if the command runs no jars.
+    /// The limitations of a verdict on real jars; `None` if the command runs no jars.
     pub(crate) fn caveats(&self) -> Option<JarsCaveats> {
-        (!self.is_empty()).then(|| JarsCaveats::of(self.releases.iter().copied()))
+        (!self.is_empty()).then(|| JarsCaveats::new(self.releases.iter().copied()))
     }
 }
 
@@ -160,7 +166,7 @@ pub(crate) struct JarsCaveats {
 }
 
 impl JarsCaveats {
-    pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
+    pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
         JarsCaveats {
             not_on_real_nodes: jars_args::limitations(),
             jars_notes: jars_args::notes(releases),

@@ -1,4 +1,4 @@
-//! The command line.
+//! Defines the top-level command line, and dispatches to the subcommands.
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use files::json::Secrets;
@@ -29,7 +29,7 @@ use crate::jars_args::JarsArgs;
 )]
 #[command(arg = help::all_flag())]
 pub struct Cli {
-    /// What to do.
+    /// The subcommand to run.
     #[command(subcommand)]
     pub command: CliCommand,
 }
@@ -100,7 +100,7 @@ impl CliCommand {
         self.run_with(Secrets::Redacted, &rerun, &jars, console)
     }
 
-    /// Like [`Self::run`], with the options that are not fields of the released argument structs.
+    /// Like [`Self::run`], with the options that are parsed separately to keep the public argument structs backward compatible.
     pub(crate) fn run_with(
         &self,
         secrets: Secrets,

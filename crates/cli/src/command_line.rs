@@ -1,4 +1,4 @@
-//! One command line, from its arguments to the exit status.
+//! Parses a command line, runs the command, and converts the result to an exit status.
 
 use std::ffi::OsString;
 
@@ -28,10 +28,10 @@ where
     let mut err = Guard::new(&mut *console.err, Stream::Diagnostics, console.style);
     let mut guarded = Console::new(&mut out, &mut err, console.style);
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
-    let typed = args.iter().map(|word| word.to_string_lossy().into_owned());
-    guarded.typed = typed.collect();
+    let argv = args.iter().map(|word| word.to_string_lossy().into_owned());
+    guarded.typed = argv.collect();
     let mut unused = Vec::new();
-    let args = match command::rehearse::path_file::expanded(args, &mut unused) {
+    let args = match command::rehearse::path_file::expand(args, &mut unused) {
         Ok(args) => args,
         Err(diagnosis) => return finish(Err(diagnosis.into()), &mut guarded),
     };
@@ -47,14 +47,14 @@ where
     let args = match command::format::canonical(args) {
         Ok(args) => args,
         Err(usage) => {
-            let written = writeln!(guarded.err, "not formatted: usage: {usage}");
-            let outcome = written.map(|()| Exit::Failed).map_err(CommandError::from);
+            let result = writeln!(guarded.err, "not formatted: usage: {usage}");
+            let outcome = result.map(|()| Exit::Failed).map_err(CommandError::from);
             return finish(outcome, &mut guarded);
         }
     };
     let root = help::for_this_build(cli::Cli::command());
     let matches = help::grouped(root, help::Listing::requested(&args)).try_get_matches_from(args);
-    let parsed = |matches| {
+    let parse = |matches| {
         Ok((
             cli::Cli::from_arg_matches(&matches)?,
             secrets_arg::requested(&matches),
@@ -62,8 +62,8 @@ where
             crate::builds::requested(&matches)?,
         ))
     };
-    match matches.and_then(parsed) {
-        // The guard would escape the bytes of an archive, and hide a closed pipe.
+    match matches.and_then(parse) {
+        // `collect` bypasses the output guard, which would escape the binary archive and ignore a closed pipe.
         Ok((cli, ..)) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
             let mut binary = Console::new(&mut *console.out, &mut err, console.style);
             finish(cli.command.run(&mut binary), &mut binary)
@@ -113,11 +113,11 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         let _ = console.err.write_all(text.as_bytes());
         return Exit::BadInput;
     }
-    let printed = console
+    let result = console
         .out
         .write_all(text.as_bytes())
         .map_err(CommandError::from);
-    finish(printed.map(|()| Exit::Held), console)
+    finish(result.map(|()| Exit::Held), console)
 }
 
 #[cfg(test)]
@@ -141,9 +141,9 @@ mod tests {
     use super::*;
 
     /// A writer whose reader has closed the stream, or whose disk is full.
-    struct Broken(io::ErrorKind);
+    struct FailingWriter(io::ErrorKind);
 
-    impl Write for Broken {
+    impl Write for FailingWriter {
         fn write(&mut self, _: &[u8]) -> io::Result<usize> {
             Err(self.0.into())
         }
@@ -153,9 +153,9 @@ mod tests {
         }
     }
 
-    fn help_into(kind: io::ErrorKind) -> (Exit, String) {
+    fn run_help_with_write_error(kind: io::ErrorKind) -> (Exit, String) {
         let mut err = Vec::new();
-        let mut out = Broken(kind);
+        let mut out = FailingWriter(kind);
         let exit = run(
             ["kraftsim", "--help"],
             &mut Console::new(&mut out, &mut err, Style::Plain),
@@ -166,14 +166,14 @@ mod tests {
     #[test]
     fn a_closed_pipe_is_not_a_failure() {
         assert_eq!(
-            help_into(io::ErrorKind::BrokenPipe),
+            run_help_with_write_error(io::ErrorKind::BrokenPipe),
             (Exit::Held, String::new())
         );
     }
 
     #[test]
     fn a_write_error_is_a_failure() {
-        let (exit, message) = help_into(io::ErrorKind::StorageFull);
+        let (exit, message) = run_help_with_write_error(io::ErrorKind::StorageFull);
         assert_eq!(exit, Exit::BadInput);
         assert!(
             message.starts_with("error: cannot write the output: "),

@@ -1,4 +1,4 @@
-//! Recognises what earlier releases of kraftsim have stored.
+//! Reads the folder names and recordings that older kraftsim versions wrote.
 
 #[cfg(test)]
 mod tests;
@@ -8,8 +8,8 @@ use campaign::ViolationRecord;
 /// The name that earlier releases gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
 pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {
     const MAX_LEN: usize = 60;
-    let place = violation.place.to_ascii_lowercase();
-    let words = place.split(|c: char| !c.is_ascii_alphanumeric());
+    let message = violation.place.to_ascii_lowercase();
+    let words = message.split(|c: char| !c.is_ascii_alphanumeric());
     let mut name = violation.id.clone();
     for word in words.filter(|word| !word.is_empty()) {
         if name.len() + 1 + word.len() > MAX_LEN {

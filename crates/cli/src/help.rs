@@ -13,7 +13,7 @@ struct Group {
     /// The commands that both `--help` and `--help-all` list.
     main: &'static [&'static str],
     /// The commands that only `--help-all` lists.
-    more: &'static [&'static str],
+    advanced: &'static [&'static str],
     /// A paragraph below the commands.
     note: Option<&'static str>,
 }
@@ -22,7 +22,7 @@ const GROUPS: [Group; 7] = [
     Group {
         heading: "Run scenarios",
         main: &["examples", "run", "step", "sweep", "exhaust"],
-        more: &["replay", "migrate", PLAYGROUND],
+        advanced: &["replay", "migrate", PLAYGROUND],
         note: Some(
             "Use sweep to check that a whole scenario survives any single fault. Use exhaust to check one short phase, \
              such as the first activation, against combinations of faults.",
@@ -31,31 +31,31 @@ const GROUPS: [Group; 7] = [
     Group {
         heading: "Test upgrade properties",
         main: &["explore", "shrink"],
-        more: &["merge"],
+        advanced: &["merge"],
         note: None,
     },
     Group {
         heading: "Compare activation across releases",
         main: &["matrix", "explain"],
-        more: &[],
+        advanced: &[],
         note: None,
     },
     Group {
         heading: "Check a real cluster",
         main: &["collect", "rehearse", "diagnose", "inspect"],
-        more: &[],
+        advanced: &[],
         note: None,
     },
     Group {
         heading: "Compare with real Kafka",
         main: &[],
-        more: &["drive", "live"],
+        advanced: &["drive", "live"],
         note: None,
     },
     Group {
         heading: "Do what kafka-storage does",
         main: &[],
-        more: &[
+        advanced: &[
             "format",
             "info",
             "random-uuid",
@@ -67,7 +67,7 @@ const GROUPS: [Group; 7] = [
     Group {
         heading: "Other",
         main: &[],
-        more: &["bench", "completions", "man"],
+        advanced: &["bench", "completions", "man"],
         note: None,
     },
 ];
@@ -90,7 +90,7 @@ pub(crate) enum Listing {
 }
 
 impl Listing {
-    /// Every top-level option prints something and exits, so only the first argument matters.
+    /// Detects `--help-all`. Only the first argument matters, because every top-level option exits.
     pub(crate) fn requested(args: &[OsString]) -> Self {
         if args.get(1).is_some_and(|first| first == "--help-all") {
             Listing::All
@@ -100,7 +100,7 @@ impl Listing {
     }
 }
 
-/// To clap, `--help-all` is another help flag. [`grouped`] gives it its own template.
+/// The `--help-all` flag. clap treats it like `--help`, and [`grouped`] selects the longer template.
 pub(crate) fn all_flag() -> Arg {
     // This is the position of clap's own flags.
     const LAST: usize = 999;
@@ -137,15 +137,15 @@ pub(crate) fn without_hidden(root: &Command) -> Command {
         )
 }
 
-/// clap has no groups of subcommands, so the template lists them.
+/// Sets a help template that lists the subcommands in groups, which clap does not support natively.
 pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
     let style = *root.get_styles().get_header();
     let mut template = "{about}\n\n{usage-heading} {usage}\n".to_owned();
     let groups = GROUPS
         .each_ref()
         .map(|group| (group, group.commands(&root, listing)));
-    let listed = groups.iter().flat_map(|(_, commands)| commands);
-    let name_width = listed
+    let listed_commands = groups.iter().flat_map(|(_, commands)| commands);
+    let name_width = listed_commands
         .map(|command| command.get_name().len())
         .max()
         .unwrap_or(0);
@@ -165,20 +165,20 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
         writeln!(template, "\n{style}{}:{style:#}\n{lines}", group.heading)
             .expect("writing to a string does not fail");
     }
-    let more = match listing {
+    let hint = match listing {
         Listing::Main => "`kraftsim --help-all` lists all commands. ",
         Listing::All => "",
     };
     root.help_template(format!(
         "{template}\n{style}Options:{style:#}\n{{options}}\n\n{style}Examples:{style:#}\n{EXAMPLES}\n\n\
-         {more}`kraftsim help COMMAND` lists a command's options.{{after-help}}"
+         {hint}`kraftsim help COMMAND` lists a command's options.{{after-help}}"
     ))
 }
 
 impl Group {
     fn commands<'a>(&self, root: &'a Command, listing: Listing) -> Vec<&'a Command> {
-        let more = self.more.iter().filter(|_| listing == Listing::All);
-        let names = self.main.iter().chain(more);
+        let advanced = self.advanced.iter().filter(|_| listing == Listing::All);
+        let names = self.main.iter().chain(advanced);
         names
             .map(|name| {
                 root.find_subcommand(name)
@@ -198,7 +198,7 @@ mod tests {
     use crate::command_line::testing::output;
 
     /// The commands that a help text lists, in its order.
-    fn listed(help: &str) -> Vec<&str> {
+    fn listed_commands(help: &str) -> Vec<&str> {
         let root = Cli::command();
         let rows = help
             .lines()
@@ -225,7 +225,7 @@ mod tests {
         let mut all: Vec<&str> = root.get_subcommands().map(Command::get_name).collect();
         let mut grouped: Vec<&str> = GROUPS
             .iter()
-            .flat_map(|group| [group.main, group.more].concat())
+            .flat_map(|group| [group.main, group.advanced].concat())
             .collect();
         all.sort_unstable();
         grouped.sort_unstable();
@@ -252,10 +252,10 @@ mod tests {
     }
 
     #[test]
-    fn the_help_leads_with_the_main_uses() {
+    fn help_lists_only_the_main_commands() {
         let help = output(&["--help"]);
         assert_eq!(
-            listed(&help).join(" "),
+            listed_commands(&help).join(" "),
             "examples run step sweep exhaust explore shrink matrix explain collect rehearse diagnose inspect"
         );
         let headings: Vec<&str> = help
@@ -280,10 +280,10 @@ mod tests {
     #[test]
     fn the_longer_help_lists_every_command_that_works() {
         let help = output(&["--help-all"]);
-        let (mut found, mut expected) = (listed(&help), available_commands());
-        found.sort_unstable();
+        let (mut actual, mut expected) = (listed_commands(&help), available_commands());
+        actual.sort_unstable();
         expected.sort_unstable();
-        assert_eq!(found, expected);
+        assert_eq!(actual, expected);
     }
 
     #[test]

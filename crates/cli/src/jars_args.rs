@@ -13,12 +13,12 @@ use terminal::{Console, Diagnosis};
 /// The prefix of a class path in a list of releases.
 pub(crate) const PREFIX: &str = "jars:";
 
-/// The releases of a scenario that are Kafka's own classes.
+/// The `--jars` option, which runs releases from real Kafka jars instead of the model.
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct JarsArgs {
     /// Run RELEASE on Kafka's own classes; DIR is a directory of jars, a class path, or a version for Maven; needs a JDK 17 or later
-    #[arg(long = "jars", value_name = "RELEASE=DIR", value_parser = binding)]
+    #[arg(long = "jars", value_name = "RELEASE=DIR", value_parser = parse_binding)]
     pub bound: Vec<Release>,
 }
 
@@ -31,7 +31,7 @@ fn open(class_path: &str) -> Result<&'static Jars, String> {
     Jars::open(class_path).map_err(|error| error.to_string())
 }
 
-fn binding(text: &str) -> Result<Release, String> {
+fn parse_binding(text: &str) -> Result<Release, String> {
     let (name, directory) = text
         .split_once('=')
         .ok_or("expected RELEASE=DIR, such as 4.4.0=kafka/libs")?;
@@ -63,14 +63,14 @@ pub(crate) fn binding_flags(releases: &[Release]) -> String {
 }
 
 /// The jars that a command uses. Their JVMs are killed when this is dropped.
-pub(crate) struct JarsInUse(Vec<&'static Jars>);
+pub(crate) struct JvmGuard(Vec<&'static Jars>);
 
-impl JarsInUse {
-    pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
-        JarsInUse(releases.into_iter().filter_map(Jars::of).collect())
+impl JvmGuard {
+    pub(crate) fn new(releases: impl IntoIterator<Item = Release>) -> Self {
+        JvmGuard(releases.into_iter().filter_map(Jars::of).collect())
     }
 
-    /// Prints what the verdict does not cover.
+    /// Prints the warnings about each build on standard error.
     pub(crate) fn print_notes(&self, console: &mut Console) -> std::io::Result<()> {
         for jars in &self.0 {
             let path = jars.path().to_string_lossy();
@@ -82,7 +82,7 @@ impl JarsInUse {
     }
 }
 
-impl Drop for JarsInUse {
+impl Drop for JvmGuard {
     fn drop(&mut self) {
         self.0.iter().for_each(|jars| jars.shut_down());
     }

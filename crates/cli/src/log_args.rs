@@ -30,11 +30,11 @@ pub struct LogArgs {
     /// For example --log raft=debug,quorum_controller=info. The crates: raft, quorum_controller, image, node. The levels:
     /// error, warn, info, debug, trace.
     #[expect(clippy::doc_markdown, reason = "the help has no backticks")]
-    #[arg(long, value_name = "CRATE=LEVEL,…", value_delimiter = ',', value_parser = directive)]
+    #[arg(long, value_name = "CRATE=LEVEL,…", value_delimiter = ',', value_parser = parse_directive)]
     log: Vec<(String, LevelFilter)>,
 }
 
-fn directive(text: &str) -> Result<(String, LevelFilter), String> {
+fn parse_directive(text: &str) -> Result<(String, LevelFilter), String> {
     let Some((crate_name, level)) = text.split_once('=') else {
         return Err("expected CRATE=LEVEL, for example raft=debug".to_owned());
     };
@@ -44,23 +44,23 @@ fn directive(text: &str) -> Result<(String, LevelFilter), String> {
     Ok((crate_name.to_owned(), level))
 }
 
-fn check_one_of(word: &str, words: &[&str], what: &str) -> Result<(), String> {
-    if words.contains(&word) {
+fn check_one_of(value: &str, choices: &[&str], kind: &str) -> Result<(), String> {
+    if choices.contains(&value) {
         return Ok(());
     }
-    let advice = nearest(word, words.iter().copied())
-        .map(|near| format!("; did you mean {near}?"))
+    let advice = nearest(value, choices.iter().copied())
+        .map(|suggestion| format!("; did you mean {suggestion}?"))
         .unwrap_or_default();
     Err(format!(
-        "`{}` is not a {what}; expected one of {}{advice}",
-        word.escape_debug(),
-        words.join(", ")
+        "`{}` is not a {kind}; expected one of {}{advice}",
+        value.escape_debug(),
+        choices.join(", ")
     ))
 }
 
 /// A second, no-op subscriber. With only one subscriber, `tracing` caches a callsite's interest from the first thread that hits
 /// it, so a thread without a subscriber would disable the callsite everywhere.
-static SILENT: OnceLock<Dispatch> = OnceLock::new();
+static NOOP_DISPATCH: OnceLock<Dispatch> = OnceLock::new();
 
 impl LogArgs {
     /// Whether the option was not given.
@@ -70,10 +70,10 @@ impl LogArgs {
 
     /// Enables logging on this thread until the guard is dropped. `None` without `--log`.
     pub fn begin(&self) -> Option<DefaultGuard> {
-        (!self.is_empty()).then(|| self.begin_on(io::stderr))
+        (!self.is_empty()).then(|| self.install_subscriber(io::stderr))
     }
 
-    fn begin_on(
+    fn install_subscriber(
         &self,
         writer: impl for<'w> MakeWriter<'w> + Send + Sync + 'static,
     ) -> DefaultGuard {
@@ -81,7 +81,7 @@ impl LogArgs {
             .with_targets(self.log.iter().cloned())
             .with_target(SCOPE_TARGET, LevelFilter::ERROR);
         let lines = layer().with_writer(writer).event_format(SimulatedTime);
-        SILENT.get_or_init(|| Dispatch::new(NoSubscriber::default()));
+        NOOP_DISPATCH.get_or_init(|| Dispatch::new(NoSubscriber::default()));
         let subscriber = Registry::default().with(targets).with(lines);
         tracing::subscriber::set_default(subscriber)
     }
@@ -144,13 +144,13 @@ mod tests {
     }
 
     /// The log output of a run with one controller, and the hash of the run.
-    fn logged(log: &str) -> (String, u64) {
+    fn run_with_log(log: &str) -> (String, u64) {
         let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun 1s\n";
         let scenario = parse(text).unwrap();
         let line = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
         let lines = SharedBuffer::default();
         let writer = lines.clone();
-        let guard = line.log.begin_on(move || writer.clone());
+        let guard = line.log.install_subscriber(move || writer.clone());
         let outcome = run(&scenario, &Options::default(), &mut |_| unreachable!());
         drop(guard);
         let lines = std::mem::take(&mut *lines.0.lock().unwrap());
@@ -170,8 +170,8 @@ mod tests {
 
     #[test]
     fn lines_have_the_simulated_time_the_node_and_the_crate() {
-        let (lines, hash) = logged("raft=info,quorum_controller=info");
-        let (nothing, quiet_hash) = logged("image=error");
+        let (lines, hash) = run_with_log("raft=info,quorum_controller=info");
+        let (quiet_output, quiet_hash) = run_with_log("image=error");
         expect_test::expect![[r#"
             log:
                0.000000s  node 1   INFO raft: takes a role role=Unattached epoch=0
@@ -181,19 +181,19 @@ mod tests {
                0.000060s  node 1   INFO quorum_controller: claims leadership epoch=1 next_write_offset=3
                0.000080s  node 1   INFO quorum_controller: activates: the log is empty: 6 bootstrap record(s) at metadata.version 4.4-IV2 from the zero checkpoint, in a metadata transaction epoch=1 log=Empty bootstrap_records=6 metadata_version="4.4-IV2"
         "#]].assert_eq(&format!("log:\n{lines}"));
-        assert_eq!(nothing, "");
+        assert_eq!(quiet_output, "");
         assert_eq!(hash, quiet_hash, "logging must not change a run");
     }
 
     #[test]
     fn unknown_crates_and_levels_get_a_suggestion() {
-        for (given, advice) in [
+        for (input, advice) in [
             ("raaft=debug", "did you mean raft?"),
             ("raft=dbug", "did you mean debug?"),
             ("raft", "raft=debug"),
         ] {
-            let Err(error) = TestCli::try_parse_from(["kraftsim", "--log", given]) else {
-                panic!("{given} was taken");
+            let Err(error) = TestCli::try_parse_from(["kraftsim", "--log", input]) else {
+                panic!("{input} was taken");
             };
             assert!(error.to_string().contains(advice), "{error}");
         }

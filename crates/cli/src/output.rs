@@ -1,4 +1,4 @@
-//! Printing and formatting that several commands share.
+//! Output helpers that several commands share.
 
 use std::io;
 use std::path::Path;
@@ -10,7 +10,7 @@ use records::NodeId;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-/// Prints a line in one tone on standard output.
+/// Prints a line on standard output, in the colour and weight of `tone`.
 pub(crate) fn print_line(console: &mut Console, tone: Tone, text: &str) -> io::Result<()> {
     writeln!(console.out, "{}", console.paint(tone, text))
 }

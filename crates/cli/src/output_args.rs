@@ -4,6 +4,7 @@ use clap::Args;
 
 /// The format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME OutputFormat"]
 pub enum OutputForm {
     Text,
     /// One JSON document.
@@ -20,6 +21,7 @@ pub struct OutputArgs {
 
 impl OutputArgs {
     /// The requested format.
+    #[deprecated = "RENAME format"]
     pub fn form(&self) -> OutputForm {
         if self.json {
             OutputForm::Json

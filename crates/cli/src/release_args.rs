@@ -18,7 +18,7 @@ pub struct ReleaseArgs {
     /// The release whose rules are followed
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Release,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
 }
@@ -32,6 +32,7 @@ impl ReleaseArgs {
 
 /// The options that add or remove known bugs, and change rules.
 #[derive(Clone, Debug, Default, Args)]
+#[deprecated = "RENAME OverrideArgs"]
 pub struct QuirkArgs {
     /// Inject a known bug into every release that does not have it (kraftsim explain lists them); or, with a rule-set file, use its
     /// rules wherever its base release runs
@@ -46,24 +47,25 @@ pub struct QuirkArgs {
 }
 
 impl QuirkArgs {
-    /// The requested known bugs. No bug can be both added and removed.
+    /// The requested bug and rule overrides. Fails if a bug is both injected and fixed, or if a rule is set twice.
+    #[deprecated = "RENAME overrides"]
     pub fn quirks(&self) -> Result<BugOverrides, Diagnosis> {
         let mut injected = self.planted.iter();
-        if let Some(both) = injected.find(|bug| self.mended.contains(bug)) {
-            let what = format!("--with {both} and --without {both} contradict each other");
-            return Err(Diagnosis::new(what).advice("keep one of them"));
+        if let Some(bug) = injected.find(|bug| self.mended.contains(bug)) {
+            let message = format!("--with {bug} and --without {bug} contradict each other");
+            return Err(Diagnosis::new(message).advice("keep one of them"));
         }
-        if let Err(twice @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
-            return Err(Diagnosis::new(twice.to_string()));
+        if let Err(error @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
+            return Err(Diagnosis::new(error.to_string()));
         }
         Ok(BugOverrides {
-            with: strings(self.added()),
+            with: strings(self.added_ids()),
             without: strings(&self.mended),
         })
     }
 
     /// The ids of the injected bugs and of the changed rules.
-    pub(crate) fn added(&self) -> Vec<&'static str> {
+    pub(crate) fn added_ids(&self) -> Vec<&'static str> {
         self.planted
             .iter()
             .copied()
@@ -133,7 +135,7 @@ pub fn release_parser() -> impl TypedValueParser<Value = Release> {
 }
 
 /// Like [`release_parser`], and reads `jars:DIR`.
-pub(crate) fn build_parser() -> impl TypedValueParser<Value = Release> {
+pub(crate) fn release_or_jars_parser() -> impl TypedValueParser<Value = Release> {
     ReleaseParser(crate::builds::parse_release)
 }
 
@@ -149,9 +151,9 @@ impl TypedValueParser for ReleaseParser {
         arg: Option<&clap::Arg>,
         value: &OsStr,
     ) -> Result<Release, clap::Error> {
-        let read = self.0;
+        let parse = self.0;
         StringValueParser::new()
-            .try_map(move |name| read(&name))
+            .try_map(move |name| parse(&name))
             .parse_ref(command, arg, value)
     }
 
@@ -175,17 +177,18 @@ impl TypedValueParser for KnownBugParser {
         arg: Option<&clap::Arg>,
         value: &OsStr,
     ) -> Result<Self::Value, clap::Error> {
-        let given = value.to_string_lossy();
-        if scenario::rule_file::is_rule_file(&given) {
-            let release = files::rule_files::release(&given).map(Release::name);
-            return release
-                .map_err(|why| clap::Error::raw(ErrorKind::InvalidValue, format!("{why}\n")));
+        let text_value = value.to_string_lossy();
+        if scenario::rule_file::is_rule_file(&text_value) {
+            let release = files::rule_files::release(&text_value).map(Release::name);
+            return release.map_err(|reason| {
+                clap::Error::raw(ErrorKind::InvalidValue, format!("{reason}\n"))
+            });
         }
-        let unknown = match Rules::known_bug(&given) {
+        let unknown = match Rules::known_bug(&text_value) {
             Ok(id) => return Ok(id),
             Err(unknown) => unknown,
         };
-        if unknown.hint().is_some() || given.contains('=') {
+        if unknown.hint().is_some() || text_value.contains('=') {
             return Err(clap::Error::raw(
                 ErrorKind::InvalidValue,
                 format!("{unknown}\n"),
@@ -196,7 +199,7 @@ impl TypedValueParser for KnownBugParser {
         if let Some(arg) = arg {
             error.insert(ContextKind::InvalidArg, text(&arg.to_string()));
         }
-        error.insert(ContextKind::InvalidValue, text(&given));
+        error.insert(ContextKind::InvalidValue, text(&text_value));
         let known = KNOWN_BUGS.iter().map(|bug| bug.id.to_owned());
         error.insert(
             ContextKind::ValidValue,

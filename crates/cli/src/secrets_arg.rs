@@ -15,8 +15,8 @@ pub(crate) fn flag(help: &'static str) -> Arg {
 
 /// Whether the command line has the flag.
 pub(crate) fn requested(matches: &ArgMatches) -> Secrets {
-    let given = matches
+    let value = matches
         .subcommand()
         .and_then(|(_, args)| args.try_get_one::<bool>(ID).ok()?);
-    Secrets::shown_if(given == Some(&true))
+    Secrets::shown_if(value == Some(&true))
 }

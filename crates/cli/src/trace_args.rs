@@ -3,7 +3,7 @@
 use clap::{Args, ValueEnum};
 use world::Detail;
 
-/// What is printed of a run beside its result.
+/// The `--trace` option, which prints the events of a run.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TraceArgs {
     /// Print everything that happens, with times; with =messages,disk also messages and disk operations
@@ -28,10 +28,10 @@ impl TraceArgs {
 
     /// The additional events that the journal must contain.
     pub fn detail(&self) -> Detail {
-        let named = self.trace.as_deref().unwrap_or_default();
+        let details = self.trace.as_deref().unwrap_or_default();
         Detail {
-            messages: named.contains(&TraceDetail::Messages),
-            disk: named.contains(&TraceDetail::Disk),
+            messages: details.contains(&TraceDetail::Messages),
+            disk: details.contains(&TraceDetail::Disk),
             progress: self.is_on(),
         }
     }

@@ -1,4 +1,4 @@
-//! Measures the speed. The work is always the same, on one core.
+//! `kraftsim bench`: measures the speed of the simulator with fixed, single-threaded workloads.
 
 pub(crate) mod process;
 
@@ -39,19 +39,20 @@ pub struct BenchArgs {
     pub output: OutputArgs,
 }
 
-/// What is measured: a run of the simulator, or a profile of `explore` that comes with the program.
+/// A benchmark: a fixed simulator workload, or a built-in profile of `explore`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Benchmark"]
 pub enum Work {
     Fixed(Workload),
     Profile(&'static str),
-    /// The seeds of `explore --profile all` on 4.4.0, with the attribution of their failures.
+    /// Runs `explore --profile all` on 4.4.0, including the search for the known bug behind each failure.
     All,
-    /// The paths of `explore --from 3.9.2 --to 4.4.0` with three controllers and no brokers, with the attribution of their hazards.
+    /// Runs `explore --from 3.9.2 --to 4.4.0` with three controllers and no brokers, including the failure analysis.
     Upgrade,
 }
 
 /// All workloads, each with a default number of runs that takes a few seconds.
-const ALL: [(Work, u64); 8] = [
+const BENCHMARKS: [(Work, u64); 8] = [
     (Work::Fixed(Workload::Activate3), 2_000),
     (Work::Fixed(Workload::Idle3), 50),
     (Work::Profile("chaos3"), 100),
@@ -100,9 +101,9 @@ impl Work {
             }
             Work::All | Work::Upgrade => {
                 let campaign = if self == Work::All {
-                    all_profiles()
+                    all_profiles_campaign()
                 } else {
-                    upgrades()
+                    upgrade_campaign()
                 };
                 for seed in 1..=runs {
                     let result = campaign.seed(seed, &[]);
@@ -118,14 +119,14 @@ impl Work {
     }
 }
 
-fn upgrades() -> Campaign {
+fn upgrade_campaign() -> Campaign {
     let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0])
         .voters([3])
         .brokers([Brokers::None]);
     Campaign::of_upgrades(generator, BugOverrides::default()).expect("this upgrade is supported")
 }
 
-fn all_profiles() -> Campaign {
+fn all_profiles_campaign() -> Campaign {
     let (mix, releases) = (SeedKind::mix(), [Release::V4_4_0]);
     let profiles = mix.iter().map(|(profile, slots)| {
         let exploration =
@@ -137,15 +138,15 @@ fn all_profiles() -> Campaign {
 }
 
 fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Work> {
-    let values = ALL.map(|(work, _)| {
-        let alias = Some(work.name()).filter(|name| *name != work.label());
-        PossibleValue::new(work.label()).aliases(alias)
+    let values = BENCHMARKS.map(|(benchmark, _)| {
+        let alias = Some(benchmark.name()).filter(|name| *name != benchmark.label());
+        PossibleValue::new(benchmark.label()).aliases(alias)
     });
     PossibleValuesParser::new(values).map(|name| {
-        let found = ALL
+        let entry = BENCHMARKS
             .iter()
-            .find(|(work, _)| work.label() == name || work.name() == name);
-        found.expect("the possible values are workloads").0
+            .find(|(benchmark, _)| benchmark.label() == name || benchmark.name() == name);
+        entry.expect("the possible values are workloads").0
     })
 }
 
@@ -169,19 +170,23 @@ struct Measurement {
 
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let is_requested = |work: &Work| args.workloads.is_empty() || args.workloads.contains(work);
-    for (work, default_runs) in ALL.into_iter().filter(|(work, _)| is_requested(work)) {
+    let is_requested =
+        |benchmark: &Work| args.workloads.is_empty() || args.workloads.contains(benchmark);
+    for (benchmark, default_runs) in BENCHMARKS
+        .into_iter()
+        .filter(|(benchmark, _)| is_requested(benchmark))
+    {
         let runs = args.runs.unwrap_or(default_runs);
-        let voters = if work.takes_voters() {
+        let voters = if benchmark.takes_voters() {
             args.voters.as_slice()
         } else {
             &[USUAL_VOTERS]
         };
         for voters in voters {
-            let result = measure((work, *voters), runs, args.times);
+            let result = measure((benchmark, *voters), runs, args.times);
             let line = match args.output.form() {
                 OutputForm::Json => serde_json::to_string(&result).map_err(std::io::Error::from)?,
-                OutputForm::Text => text(work, &result),
+                OutputForm::Text => format_measurement(benchmark, &result),
             };
             writeln!(console.out, "{line}")?;
             console.out.flush()?;
@@ -196,7 +201,7 @@ fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measuremen
     let (mut sum, mut digest) = (Measured::default(), Digest::new());
     for _ in 0..times {
         (sum, digest) = (Measured::default(), Digest::new());
-        let clock = process::CpuClock::started();
+        let clock = process::CpuClock::start();
         workload.run(runs, voters, |run| {
             sum.events += run.events;
             sum.messages += run.messages;
@@ -221,7 +226,7 @@ fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measuremen
     }
 }
 
-fn text(work: Work, measurement: &Measurement) -> String {
+fn format_measurement(benchmark: Work, measurement: &Measurement) -> String {
     let (median, fastest, slowest) = (
         measurement.cpu_us,
         measurement.least_cpu_us,
@@ -243,7 +248,7 @@ fn text(work: Work, measurement: &Measurement) -> String {
     format!(
         "{:<10} {voters}{}, {} events, {} messages, {} ms{spread} of CPU, {} MiB at most: {} runs/s, {} events/s, {} x real time, \
          hash {}",
-        work.label(),
+        benchmark.label(),
         counted(measurement.runs, "run"),
         measurement.events,
         measurement.messages,

@@ -1,4 +1,4 @@
-//! The result of each invariant as text and as JSON, alike in every command.
+//! Formats the result of each invariant check as text and as JSON.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -15,7 +15,7 @@ pub(crate) struct Check {
     result: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     causes: Option<BTreeSet<Vec<&'static str>>>,
-    /// Why it was not checked, or only in part.
+    /// Why the invariant was skipped, entirely or in part.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     reasons: Vec<String>,
 }
@@ -49,8 +49,8 @@ pub(crate) fn document(checks: &Checks) -> Document {
     results.map(|(id, result)| (id, result.into())).collect()
 }
 
-/// What the invariants are about, by the prefix of their ids.
-const TOPICS: [(&str, &str); 15] = [
+/// Maps the prefix of an invariant id to its category.
+const CATEGORIES: [(&str, &str); 15] = [
     ("BOOT-", "bootstrap records"),
     ("BRK-", "brokers"),
     ("CB-", "listener callbacks"),
@@ -68,7 +68,7 @@ const TOPICS: [(&str, &str); 15] = [
     ("TXN-", "transactions"),
 ];
 
-/// Lists the topics whose invariants were not checked, or only partly. `option` is the flag that prints the details.
+/// Lists the categories whose invariants were skipped, entirely or in part. `option` is the flag that prints the details.
 pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
@@ -77,21 +77,18 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
         other => is_unchecked(other),
     };
     let (mut unchecked, mut partial) = (Vec::new(), Vec::new());
-    for (prefix, topic) in TOPICS {
-        let mut topic_results = results.iter().filter(|(id, _)| id.starts_with(prefix));
-        if topic_results
-            .clone()
-            .all(|(_, result)| is_unchecked(result))
-        {
-            unchecked.push(topic);
-        } else if topic_results.any(|(_, result)| has_gap(result)) {
-            partial.push(topic);
+    for (prefix, category) in CATEGORIES {
+        let mut members = results.iter().filter(|(id, _)| id.starts_with(prefix));
+        if members.clone().all(|(_, result)| is_unchecked(result)) {
+            unchecked.push(category);
+        } else if members.any(|(_, result)| has_gap(result)) {
+            partial.push(category);
         }
     }
     let mut lines: Vec<String> = [("not checked", unchecked), ("partly checked", partial)]
         .iter()
-        .filter(|(_, topics)| !topics.is_empty())
-        .map(|(heading, topics)| format!("{heading}: {}", topics.join(", ")))
+        .filter(|(_, categories)| !categories.is_empty())
+        .map(|(heading, categories)| format!("{heading}: {}", categories.join(", ")))
         .collect();
     if let Some(last) = lines.last_mut() {
         *last = format!("{last} (see {option})");
@@ -117,20 +114,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_gap_is_named_by_its_topic() {
-        let described = |remarks: &Remarks| gaps(&Checks::of(remarks), "--json").join("; ");
+    fn unchecked_invariants_are_reported_by_category() {
+        let describe_gaps = |remarks: &Remarks| gaps(&Checks::of(remarks), "--json").join("; ");
         let mut remarks = Remarks::default();
         remarks.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
-        assert_eq!(described(&remarks), "");
+        assert_eq!(describe_gaps(&remarks), "");
         for id in &remarks.checked {
-            let mut fewer = remarks.clone();
-            fewer.checked.remove(id);
-            assert!(described(&fewer).contains("checked: "), "{id}");
+            let mut incomplete = remarks.clone();
+            incomplete.checked.remove(id);
+            assert!(describe_gaps(&incomplete).contains("checked: "), "{id}");
         }
         remarks.checked.remove("Q-1");
         remarks.skipped.insert(Skip::ExactEffect);
         assert_eq!(
-            described(&remarks),
+            describe_gaps(&remarks),
             "not checked: voter changes; partly checked: admin requests (see --json)"
         );
     }

@@ -1,4 +1,4 @@
-//! `kraftsim collect`: one archive with what `diagnose` and `rehearse` need of a node.
+//! `kraftsim collect`: archives the files of one node that `diagnose` and `rehearse` need.
 
 use std::fs;
 use std::io::{self, IsTerminal as _, Write};
@@ -51,11 +51,11 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
         check_outside_log_dirs(path, collector.directories())?;
         check_new_file(path, "--output")?;
         let mut file = Access::OwnerOnly.new_file(path, "--output")?;
-        let written = collector.write(&mut file, &mut progress);
-        written
+        let result = collector.write(&mut file, &mut progress);
+        result
             .and_then(|report| file.sync_all().map(|()| report))
             .map_err(|error| {
-                // The error that matters is the first one.
+                // Ignore a failed cleanup, so that the write error is reported.
                 let _ = fs::remove_file(path);
                 not_written(path, &error)
             })?

@@ -1,4 +1,4 @@
-//! `kraftsim diagnose`: why there is no leader, which nodes can lead, and what each recovery procedure would lose.
+//! `kraftsim diagnose`: explains why a quorum has no leader, and which data each recovery procedure would lose.
 
 mod deployment;
 mod page;
@@ -14,7 +14,7 @@ use terminal::{CommandError, Console, Exit};
 use self::deployment::NodeFiles;
 use super::rehearse::cluster::LoadedCluster;
 use super::rehearse::runner::Runner;
-use super::rehearse::{CopiesArgs, exit, no_result};
+use super::rehearse::{CopiesArgs, exit, report_interruption};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 
@@ -54,14 +54,14 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let cluster = LoadedCluster::without_steps(&args.copies, console)?;
     let (inputs, _log) = (&cluster.inputs, args.log.begin());
     let runner = Runner::new(inputs.inventory(), args.copies.jobs)?;
-    let Some(runs) = runner.seeds(inputs.plans(), &args.copies, None) else {
+    let Some(runs) = runner.run_seeds(inputs.plans(), &args.copies, None) else {
         runner.finish();
-        return no_result(console);
+        return report_interruption(console);
     };
     let mut diagnosis = Diagnosis::of(
         inputs,
         &runs.per_plan[0],
-        &NodeFiles(&cluster.subjects),
+        &NodeFiles(&cluster.node_sources),
         &runner,
     );
     diagnosis.verdict.notes.extend(runs.note());

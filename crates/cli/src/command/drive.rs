@@ -31,7 +31,7 @@ pub struct DriveArgs {
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
     let mut session = DrivenSchedule::new(args.kafka.rules());
-    let (mut bad_lines, mut listed) = (0, Vec::new());
+    let (mut bad_lines, mut errors) = (0, Vec::new());
     for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
@@ -39,9 +39,9 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
             writeln!(console.out, "{response}")?;
             console.out.flush()?;
         }
-        if let Some(why) = session.bad_input() {
+        if let Some(reason) = session.bad_input() {
             bad_lines += 1;
-            listed.extend((bad_lines <= MAX_LISTED).then(|| format!("line {number}: {why}")));
+            errors.extend((bad_lines <= MAX_LISTED).then(|| format!("line {number}: {reason}")));
         }
     }
     for violation in session.violations() {
@@ -56,5 +56,5 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
     .expected(
         "one JSON command per line in UTF-8, beginning with `init`; oracle/README.md lists them",
     );
-    Err(listed.into_iter().fold(error, Diagnosis::found).into())
+    Err(errors.into_iter().fold(error, Diagnosis::found).into())
 }

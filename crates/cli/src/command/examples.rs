@@ -1,4 +1,4 @@
-//! The shipped scenarios and the sample cluster, for a program that was installed without the repository.
+//! `kraftsim examples`: lists, runs and extracts the scenarios and the sample cluster that are embedded in the binary.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -100,6 +100,7 @@ fn is_scenario(name: &str) -> bool {
     Path::new(name).extension() == Some("scenario".as_ref())
 }
 
+/// Whether the file describes an upgrade path for `rehearse --path`.
 fn is_path_file(name: &str) -> bool {
     Path::new(name).extension() == Some("path".as_ref())
 }
@@ -108,7 +109,7 @@ fn folder(name: &str) -> &str {
     name.split('/').next().unwrap_or_default()
 }
 
-/// The files with these names, with or without their extension, and those in folders with these names.
+/// Selects embedded files by file name (the extension is optional) or by folder. Without names, selects all files.
 fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
     let is_match = |name: &str, file: &str| {
         !name.is_empty()
@@ -126,9 +127,9 @@ fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
                     .advice("move the options after it"),
             );
         }
-        let near = nearest(name, all().flat_map(|(file, _)| [folder(file), file]));
-        let advice = near.map_or("`kraftsim examples` lists them".to_owned(), |near| {
-            format!("did you mean `{near}`?")
+        let suggestion = nearest(name, all().flat_map(|(file, _)| [folder(file), file]));
+        let advice = suggestion.map_or("`kraftsim examples` lists them".to_owned(), |suggestion| {
+            format!("did you mean `{suggestion}`?")
         });
         return Err(Diagnosis::new("there is no such example")
             .found(name)
@@ -139,14 +140,14 @@ fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
         .collect())
 }
 
-/// Adds the directories and archives that these scenarios and paths may read.
+/// Returns `files` together with the data files in the same top-level folders.
 fn with_inputs(files: &[File]) -> Vec<File> {
     let all = simulations::FILES.iter().copied();
     all.filter(|(name, _)| {
         let is_input = !is_scenario(name) && !is_path_file(name);
-        files
-            .iter()
-            .any(|(chosen, _)| chosen == name || (is_input && folder(chosen) == folder(name)))
+        files.iter().any(|(selected_name, _)| {
+            selected_name == name || (is_input && folder(selected_name) == folder(name))
+        })
     })
     .collect()
 }
@@ -154,7 +155,7 @@ fn with_inputs(files: &[File]) -> Vec<File> {
 /// The title of a scenario, or the first comment of a path file.
 fn title(content: &[u8]) -> String {
     let text = String::from_utf8_lossy(content);
-    let first = |mark: &str| text.lines().find_map(|line| line.strip_prefix(mark));
+    let first = |prefix: &str| text.lines().find_map(|line| line.strip_prefix(prefix));
     let title = first("title ").map(|title| title.trim_matches('"'));
     title.or_else(|| first("# ")).unwrap_or_default().to_owned()
 }
@@ -195,24 +196,24 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     Ok(Exit::Held)
 }
 
-fn not_written(error: &io::Error) -> Diagnosis {
+fn write_error(error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the examples cannot be written: {error}"))
 }
 
 fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
     const OPTION: &str = "examples write";
     NewFolder::for_option(dir, OPTION, |new| {
-        let root = std::path::absolute(dir).map_err(|error| not_written(&error))?;
+        let root = std::path::absolute(dir).map_err(|error| write_error(&error))?;
         files.iter().try_for_each(|(name, content)| {
-            let moved = relocated_config(name, content, &root);
-            new.file(name, moved.as_deref().unwrap_or(content))
+            let config = relocated_config(name, content, &root);
+            new.file(name, config.as_deref().unwrap_or(content))
                 .map_err(|error| error.of_option(OPTION))
         })
     })
 }
 
-/// A configuration of the sample cluster that points to the written directory. A comma would split `log.dirs`; in that case the file
-/// is left unchanged, and only the path files find the directory.
+/// Rewrites `log.dirs` of a sample `server.properties` to point below `root`. Returns `None` for other files, and if the path
+/// contains a comma, which separates entries in `log.dirs`.
 fn relocated_config(name: &str, content: &'static [u8], root: &Path) -> Option<bytes::Bytes> {
     let data = root
         .join(name.strip_suffix("server.properties")?)
@@ -225,7 +226,7 @@ fn relocated_config(name: &str, content: &'static [u8], root: &Path) -> Option<b
     Some(properties.to_bytes())
 }
 
-/// Scenarios load files beside them, so they run in a temporary folder.
+/// Runs embedded scenarios from a temporary folder, because they load files by relative path.
 fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let write_first = "write it out first: kraftsim examples write DIR";
     if args.bless {
@@ -252,7 +253,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     files.retain(|(name, _)| is_scenario(name));
     // A minimal container has no /tmp.
     let temporary = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("."));
-    let temporary = temporary.map_err(|error| not_written(&error))?;
+    let temporary = temporary.map_err(|error| write_error(&error))?;
     let root = temporary.path().join("examples");
     write(&root, &with_inputs(&files))?;
     let paths: Vec<PathBuf> = files.iter().map(|(name, _)| root.join(name)).collect();
@@ -275,7 +276,7 @@ mod tests {
     use crate::command_line::testing::output;
 
     #[test]
-    fn the_first_example_prints_its_result_in_words() {
+    fn kip_1170_examples_print_their_bootstrap_sources() {
         let text = output(&["examples", "run", "kip-1170"]);
         assert!(text.starts_with("scenario in kip-1170 "), "{text}");
         for (name, source) in [

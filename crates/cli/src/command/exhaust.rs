@@ -1,4 +1,4 @@
-//! `kraftsim exhaust`: every combination of a few faults, from the end of a scenario on.
+//! `kraftsim exhaust`: tries every combination of a few faults, starting from the final state of a scenario.
 
 mod page;
 
@@ -79,7 +79,7 @@ pub struct ExhaustArgs {
     /// Run every process on this release or rule-set file
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// Write the counterexample, or a path that fails an expectation, as a scenario
@@ -97,7 +97,7 @@ fn count_parser() -> impl clap::builder::TypedValueParser<Value = u32> {
     clap::value_parser!(u32).range(0..=9)
 }
 
-/// A process must restart in time for the cluster to settle within the bound of LIVE-1.
+/// Parses a delay of at most 30 s, which leaves the cluster time to recover within the liveness bound (LIVE-1).
 fn parse_delay(text: &str) -> Result<Time, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     let is_possible = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
@@ -125,7 +125,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;
     let (scenario, loaded) = match with_files(&source) {
-        Ok(read) => read,
+        Ok(inputs) => inputs,
         Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
@@ -144,43 +144,43 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         search.reductions = Reductions::Off;
     }
     let mut outcome = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
-    let warnings = &outcome.searched.warnings;
+    let warnings = &outcome.results.warnings;
     print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
     let expect_line = search
         .expectations
         .first()
         .map(|expectation| Place::of(&source.text, expectation.span.start).line);
-    outcome.rows = page::rows(&outcome.searched, &source.shown(), |commands| {
+    outcome.rows = page::rows(&outcome.results, &source.shown(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
     outcome.unused_rules = unused_rules(
         args,
         (&search, &outcome),
-        outcomes::changed_by(&source.text, &options),
+        outcomes::scenario_rule_changes(&source.text, &options),
         &jobs,
-        |id| search_with(&outcomes::without(&options, id))?.ok(),
+        |id| search_with(&outcomes::revert_rule(&options, id))?.ok(),
     );
     outcomes::warn_unused_rules(console, &outcome.unused_rules, "every path is")?;
-    let found = outcome.searched.counterexample.as_ref();
-    let report = found
-        .map(|found| replay_counterexample(&source, found, &options, expect_line))
+    let counterexample = outcome.results.counterexample.as_ref();
+    let report = counterexample
+        .map(|counterexample| replay_counterexample(&source, counterexample, &options, expect_line))
         .transpose()?;
     if let Some(report) = &report {
-        outcome.searched.checks.merge(report.checks());
+        outcome.results.checks.merge(report.checks());
     }
-    let failing = report
+    let failing_text = report
         .as_ref()
         .map(|report| report.source.text.clone())
         .or_else(|| failing_scenario(&source, &outcome, expect_line));
-    let written = args
+    let write_result = args
         .write
         .as_ref()
-        .zip(failing)
+        .zip(failing_text)
         .map(|(file, text)| write(file, (&source, &text), &options, &loaded));
     let file = args
         .write
         .as_deref()
-        .filter(|_| matches!(written, Some(Ok(()))));
+        .filter(|_| matches!(write_result, Some(Ok(()))));
     let repeat_command = file.map(|file| command_to_run(file, &options));
     page::print(
         console,
@@ -190,16 +190,16 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         report.as_ref(),
         repeat_command.as_deref(),
     )?;
-    written.transpose()?;
+    write_result.transpose()?;
     Ok(
-        Exit::failed_if(u64::from(found.is_some()) + outcome.failed_paths())
+        Exit::failed_if(u64::from(counterexample.is_some()) + outcome.failed_paths())
             .max(Exit::interrupted_if(outcome.limit.is_some())),
     )
 }
 
-fn cannot_start(source: &ScenarioText, why: &NoStart) -> Diagnosis {
+fn cannot_start(source: &ScenarioText, reason: &NoStart) -> Diagnosis {
     let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
-    Diagnosis::new(why.to_string())
+    Diagnosis::new(reason.to_string())
         .at(source.name.clone())
         .advice(advice)
 }
@@ -225,11 +225,11 @@ fn unused_rules(
         // Compare the fault-free paths first: they are cheap, and usually differ already.
         let hash = |search, depth| {
             search_by_depth(args, search, jobs, Instant::now(), depth)
-                .searched
+                .results
                 .hash
         };
         hash(&base, 0) != hash(search, 0)
-            || hash(&base, args.bounds().depth()) != outcome.searched.hash
+            || hash(&base, args.bounds().depth()) != outcome.results.hash
     })
 }
 
@@ -240,10 +240,10 @@ fn failing_scenario(
     expect_line: Option<usize>,
 ) -> Option<String> {
     let (_, (_, commands)) = outcome
-        .searched
+        .results
         .outcomes
         .iter()
-        .find(|(end, _)| !end.failed_lines.is_empty())?;
+        .find(|(final_state, _)| !final_state.failed_lines.is_empty())?;
     let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
     let at = expect_line.map_or(lines.len(), |line| line - 1);
     lines.splice(at..at, commands.iter().map(ToString::to_string));
@@ -305,12 +305,12 @@ fn search_by_depth(
             |task| search.search(depth, task as usize, &must_stop),
             |part| {
                 progress.inc(1);
-                outcome.searched.merge(part);
+                outcome.results.merge(part);
                 if peak_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
                     limit.get_or_init(|| Limit::Memory);
                 }
                 // Tasks are ordered by the time of their first fault, so the first counterexample is the earliest.
-                if outcome.searched.counterexample.is_some() {
+                if outcome.results.counterexample.is_some() {
                     ControlFlow::Break(())
                 } else {
                     ControlFlow::Continue(())
@@ -318,10 +318,10 @@ fn search_by_depth(
             },
         );
         progress.finish_and_clear();
-        if outcome.searched.counterexample.is_some() {
+        if outcome.results.counterexample.is_some() {
             break;
         }
-        if completed < search.tasks() as u64 || outcome.searched.is_incomplete {
+        if completed < search.tasks() as u64 || outcome.results.is_incomplete {
             outcome.limit = Some(limit.get().copied().unwrap_or(Limit::Signal));
             break;
         }
@@ -333,30 +333,30 @@ fn search_by_depth(
 /// Runs the counterexample as a scenario, and checks that it reproduces.
 fn replay_counterexample(
     source: &ScenarioText,
-    found: &Counterexample,
+    counterexample: &Counterexample,
     options: &Options,
     expect_line: Option<usize>,
 ) -> Result<RunReport, Diagnosis> {
-    let commands = strings(&found.commands);
-    // The expectations are for the end of a path, which this one does not reach.
-    let before: Vec<&str> = source
+    let commands = strings(&counterexample.commands);
+    // Omit the final `expect` lines: the counterexample stops at its violation, before they apply.
+    let prefix: Vec<&str> = source
         .text
         .lines()
         .take(expect_line.map_or(usize::MAX, |line| line - 1))
         .collect();
     let text = format!(
         "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{}\n{}\n",
-        before.join("\n").trim_end(),
+        prefix.join("\n").trim_end(),
         outcomes::flags(options),
         commands.join("\n")
     );
     let report = super::run::report(with_text(source, &text), options).ok();
     report
-        .filter(|report| report.outcome.hash == found.hash)
+        .filter(|report| report.outcome.hash == counterexample.hash)
         .ok_or_else(|| {
             Diagnosis::new(format!(
                 "the search found a path that does not repeat as a scenario: {}",
-                found.violation
+                counterexample.violation
             ))
             .found(commands.join("; "))
             .advice("this is a bug in kraftsim: please report it with the command that you ran")

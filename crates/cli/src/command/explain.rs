@@ -40,8 +40,8 @@ pub struct ExplainArgs {
     pub output: OutputArgs,
 }
 
-/// The subject of an explanation.
-enum Subject {
+/// The item that the user has asked `explain` about.
+enum Topic {
     Everything,
     Release(Release),
     Rule(Vec<RuleRow>),
@@ -50,17 +50,17 @@ enum Subject {
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
     Mutant(Mutant),
-    /// The name and the description of a finding that has no fix.
+    /// The name and the description of a known Kafka failure for which the model has no fix.
     Finding(&'static str, &'static str),
     Ticket(tickets::Ticket),
     Skip(Skip),
-    Invariants(Vec<ExplainedInvariant>),
+    Invariants(Vec<InvariantEntry>),
     Errors(errors::Explanation),
     Conditions(conditions::Explanation),
 }
 
-/// Id, description and source.
-type ExplainedInvariant = (&'static str, &'static str, &'static str);
+/// The id, description and source of an invariant.
+type InvariantEntry = (&'static str, &'static str, &'static str);
 
 /// Runs the command.
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
@@ -71,7 +71,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
     let subject = match (args.subject.as_deref(), args.other) {
         (Some(first), Some(other)) => {
             let first = files::rule_files::release(first).map_err(Diagnosis::new)?;
-            Subject::Comparison(None, compare::Comparison::of(&[first, other]))
+            Topic::Comparison(None, compare::Comparison::new(&[first, other]))
         }
         (subject, _) => find(subject)?,
     };
@@ -82,67 +82,67 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
     Ok(Exit::Held)
 }
 
-fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
+fn find(subject: Option<&str>) -> Result<Topic, Diagnosis> {
     let Some(name) = subject else {
-        return Ok(Subject::Everything);
+        return Ok(Topic::Everything);
     };
     match name.parse::<Release>() {
-        Ok(release) => return Ok(Subject::Release(release)),
+        Ok(release) => return Ok(Topic::Release(release)),
         Err(unknown)
             if unknown.not_modelled().is_some()
                 || unknown.of_rules().is_some()
                 || scenario::rule_file::is_rule_file(name) =>
         {
             return files::rule_files::release(name)
-                .map(Subject::Release)
+                .map(Topic::Release)
                 .map_err(Diagnosis::new);
         }
         Err(_) => {}
     }
     if name.eq_ignore_ascii_case("activation") {
-        let mut rows = any_rules().rows();
+        let mut rows = reference_rules().rows();
         rows.retain(compare::decides_activation);
-        return Ok(Subject::Activation(rows));
+        return Ok(Topic::Activation(rows));
     }
     if name.eq_ignore_ascii_case("KIP-1170") {
         let comparison = compare::Comparison::of_kip_1170();
-        return Ok(Subject::Comparison(Some(compare::KIP_1170), comparison));
+        return Ok(Topic::Comparison(Some(compare::KIP_1170), comparison));
     }
     if let Ok(bug) = KnownBug::named(name) {
-        return Ok(Subject::KnownBug(bug));
+        return Ok(Topic::KnownBug(bug));
     }
     if let Some(mutant) = Mutant::named(name) {
-        return Ok(Subject::Mutant(mutant));
+        return Ok(Topic::Mutant(mutant));
     }
     if let Some((name, summary)) = findings().find(|(known, _)| known.eq_ignore_ascii_case(name)) {
-        return Ok(Subject::Finding(name, summary));
+        return Ok(Topic::Finding(name, summary));
     }
     if let Some(skip) = Skip::ALL
         .iter()
         .find(|skip| skip.name().eq_ignore_ascii_case(name))
     {
-        return Ok(Subject::Skip(*skip));
+        return Ok(Topic::Skip(*skip));
     }
     let mut invariants = Invariants::catalogue();
     if name != "invariants" {
         invariants.retain(|(id, ..)| id.eq_ignore_ascii_case(name));
     }
     if !invariants.is_empty() {
-        return Ok(Subject::Invariants(invariants));
+        return Ok(Topic::Invariants(invariants));
     }
-    let mut rules = any_rules().rows();
+    let mut rules = reference_rules().rows();
     rules.retain(|row| row.name == name || row.full_name() == name);
     if !rules.is_empty() {
-        return Ok(Subject::Rule(rules));
+        return Ok(Topic::Rule(rules));
     }
     if let Some(conditions) = conditions::find(name) {
-        return Ok(Subject::Conditions(conditions));
+        return Ok(Topic::Conditions(conditions));
     }
     if let Some(errors) = errors::find(name) {
-        return Ok(Subject::Errors(errors));
+        return Ok(Topic::Errors(errors));
     }
     tickets::find(name)
-        .map(Subject::Ticket)
+        .map(Topic::Ticket)
         .ok_or_else(|| unknown_name(name))
 }
 
@@ -153,7 +153,7 @@ fn unknown_name(name: &str) -> Diagnosis {
             .found(name)
             .advice("`kraftsim explain errors` lists the known ones");
     }
-    let rows = any_rules().rows();
+    let rows = reference_rules().rows();
     let full_names: Vec<String> = rows.iter().map(RuleRow::full_name).collect();
     let mut names: Vec<&str> = full_names.iter().map(String::as_str).collect();
     names.extend(rows.iter().map(|row| row.name));
@@ -172,55 +172,55 @@ fn unknown_name(name: &str) -> Diagnosis {
         ))
 }
 
-/// The rules of any release. All releases have the same rules with different behaviours.
-fn any_rules() -> Rules {
+/// A rule set from which to list the rules. Releases differ only in the behaviour of each rule.
+fn reference_rules() -> Rules {
     Release::V4_4_0.rules()
 }
 
-fn print(subject: &Subject, console: &mut Console) -> io::Result<()> {
+fn print(subject: &Topic, console: &mut Console) -> io::Result<()> {
     match subject {
-        Subject::Everything => print_everything(console),
-        Subject::Release(release) => print_release(*release, console),
-        Subject::Rule(rows) => rows.iter().try_for_each(|row| print_rule(row, console)),
-        Subject::Activation(rows) => {
+        Topic::Everything => print_everything(console),
+        Topic::Release(release) => print_release(*release, console),
+        Topic::Rule(rows) => rows.iter().try_for_each(|row| print_rule(row, console)),
+        Topic::Activation(rows) => {
             writeln!(console.out, "{}\n", compare::ACTIVATION)?;
             rows.iter().try_for_each(|row| print_rule(row, console))
         }
-        Subject::Comparison(introduction, comparison) => {
+        Topic::Comparison(introduction, comparison) => {
             introduction
                 .iter()
                 .try_for_each(|text| writeln!(console.out, "{text}\n"))?;
             comparison.print(console)
         }
-        Subject::KnownBug(bug) => print_known_bug(bug, console),
-        Subject::Mutant(mutant) => {
+        Topic::KnownBug(bug) => print_known_bug(bug, console),
+        Topic::Mutant(mutant) => {
             let (name, summary) = (console.paint(Tone::Strong, mutant.name()), mutant.summary());
             writeln!(
                 console.out,
                 "{name}\n  {summary}\n  no release has it; --with adds it"
             )
         }
-        Subject::Ticket(ticket) => writeln!(console.out, "{ticket}"),
-        Subject::Skip(skip) => writeln!(
+        Topic::Ticket(ticket) => writeln!(console.out, "{ticket}"),
+        Topic::Skip(skip) => writeln!(
             console.out,
             "{}: a skipped check. {}",
             skip.name(),
             skip.reason()
         ),
-        Subject::Finding(name, description) => {
+        Topic::Finding(name, description) => {
             let name = console.paint(Tone::Strong, name);
             writeln!(
                 console.out,
                 "{name}\n  {description}\n  the model has no fix for it, so --without cannot remove it"
             )
         }
-        Subject::Invariants(invariants) => print_invariants(invariants, console),
-        Subject::Conditions(conditions) => conditions.print(console),
-        Subject::Errors(errors) => errors.print(console),
+        Topic::Invariants(invariants) => print_invariants(invariants, console),
+        Topic::Conditions(conditions) => conditions.print(console),
+        Topic::Errors(errors) => errors.print(console),
     }
 }
 
-fn print_invariants(invariants: &[ExplainedInvariant], console: &mut Console) -> io::Result<()> {
+fn print_invariants(invariants: &[InvariantEntry], console: &mut Console) -> io::Result<()> {
     for (id, description, source) in invariants {
         let id = console.paint(Tone::Strong, id);
         writeln!(console.out, "{id}: {description}")?;
@@ -236,12 +236,12 @@ fn print_everything(console: &mut Console) -> io::Result<()> {
     let releases = Release::ALL.map(Release::name).join(" ");
     writeln!(console.out, "  {releases}")?;
     print_line(console, Tone::Strong, "rules")?;
-    for row in any_rules().rows() {
+    for row in reference_rules().rows() {
         writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
     }
     print_line(console, Tone::Strong, "known bugs")?;
     for bug in KNOWN_BUGS {
-        let releases = affected(bug);
+        let releases = affected_releases(bug);
         writeln!(console.out, "  {:<12} {releases}: {}", bug.id, bug.summary)?;
     }
     print_line(console, Tone::Strong, "invariants")?;
@@ -300,7 +300,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
         writeln!(console.out, "    {}", behaviour.sentence)?;
     }
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
-        let releases = affected(bug);
+        let releases = affected_releases(bug);
         writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
     }
     writeln!(console.out, "  source: {}", row.source)?;
@@ -310,7 +310,11 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
 fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
-    writeln!(console.out, "  releases that have it: {}", affected(bug))?;
+    writeln!(
+        console.out,
+        "  releases that have it: {}",
+        affected_releases(bug)
+    )?;
     writeln!(console.out, "  it decides {}", bug.field)?;
     writeln!(console.out, "  source: {}", bug.source)?;
     if let Some(scenario) = bug.scenario {
@@ -324,7 +328,7 @@ fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     Ok(())
 }
 
-fn affected(bug: &KnownBug) -> String {
+fn affected_releases(bug: &KnownBug) -> String {
     let names: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
     join_releases(&names)
 }
@@ -337,22 +341,26 @@ fn join_releases(names: &[&str]) -> String {
     }
 }
 
-fn print_json(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
+fn print_json(subject: &Topic, console: &mut Console) -> Result<(), CommandError> {
     use files::json::print;
     match subject {
-        Subject::Everything => print(console, &document::index(&any_rules())),
-        Subject::Release(release) => print(console, &document::release(*release)),
-        Subject::KnownBug(bug) => print(console, &document::known_bug(bug)),
-        Subject::Conditions(conditions) => print(console, &conditions.document()),
-        Subject::Errors(errors) => print(console, &errors.document()),
-        Subject::Comparison(_, comparison) => print(console, &comparison.document()),
-        Subject::Ticket(ticket) => print(console, ticket),
-        Subject::Invariants(invariants) => print(console, &document::invariants(invariants)),
-        Subject::Rule(rows) | Subject::Activation(rows) => print(console, &document::rules(rows)),
-        Subject::Skip(skip) => print(console, &Name::Skipped(skip.name()).with(skip.reason())),
-        Subject::Finding(name, summary) => print(console, &Name::Finding(name).with(summary)),
-        Subject::Mutant(mutant) => {
-            print(console, &Name::Mutant(mutant.name()).with(mutant.summary()))
-        }
+        Topic::Everything => print(console, &document::index(&reference_rules())),
+        Topic::Release(release) => print(console, &document::release(*release)),
+        Topic::KnownBug(bug) => print(console, &document::known_bug(bug)),
+        Topic::Conditions(conditions) => print(console, &conditions.document()),
+        Topic::Errors(errors) => print(console, &errors.document()),
+        Topic::Comparison(_, comparison) => print(console, &comparison.document()),
+        Topic::Ticket(ticket) => print(console, ticket),
+        Topic::Invariants(invariants) => print(console, &document::invariants(invariants)),
+        Topic::Rule(rows) | Topic::Activation(rows) => print(console, &document::rules(rows)),
+        Topic::Skip(skip) => print(
+            console,
+            &Name::Skipped(skip.name()).with_summary(skip.reason()),
+        ),
+        Topic::Finding(name, summary) => print(console, &Name::Finding(name).with_summary(summary)),
+        Topic::Mutant(mutant) => print(
+            console,
+            &Name::Mutant(mutant.name()).with_summary(mutant.summary()),
+        ),
     }
 }

@@ -1,4 +1,4 @@
-//! `kraftsim explore`: runs a campaign, and prints its results.
+//! `kraftsim explore`: runs a campaign (one randomized simulation per seed), and prints the results.
 
 mod accept;
 mod arguments;
@@ -40,47 +40,47 @@ use crate::output_args::OutputForm;
 
 /// Refuses options that do not fit together, and files that cannot be written later.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
-    let only_quorum = |option: &str| {
+    let quorum_only_error = |option: &str| {
         Diagnosis::new(format!("{option} is for --profile quorum"))
             .advice("the other profiles have no situations")
     };
     let is_quorum = args.profile == SeedKind::Faults(Profile::Quorum);
     if !is_quorum && args.table {
-        return Err(only_quorum("--table"));
+        return Err(quorum_only_error("--table"));
     }
     if !is_quorum && !args.situations.is_empty() {
-        return Err(only_quorum("--situation"));
+        return Err(quorum_only_error("--situation"));
     }
     if args.table && args.shows_one_seed() {
-        let what = "--trace and --log are for one seed, and --table runs many";
-        return Err(Diagnosis::new(what).advice("leave out --table"));
+        let message = "--trace and --log are for one seed, and --table runs many";
+        return Err(Diagnosis::new(message).advice("leave out --table"));
     }
     if args.shows_one_seed() && args.seeds.count() != 1 {
-        let what = "--write, --keep, --trace and --log are for one seed";
+        let message = "--write, --keep, --trace and --log are for one seed";
         let seed = args.seeds.from;
-        return Err(Diagnosis::new(what)
+        return Err(Diagnosis::new(message)
             .found(format!("--seeds {}..{}", args.seeds.from, args.seeds.to))
             .advice(format!("name one, such as --seeds {seed}")));
     }
     if args.counting.resume && (args.shows_one_seed() || args.report.is_some()) {
-        let what = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
-        return Err(Diagnosis::new(what).advice("leave out --resume"));
+        let message = "--resume leaves out seeds that ran, and --write, --report, --keep, --trace and --log need their runs";
+        return Err(Diagnosis::new(message).advice("leave out --resume"));
     }
     let is_upgrade = args.profile == SeedKind::UpgradePath;
-    // The `upgrade` profile was released without failure folders, so it must still pass in a read-only directory.
+    // For backward compatibility, the `upgrade` profile must work in a read-only directory.
     if args.writes_failures() && !is_upgrade {
         check_folder(&args.failures, "--failures").map_err(|error| {
             error.advice("name another folder, or write no failures with --no-failures")
         })?;
     }
     if is_upgrade && (args.voters.is_some() || args.quorum.is_some() || args.counting.rules) {
-        let what = "--voters, --quorum and --rules are not for --profile upgrade";
-        return Err(Diagnosis::new(what).advice("each path generates its own cluster"));
+        let message = "--voters, --quorum and --rules are not for --profile upgrade";
+        return Err(Diagnosis::new(message).advice("each path generates its own cluster"));
     }
     if args.beyond && !is_upgrade {
         return Err(Diagnosis::new("--unsupported is for --profile upgrade"));
     }
-    if args.brokers && !args.runs_paths() {
+    if args.brokers && !args.runs_upgrade_paths() {
         return Err(
             Diagnosis::new("--brokers is for --profile upgrade, --from and --to")
                 .advice("for faults with brokers, use --profile brokers"),
@@ -101,7 +101,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     check(args)?;
     jars::check(args)?;
     let args = &args.resolve_releases()?;
-    let in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
+    let jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
     let mut runner = Runner::new(args.jobs, args.length)?;
     runner.on_slow_seed = page::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
@@ -114,7 +114,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     let releases = args.kafka_releases();
     let campaign = args.campaign(&releases, &args.selection())?;
     runner.gate = args.gate()?;
-    for bug in args.already_present(&releases) {
+    for bug in args.redundant_bugs(&releases) {
         writeln!(
             console.err,
             "warning: the selected releases already have {bug}, so --with does not change their behaviour"
@@ -132,8 +132,8 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
             .rules
             .retain(|rule| !coverage.has(&Reached::from(*rule).into()));
     }
-    let mut to_reach = campaign.to_reach();
-    to_reach.extend(runner.rules.iter().map(|rule| Reached::from(*rule).into()));
+    let mut coverage_goals = campaign.to_reach();
+    coverage_goals.extend(runner.rules.iter().map(|rule| Reached::from(*rule).into()));
     let mut files = LedgerFiles::default();
     files.resume = args
         .counting
@@ -141,13 +141,13 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         .then(|| (args.failures.clone(), args.resume_key()));
     files.coverage.clone_from(&args.counting.coverage);
     files.writes_failures = args.writes_failures();
-    let ledger = Ledger::begin(files, to_reach)?;
+    let ledger = Ledger::begin(files, coverage_goals)?;
     let exit = explore(args, &campaign, &runner, ledger, console);
-    in_use.print_notes(console)?;
+    jvm_guard.print_notes(console)?;
     exit
 }
 
-/// Runs the seeds, keeps their failures, and prints the result.
+/// Runs the seeds, saves their failures, and prints the result.
 fn explore(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -163,7 +163,7 @@ fn explore(
         return Ok(earlier_exit);
     }
     let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
-    let (mut summary, ended) = runner.run(campaign, &seeds, |result, before| {
+    let (mut summary, stop_reason) = runner.run(campaign, &seeds, |result, before| {
         if args.check_jars().is_err() {
             return;
         }
@@ -173,7 +173,7 @@ fn explore(
     progress.finish_and_clear();
     args.check_jars()?;
     summary.changed_classes = args.changed_classes()?;
-    let result = (summary, ended, &failed_earlier[..]);
+    let result = (summary, stop_reason, &failed_earlier[..]);
     report::conclude(args, campaign, runner, ledger, result, console)
 }
 
@@ -185,15 +185,15 @@ fn print_resumed(
     failed_earlier: &[Seeds],
 ) -> std::io::Result<()> {
     if seeds.is_empty() {
-        let what = "earlier runs with --resume ran all of these seeds; --seeds names more";
-        writeln!(console.err, "{what}")?;
+        let message = "earlier runs with --resume ran all of these seeds; --seeds names more";
+        writeln!(console.err, "{message}")?;
     }
     if let Some(first) = failed_earlier.first() {
-        let again = args.repeat_command(first.from);
+        let command = args.repeat_command(first.from);
         let (seeds, folder) = (join(failed_earlier, " "), args.failures.display());
         writeln!(
             console.err,
-            "failed in earlier runs: seeds {seeds}; see {folder}\n  again: {again}"
+            "failed in earlier runs: seeds {seeds}; see {folder}\n  again: {command}"
         )?;
     }
     Ok(())

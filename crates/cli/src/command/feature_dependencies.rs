@@ -1,4 +1,4 @@
-//! What a feature level depends on.
+//! `kraftsim feature-dependencies`: prints the dependencies of feature levels, as `kafka-storage` does.
 
 use clap::Args;
 use serde::Serialize;
@@ -40,9 +40,9 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
             .try_for_each(|dependencies| print(dependencies, console))?,
     }
     match status {
-        Err(why) => {
+        Err(reason) => {
             console.out.flush()?;
-            writeln!(console.err, "{why}")?;
+            writeln!(console.err, "{reason}")?;
             Ok(Exit::Failed)
         }
         Ok(()) => Ok(Exit::Held),

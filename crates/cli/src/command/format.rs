@@ -1,4 +1,4 @@
-//! What `kafka-storage format` does.
+//! `kraftsim format`: formats log directories, as `kafka-storage format` does.
 
 mod arguments;
 
@@ -74,7 +74,7 @@ pub struct FormatArgs {
     pub output: OutputArgs,
 }
 
-/// At most one of three options.
+/// The mutually exclusive options that choose the initial voters.
 #[derive(Clone, Debug, Args)]
 #[group(multiple = false)]
 pub struct QuorumArgs {
@@ -89,7 +89,7 @@ pub struct QuorumArgs {
     pub no_initial_controllers: bool,
 }
 
-/// `[PATH=]ID`
+/// A value of `--directory-id`, in the syntax `[PATH=]ID`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DirectoryId {
     path: Option<String>,
@@ -114,7 +114,7 @@ impl FromStr for DirectoryId {
 }
 
 impl FormatArgs {
-    /// The request with these options.
+    /// Converts the options to a request for the storage tool.
     pub fn request(&self) -> FormatRequest {
         let quorum = match &self.quorum.initial_controllers {
             _ if self.quorum.standalone => QuorumFlag::Standalone,
@@ -136,31 +136,33 @@ impl FormatArgs {
         }
     }
 
-    fn draws(&self) -> Prescribed<SystemDraws> {
-        let mut draws = Prescribed::over(SystemDraws);
+    /// The source of directory ids and timestamps: the values from the command line, with the system as a fallback.
+    fn id_source(&self) -> Prescribed<SystemDraws> {
+        let mut id_source = Prescribed::over(SystemDraws);
         for DirectoryId { path, id } in &self.directory_ids {
             match path {
-                Some(path) => draws.directory(path, *id),
-                None => draws.next_directory(*id),
+                Some(path) => id_source.directory(path, *id),
+                None => id_source.next_directory(*id),
             }
         }
         for timestamp_ms in &self.timestamps_ms {
-            draws.reading(*timestamp_ms);
+            id_source.reading(*timestamp_ms);
         }
-        draws
+        id_source
     }
 }
 
 /// Normalizes a `format` command line for clap, accepting every spelling that kafka-storage does. Other commands are returned
 /// unchanged. The error is the tool's usage message, which gives exit status 1.
+#[deprecated = "RENAME normalize_args"]
 pub fn canonical(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
     if line.get(1).is_none_or(|command| command != "format") {
         return Ok(line);
     }
     let mut line = line.into_iter();
     let mut canonical: Vec<OsString> = line.by_ref().take(2).collect();
-    let given = line.map(|argument| argument.to_string_lossy().into_owned());
-    let arguments = arguments::canonical(given.collect())?;
+    let input = line.map(|argument| argument.to_string_lossy().into_owned());
+    let arguments = arguments::normalize(input.collect())?;
     canonical.extend(arguments.into_iter().map(OsString::from));
     Ok(canonical)
 }
@@ -176,8 +178,8 @@ pub fn run(args: &FormatArgs, console: &mut Console) -> Result<Exit, CommandErro
         }
     };
     let mut disk = StdDisk::new();
-    let mut draws = args.draws();
-    match format(&rules, &config, &args.request(), &mut disk, &mut draws)? {
+    let mut id_source = args.id_source();
+    match format(&rules, &config, &args.request(), &mut disk, &mut id_source)? {
         Ok(plan) => print(args, &rules, &plan, &mut disk, console),
         Err(error) => print_refusal(args, console, &error.to_string()),
     }
@@ -190,18 +192,18 @@ fn format(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut StdDisk,
-    draws: &mut Prescribed<impl Draws>,
+    id_source: &mut Prescribed<impl Draws>,
 ) -> Result<Result<FormatPlan, FormatError>, CommandError> {
-    let plan = match plan(rules, config, request, disk, draws) {
+    let plan = match plan(rules, config, request, disk, id_source) {
         Ok(plan) => plan,
         Err(error) => return Ok(Err(error)),
     };
-    if let Some((path, id)) = draws.unused_ids().next() {
-        let given = path.map_or_else(|| id.to_string(), |path| format!("{path}={id}"));
+    if let Some((path, id)) = id_source.unused_ids().next() {
+        let input = path.map_or_else(|| id.to_string(), |path| format!("{path}={id}"));
         let paths = join(plan.directories.iter().map(|dir| &dir.path), ", ");
         return Err(
             Diagnosis::new("an id is given for a directory that needs none")
-                .found(format!("--directory-id {given}"))
+                .found(format!("--directory-id {input}"))
                 .expected(format!(
                     "ids for directories about to be formatted: {paths}"
                 ))
@@ -210,7 +212,7 @@ fn format(
         );
     }
     Ok(plan
-        .write(disk, draws)
+        .write(disk, id_source)
         .map(|()| plan)
         .map_err(FormatError::from))
 }
@@ -218,14 +220,14 @@ fn format(
 fn print_refusal(
     args: &FormatArgs,
     console: &mut Console,
-    why: &str,
+    reason: &str,
 ) -> Result<Exit, CommandError> {
     match args.output.form() {
         OutputForm::Json => {
-            let document = json!({ "release": args.release.kafka.name(), "refusal": why });
+            let document = json!({ "release": args.release.kafka.name(), "refusal": reason });
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => writeln!(console.err, "not formatted: {why}")?,
+        OutputForm::Text => writeln!(console.err, "not formatted: {reason}")?,
     }
     Ok(Exit::Failed)
 }
@@ -294,7 +296,7 @@ struct FormattedDirectory<'a> {
 }
 
 #[derive(Serialize)]
-struct Unreadable<'a> {
+struct UnreadableDirectory<'a> {
     path: &'a str,
     problem: &'a str,
 }
@@ -311,7 +313,7 @@ struct Document<'a> {
     metadata_version: Version,
     bootstrap_records: Vec<Value>,
     directories: Vec<FormattedDirectory<'a>>,
-    unreadable: Vec<Unreadable<'a>>,
+    unreadable: Vec<UnreadableDirectory<'a>>,
 }
 
 fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> impl Serialize {
@@ -323,7 +325,10 @@ fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> impl Serial
     let unreadable = plan
         .unreadable
         .iter()
-        .map(|(path, why)| Unreadable { path, problem: why });
+        .map(|(path, reason)| UnreadableDirectory {
+            path,
+            problem: reason,
+        });
     let directories = plan
         .directories
         .iter()

@@ -70,7 +70,7 @@ fn print(info: &DirectoryInfo, console: &mut Console) -> std::io::Result<()> {
     print_list(console, ["problem", "problems"], &info.problems)
 }
 
-/// `nouns` are the singular and the plural for the heading.
+/// Prints a non-empty list under a heading. `nouns` has the singular and the plural for the heading.
 fn print_list(console: &mut Console, nouns: [&str; 2], items: &[String]) -> std::io::Result<()> {
     if items.is_empty() {
         return Ok(());

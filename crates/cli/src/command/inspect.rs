@@ -48,9 +48,11 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
             OutputForm::Json => json::print(console, &diff::document(&report, &other, &files))?,
             OutputForm::Text => diff::print(&report, &other, &files, console)?,
         }
-        let differ = files.iter().filter(|file| file.status.is_difference());
-        let not_read = (report.source.not_read.len() + other.source.not_read.len()) as u64;
-        return Ok(Exit::failed_if(differ.count() as u64).max(Exit::bad_input_if(not_read)));
+        let differences = files.iter().filter(|file| file.status.is_difference());
+        let unread_count = (report.source.not_read.len() + other.source.not_read.len()) as u64;
+        return Ok(
+            Exit::failed_if(differences.count() as u64).max(Exit::bad_input_if(unread_count))
+        );
     }
     let depth = if args.brief {
         Depth::Brief

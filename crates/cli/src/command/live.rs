@@ -51,12 +51,12 @@ fn serve(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let live_error = |error: LiveError| {
-        let place = match (&error, &args.record) {
+        let location = match (&error, &args.record) {
             (LiveError::Record(_), Some(recording)) => recording,
             _ => path,
         };
         Diagnosis::new(error.to_string())
-            .at(place.display().to_string())
+            .at(location.display().to_string())
             .advice(error.advice())
     };
     let quirks = args.quirks.quirks()?;
@@ -99,7 +99,7 @@ fn serve(
         Access::OwnerOnly.warn(file, console);
     }
     console.err.flush()?;
-    let ended = node.run(rules, start, record).map_err(live_error)?;
-    writeln!(console.err, "{ended}")?;
-    Ok(Exit::failed_if((ended != Ended::Stopped).into()))
+    let exit = node.run(rules, start, record).map_err(live_error)?;
+    writeln!(console.err, "{exit}")?;
+    Ok(Exit::failed_if((exit != Ended::Stopped).into()))
 }

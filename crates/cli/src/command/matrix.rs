@@ -1,9 +1,9 @@
-//! Shows which records an activation writes, for each formatter and each server.
+//! `kraftsim matrix`: shows which bootstrap records a controller writes, for each pair of formatting and running release.
 
 mod cell;
 mod cells;
 mod document;
-mod prepared;
+mod fixture;
 mod real_cells;
 mod report;
 mod table;
@@ -20,13 +20,13 @@ use self::real_cells::RealCells;
 use super::outcomes;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::build_parser;
+use crate::release_args::release_or_jars_parser;
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
 pub struct MatrixArgs {
     /// Compare only these releases, rule-set files and jars:DIR, in words
-    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = build_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_or_jars_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
     #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]
@@ -47,7 +47,7 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (jobs, typed) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
+    let (jobs, command_line) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {
@@ -63,47 +63,47 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
     if let Some(path) = &args.report {
-        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), typed))?;
+        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), command_line))?;
     }
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
-    let real = RealCells::of(&matrix);
+    let real_cells = RealCells::new(&matrix);
     match args.output.form() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputForm::Json => {
-            let document = document::document(&matrix, builds.caveats(), &real);
+            let document = document::document(&matrix, builds.caveats(), &real_cells);
             files::json::print(console, &document)?;
         }
         OutputForm::Text if selected.is_empty() => {
-            table::print(console, &matrix, table::Form::Codes)?;
+            table::print(console, &matrix, table::CellFormat::Codes)?;
         }
-        OutputForm::Text => table::print(console, &matrix, table::Form::Words)?,
+        OutputForm::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
     }
     if !builds.is_empty() && !args.csv && args.output.form() == OutputForm::Text {
-        super::checks::print_gaps(console, &real.checks)?;
+        super::checks::print_gaps(console, &real_cells.checks)?;
         builds.print_limitations(console)?;
     }
-    for failure in &real.failures {
+    for failure in &real_cells.failures {
         writeln!(
             console.err,
             "failed: {}",
             engine::describe::visible(failure)
         )?;
     }
-    Ok(Exit::failed_if(real.failures.len() as u64))
+    Ok(Exit::failed_if(real_cells.failures.len() as u64))
 }
 
 impl MatrixArgs {
     /// The distinct releases of `--kafka` and `--rule`; empty without these options.
     fn selected(&self) -> Result<Vec<Release>, Diagnosis> {
         let newest = [Release::Kip1170.published()];
-        let named = if self.kafka.is_empty() && !self.rules.is_empty() {
+        let requested = if self.kafka.is_empty() && !self.rules.is_empty() {
             &newest[..]
         } else {
             &self.kafka
         };
         let mut selected = Vec::new();
-        for release in named {
+        for release in requested {
             let changed = release
                 .with_rules(&self.rules)
                 .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
@@ -130,8 +130,8 @@ fn unused_rules(matrix: &Matrix) -> Vec<String> {
             let mut others = release.changes().to_vec();
             others.retain(|change| change.id() != id);
             let base = release.base().with_rules(&others).ok();
-            let without = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));
-            without
+            let reverted = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));
+            reverted
                 .is_none_or(|(base, other)| other.outcomes_of(base) != matrix.outcomes_of(*release))
         })
     })

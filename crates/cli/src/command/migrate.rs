@@ -24,7 +24,7 @@ conditions also get their standard names and `all of`, and the result must pass 
 rewritten in place, so keep them under version control and read the diff.\n\n\
 Exit status: 0 all scenarios have the version; 1 some need your decision; 2 a scenario cannot be read.";
 
-/// The seeds that `--reseed` tries.
+/// The highest seed that `--reseed` tries.
 const MAX_SEED: u64 = 100;
 
 /// Arguments of `kraftsim migrate`.
@@ -181,7 +181,7 @@ fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis>
     let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrated(&old.source.text, version, &mut load).map_err(invalid)?;
-    // From version 2 on, leaving out the transcript is the author's choice.
+    // The transcript (the expected output) is optional from version 2 on, so do not add one.
     if old.scenario.demands_effects() && !old.scenario.has_transcript() {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);

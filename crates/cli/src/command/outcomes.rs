@@ -1,4 +1,4 @@
-//! The distinct outcomes of many runs of one scenario, and the changed rules that made no difference in any.
+//! Groups many runs of a scenario by their bootstrap outcome, and detects `--rule` changes that had no effect.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -41,12 +41,12 @@ impl<Run> Tally<Run> {
         self.checks.merge(outcome.judgement.checks());
     }
 
-    pub(crate) fn rows(&self, again: impl Fn(&Run) -> String) -> Vec<Row> {
+    pub(crate) fn rows(&self, repeat_command: impl Fn(&Run) -> String) -> Vec<Row> {
         let rows = self.counts.iter().map(|(outcome, (count, run))| Row {
             outcome: outcome.clone(),
             count: *count,
             failures: Vec::new(),
-            again: again(run),
+            again: repeat_command(run),
         });
         most_frequent_first(rows.collect())
     }
@@ -60,7 +60,7 @@ pub(crate) struct Row {
     pub(crate) count: u64,
     /// The failed expectations and invariants. Only `exhaust` fills this.
     pub(crate) failures: Vec<String>,
-    /// The command that repeats one of them.
+    /// The command that repeats one of the runs.
     pub(crate) again: String,
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::R
 }
 
 #[derive(Serialize)]
-struct Replaced {
+struct ReplacedRecord {
     formatted: String,
     committed: String,
 }
@@ -99,7 +99,7 @@ struct Replaced {
 struct OutcomeDocument {
     bootstrap_source: Option<&'static str>,
     lost: Vec<String>,
-    replaced: Vec<Replaced>,
+    replaced: Vec<ReplacedRecord>,
     added: Vec<String>,
     exited: Vec<i32>,
 }
@@ -112,7 +112,7 @@ pub(crate) fn serialize<S: Serializer>(
     for difference in &outcome.differences {
         match difference {
             Difference::Replaced(old, new) => {
-                replaced.push(Replaced {
+                replaced.push(ReplacedRecord {
                     formatted: old.to_string(),
                     committed: new.to_string(),
                 });
@@ -194,7 +194,7 @@ pub(crate) fn changed_rules(
 }
 
 /// The rules that a scenario and these options change.
-pub(crate) fn changed_by(text: &str, options: &Options) -> Vec<RuleChange> {
+pub(crate) fn scenario_rule_changes(text: &str, options: &Options) -> Vec<RuleChange> {
     [
         scenario::rule_file::rule_changes(text),
         changed_rules(options.release, &options.quirks),
@@ -220,13 +220,13 @@ pub(crate) fn unused_rules(
 }
 
 /// A copy of `options` with this rule change reverted.
-pub(crate) fn without(options: &Options, id: &str) -> Options {
+pub(crate) fn revert_rule(options: &Options, id: &str) -> Options {
     let mut options = options.clone();
     options.quirks.without.push(id.to_owned());
     options
 }
 
-/// `runs` says which runs were compared.
+/// Warns about rule changes without effect. `runs` is a phrase for the message, such as "every run is".
 pub(crate) fn warn_unused_rules(
     console: &mut Console,
     ids: &[String],

@@ -1,4 +1,4 @@
-//! Writes the page of `run --report` without a run: the reader chooses a scenario, and the page runs it.
+//! `kraftsim playground`: writes an HTML page that runs scenarios in the browser.
 
 use std::io::{BufWriter, Write as _};
 use std::path::PathBuf;
@@ -49,8 +49,8 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
         }
     }
     let mut out = BufWriter::new(new_file(&args.page, "PAGE")?);
-    let written = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
-    written.map_err(|error| not_completed(&args.page, &error))?;
+    let result = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
+    result.map_err(|error| not_completed(&args.page, &error))?;
     let count = counted(exercises.len() as u64, "scenario");
     writeln!(console.out, "{count}")?;
     Ok(Exit::bad_input_if(u64::from(exercises.is_empty())))

@@ -15,11 +15,11 @@ pub(crate) mod path_file;
 mod plan;
 pub(super) mod runner;
 mod scenario_steps;
+mod step_arg;
 mod steps;
 pub(super) mod summary;
 pub(super) mod text;
 pub(super) mod tool_outputs;
-mod typed_step;
 
 use config::ProcessRole;
 use files::given::{Subject, no_such_node};
@@ -34,12 +34,12 @@ use scenario::moment;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use self::args::ReportForm;
+use self::args::ReportFormat;
 pub use self::args::{CopiesArgs, RehearseArgs};
 use self::cluster::LoadedCluster;
 use self::runner::{Runner, Runs};
+use self::step_arg::StepArg;
 use self::summary::{COUNTS_NOTE, Summary};
-use self::typed_step::TypedStep;
 use super::outcomes;
 use crate::builds::Builds;
 use crate::output::print_line;
@@ -55,9 +55,9 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let _log = args.log.begin();
     let runner = Runner::new(cluster.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
-        runner.crashes(&cluster.inputs.plans()[0])
+        runner.run_crashes(&cluster.inputs.plans()[0])
     } else {
-        runner.seeds(
+        runner.run_seeds(
             cluster.inputs.plans(),
             &args.copies,
             args.leader.map(NodeId),
@@ -65,7 +65,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     };
     let is_interrupted = runner.finish();
     let Some(runs) = runs else {
-        return no_result(console);
+        return report_interruption(console);
     };
     builds.check()?;
     builds.print_notes(console)?;
@@ -96,11 +96,11 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     let summaries: Vec<Summary> = verdicts
         .iter()
-        .map(|verdict| Summary::of(&cluster, verdict, &runs))
+        .map(|verdict| Summary::new(&cluster, verdict, &runs))
         .collect();
-    // If something cannot be written, the results are printed first.
-    let written = write(args, console, (&cluster, &builds), &runs, &summaries[0]);
-    if args.output.form() == ReportForm::Json {
+    // Write errors are returned only after the results have been printed.
+    let write_result = write(args, console, (&cluster, &builds), &runs, &summaries[0]);
+    if args.output.form() == ReportFormat::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
         let verdict = verdicts[0].report();
         let document = document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
@@ -108,28 +108,29 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     } else {
         print(args, console, &cluster, &runs, &summaries)?;
     }
-    written?;
+    write_result?;
     Ok(exit(&verdicts[0]))
 }
 
-/// Refuses options that would fail only after all runs.
+/// Validates the options early, so that an error does not appear only after all runs.
 fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
-    let nodes: Vec<NodeId> = cluster.subjects.iter().map(Subject::node).collect();
+    let nodes: Vec<NodeId> = cluster.node_sources.iter().map(Subject::node).collect();
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
     check_absent_nodes(cluster, &nodes)?;
     let is_controller = |id: &NodeId| {
-        cluster.subjects.iter().any(|subject| {
-            subject.node() == *id && subject.server().has_role(ProcessRole::Controller)
-        })
+        cluster
+            .node_sources
+            .iter()
+            .any(|source| source.node() == *id && source.server().has_role(ProcessRole::Controller))
     };
     let has_brokers = nodes
         .iter()
         .chain(&cluster.inputs.inventory().brokers())
         .any(|id| !is_controller(id));
     let mut steps = args.path.steps.iter();
-    if !has_brokers && steps.any(|step| matches!(step, TypedStep::RollBrokers(_))) {
+    if !has_brokers && steps.any(|step| matches!(step, StepArg::RollBrokers(_))) {
         return Err(Diagnosis::new(
             "there is no broker to roll: none is given, and the metadata name no other one",
         )
@@ -155,8 +156,7 @@ fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Dia
     Ok(())
 }
 
-/// Checks the steps that refer to a node without a configuration. It must be a voter or a broker that the other nodes' files
-/// know.
+/// Checks that each node that a step removes or stops is either configured, or known from the metadata of the other nodes.
 fn check_absent_nodes(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), Diagnosis> {
     let plan = &cluster.inputs.plans()[0];
     let is_voter = |id| {
@@ -184,30 +184,30 @@ fn write(
     summary: &Summary,
 ) -> Result<(), CommandError> {
     let plans = cluster.inputs.plans();
-    let mut typed = console.typed.clone();
+    let mut command_line = console.typed.clone();
     if args.copies.nodes.now.is_none() {
-        typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
+        command_line.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
     }
     let page = export::Page {
         verdict: &summary.for_page(),
         secrets: Secrets::shown_if(args.show_secrets),
-        typed: &typed,
+        command_line: &command_line,
         jars: builds.releases(),
     };
-    let written = args.write.as_deref().map_or(Ok(()), |dir| {
+    let write_result = args.write.as_deref().map_or(Ok(()), |dir| {
         export::write(plans, runs, dir, &page, console)
     });
-    if args.write.is_some() && written.is_ok() {
+    if args.write.is_some() && write_result.is_ok() {
         builds.print_bindings(console)?;
     }
-    let reported = args.report.as_deref().map_or(Ok(()), |file| {
+    let report_result = args.report.as_deref().map_or(Ok(()), |file| {
         export::report(plans, runs, file, &page, console)
     });
-    let kept = args
+    let keep_result = args
         .keep
         .as_deref()
         .map_or(Ok(()), |dir| export::keep(plans, runs, dir, console));
-    Ok(written.and(reported).and(kept)?)
+    Ok(write_result.and(report_result).and(keep_result)?)
 }
 
 fn print(
@@ -219,19 +219,19 @@ fn print(
 ) -> std::io::Result<()> {
     let note = (runs.per_plan[0].count() > 1).then_some(COUNTS_NOTE);
     match args.output.form() {
-        ReportForm::JUnit => junit::print(console, summaries),
-        ReportForm::Markdown => {
+        ReportFormat::JUnit => junit::print(console, summaries),
+        ReportFormat::Markdown => {
             summaries
                 .iter()
                 .try_for_each(|summary| markdown::print(console, summary))?;
             note.map_or(Ok(()), |note| writeln!(console.out, "* {note}"))
         }
-        ReportForm::Text | ReportForm::Json => {
+        ReportFormat::Text | ReportFormat::Json => {
             summaries
                 .iter()
                 .try_for_each(|summary| text::print(console, summary))?;
             if args.verbose {
-                page::print(console, &cluster.subjects, &runs.first)?;
+                page::print(console, &cluster.node_sources, &runs.first)?;
             }
             let clock = format!(
                 "clock {}",
@@ -245,7 +245,7 @@ fn print(
 }
 
 /// Reports that Ctrl-C interrupted the first run.
-pub(super) fn no_result(console: &mut Console) -> Result<Exit, CommandError> {
+pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, CommandError> {
     writeln!(
         console.err,
         "interrupted before the first run ended: there is no result"

@@ -59,23 +59,23 @@ pub struct ReplayArgs {
     pub output: OutputArgs,
 }
 
-/// A run, reduced to what is compared. `kraftsim run --trace --json` prints the same names.
+/// The parts of a run that are compared. The field names match the output of `kraftsim run --trace --json`.
 #[derive(Debug, Deserialize)]
-struct Replayed {
+struct RunTrace {
     /// A digest of the commands of the scenario.
     scenario: String,
     hash: String,
-    trace: Vec<ReplayedEvent>,
+    trace: Vec<TraceEvent>,
     warnings: Vec<LineMessage>,
     failures: Vec<LineMessage>,
 }
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
-struct ReplayedEvent {
+struct TraceEvent {
     at_us: u64,
     node: Option<i32>,
     what: String,
-    /// Recordings of release 0.1.0 lack this and `release`.
+    /// The event type. Recordings from kraftsim 0.1.0 have neither `kind` nor `release`.
     #[serde(default)]
     kind: String,
     #[serde(default)]
@@ -91,12 +91,12 @@ struct LineMessage {
 
 /// The output of `kraftsim run --trace --json`.
 #[derive(Deserialize)]
-struct Recorded {
-    scenarios: Vec<Replayed>,
+struct Recording {
+    scenarios: Vec<RunTrace>,
 }
 
 #[derive(Deserialize)]
-struct Versioned {
+struct VersionHeader {
     version: Option<u64>,
 }
 
@@ -114,29 +114,29 @@ pub(crate) fn run_with(
         progress: true,
         ..Detail::default()
     };
-    let as_written = Options {
+    let original = Options {
         detail,
         ..Options::default()
     };
     let changed = Options {
         release: args.kafka,
         quirks: args.quirks.quirks()?,
-        ..as_written.clone()
+        ..original.clone()
     };
     scenarios::find_one(&args.scenario)?;
-    if args.recorded.is_none() && changed == as_written {
-        let what = "nothing is different in the second run";
+    if args.recorded.is_none() && changed == original {
+        let message = "nothing is different in the second run";
         let advice = "say what differs with --kafka, --with, --without or --recorded";
-        return Err(Diagnosis::new(what).advice(advice).into());
+        return Err(Diagnosis::new(message).advice(advice).into());
     }
-    let run = |options: &Options| -> Result<Replayed, ReplayError> {
+    let run = |options: &Options| -> Result<RunTrace, ReplayError> {
         let source = scenarios::find_one(&args.scenario).map_err(ReplayError::Input)?;
         let report = run::report_with_secrets(source, options, secrets);
-        report.map(Replayed::of).map_err(ReplayError::Scenario)
+        report.map(RunTrace::new).map_err(ReplayError::Scenario)
     };
     let runs = || {
         let Some(path) = &args.recorded else {
-            return Ok((run(&as_written)?, run(&changed)?));
+            return Ok((run(&original)?, run(&changed)?));
         };
         let mut first = read_recording(path).map_err(ReplayError::Input)?;
         if secrets == Secrets::Redacted {
@@ -150,8 +150,9 @@ pub(crate) fn run_with(
         };
         let second = run(&options)?;
         if first.scenario != second.scenario {
-            let what = "this is a recording of another scenario, or the scenario was changed since";
-            let error = Diagnosis::new(what).at(path.display().to_string());
+            let message =
+                "this is a recording of another scenario, or the scenario was changed since";
+            let error = Diagnosis::new(message).at(path.display().to_string());
             let advice = "record it again with `kraftsim run --trace --json`";
             return Err(ReplayError::Input(error.advice(advice)));
         }
@@ -169,8 +170,8 @@ enum ReplayError {
     Input(Diagnosis),
 }
 
-impl Replayed {
-    /// What the trace contains besides the usual events: `--trace=messages,disk` adds messages and disk operations.
+impl RunTrace {
+    /// Infers the `--trace` detail with which the run was recorded.
     fn detail(&self) -> Detail {
         let has = |kind: &str| self.trace.iter().any(|event| event.kind == kind);
         Detail {
@@ -181,7 +182,7 @@ impl Replayed {
     }
 
     /// Converts a report in the same way as a recording: through the document that `run --trace --json` prints.
-    fn of(report: RunReport) -> Self {
+    fn new(report: RunReport) -> Self {
         let include = Include {
             trace: true,
             transcript: false,
@@ -189,37 +190,37 @@ impl Replayed {
         let reports = [report];
         let document = document(&reports, 0, Vec::new(), include);
         let document = serde_json::to_value(&document).expect("a report can be written as JSON");
-        let recorded: Recorded =
+        let recorded: Recording =
             serde_json::from_value(document).expect("a report has what is compared");
         let mut runs = recorded.scenarios.into_iter();
         runs.next().expect("there is one report")
     }
 }
 
-fn read_recording(path: &Path) -> Result<Replayed, Diagnosis> {
-    let unreadable = |found: String| {
+fn read_recording(path: &Path) -> Result<RunTrace, Diagnosis> {
+    let read_error = |found: String| {
         Diagnosis::new("the recorded run cannot be read")
             .at(path.display().to_string())
             .expected("the output of `kraftsim run --trace --json` for one scenario")
             .found(found)
     };
     let bytes = regular::read(path, MAX_RECORDED_RUN_BYTES);
-    let bytes = bytes.map_err(|error| unreadable(error.to_string()))?;
-    if let Ok(Versioned {
+    let bytes = bytes.map_err(|error| read_error(error.to_string()))?;
+    if let Ok(VersionHeader {
         version: Some(version),
     }) = serde_json::from_slice(&bytes)
     {
         files::format_version::check(version).map_err(|newer| newer.at(path))?;
     }
-    let recorded: Recorded = serde_json::from_slice(&bytes).map_err(|error| {
+    let recorded: Recording = serde_json::from_slice(&bytes).map_err(|error| {
         let (line, column) = (error.line(), error.column());
-        unreadable(match error.classify() {
+        read_error(match error.classify() {
             Category::Data => "JSON of another kind; was the run made without --trace?".to_owned(),
             _ => format!("text that is not JSON, at line {line}, column {column}"),
         })
     })?;
-    let [mut run] = <[Replayed; 1]>::try_from(recorded.scenarios)
-        .map_err(|runs| unreadable(format!("{} scenarios", runs.len())))?;
+    let [mut run] = <[RunTrace; 1]>::try_from(recorded.scenarios)
+        .map_err(|runs| read_error(format!("{} scenarios", runs.len())))?;
     for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
         if let Some(node) = event.node {
             (event.kind, event.release) = compat::event_kind_and_release(node, &event.what);
@@ -233,14 +234,14 @@ struct Comparison<'a> {
     identical: bool,
     same_events: usize,
     other_releases: Vec<String>,
-    difference: Option<[Option<&'a ReplayedEvent>; 2]>,
+    difference: Option<[Option<&'a TraceEvent>; 2]>,
     without_effect: Vec<LineMessage>,
     failures: Vec<LineMessage>,
 }
 
 fn compare(
-    first: &Replayed,
-    second: &Replayed,
+    first: &RunTrace,
+    second: &RunTrace,
     form: OutputForm,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
@@ -315,7 +316,7 @@ fn compare(
 }
 
 /// Describes each distinct pair of releases on which the same process start differs between the runs.
-fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<String> {
+fn other_releases(first: &[TraceEvent], second: &[TraceEvent]) -> Vec<String> {
     let pairs = first
         .iter()
         .zip(second)
@@ -327,16 +328,16 @@ fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<Stri
     pairs.into_iter().map(describe).collect()
 }
 
-impl ReplayedEvent {
+impl TraceEvent {
     /// Whether the events are equal, ignoring the release on which a process starts. [`other_releases`] reports that separately.
-    fn matches(&self, other: &ReplayedEvent) -> bool {
+    fn matches(&self, other: &TraceEvent) -> bool {
         (self.at_us, self.node) == (other.at_us, other.node)
             && (is_same_output(&self.what, &other.what)
                 || self.release.is_some() && other.release.is_some())
     }
 
     /// Says whether the events differ only in time, only in text, or entirely.
-    fn describe_difference(&self, other: &ReplayedEvent) -> &'static str {
+    fn describe_difference(&self, other: &TraceEvent) -> &'static str {
         if (self.node, &self.what) == (other.node, &other.what) {
             "differs in its time"
         } else if (self.at_us, self.node) == (other.at_us, other.node) {
@@ -347,7 +348,7 @@ impl ReplayedEvent {
     }
 }
 
-impl fmt::Display for ReplayedEvent {
+impl fmt::Display for TraceEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let time = Time::from_micros(self.at_us);
         write!(f, "{time}  {}", visible(&self.what))

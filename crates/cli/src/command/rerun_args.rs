@@ -7,10 +7,10 @@ use releases::Release;
 use terminal::Diagnosis;
 use world::Wire;
 
-use crate::command::run::{inserted, wire};
-use crate::release_args::{QuirkArgs, build_parser};
+use crate::command::run::{insertion, parse_wire};
+use crate::release_args::{QuirkArgs, release_or_jars_parser};
 
-/// These options are parsed separately, because a new field would break callers that build `StepArgs` or `ShrinkArgs` with a literal.
+/// The options that select the run. They are not fields of `StepArgs` or `ShrinkArgs`, to keep struct literals compiling.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
     /// Take the run that `run --seeds` makes with this seed
@@ -20,12 +20,12 @@ pub(crate) struct RerunArgs {
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     insert: Option<String>,
     /// Run every process on this release or rule-set file; shrink also takes jars:DIR
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
     quirks: QuirkArgs,
     /// Let every message pass through real bytes, or none
-    #[arg(long, value_name = "on|off", value_parser = wire)]
+    #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     wire: Option<Wire>,
 }
 
@@ -43,7 +43,7 @@ impl RerunArgs {
         }
     }
 
-    /// The jars of `--kafka`. The text that [`Self::apply`] returns has only their name.
+    /// The release of `--kafka`, if it runs real jars. Callers must bind it, because the scenario text has no class path.
     pub(crate) fn jars(&self) -> Option<Release> {
         self.kafka.filter(|release| release.is_jars())
     }
@@ -51,7 +51,7 @@ impl RerunArgs {
     /// Writes the options into the scenario text, so that a saved copy runs without them.
     pub(crate) fn apply(&self, mut source: ScenarioText) -> Result<ScenarioText, Diagnosis> {
         if let Some(commands) = &self.insert {
-            inserted::insert(&mut source, commands)?;
+            insertion::insert(&mut source, commands)?;
         }
         let options = Options {
             wire: self.wire,

@@ -3,7 +3,7 @@
 pub(crate) mod baseline;
 pub(crate) mod document;
 pub(crate) mod html;
-pub(crate) mod inserted;
+pub(crate) mod insertion;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 pub(crate) mod page;
@@ -32,11 +32,11 @@ use world::{Detail, Wire};
 
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
-use crate::jars_args::{self, JarsArgs, JarsInUse};
+use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::log_args::LogArgs;
 use crate::output::{check_output_file, overwrite};
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, build_parser};
+use crate::release_args::{QuirkArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
 
 /// Arguments of `kraftsim run`.
@@ -60,7 +60,7 @@ pub struct RunArgs {
     #[arg(long)]
     pub deny_warnings: bool,
     /// Also check the expectations with other seeds, each with random delays: 1 to N, A..B without B, or A..=B
-    #[arg(long, value_name = "N|A..B", value_parser = schedules::seeds)]
+    #[arg(long, value_name = "N|A..B", value_parser = schedules::parse_seeds)]
     pub seeds: Option<Seeds>,
     /// How many seeds run at once; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
@@ -74,7 +74,7 @@ pub struct RunArgs {
     pub insert: Option<String>,
     /// Let every process run this release, rule-set file or jars:DIR, whatever the scenarios say; their output is not compared then.
     /// From scenario version 2 on, it is also the default release of `format`
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser(), conflicts_with = "bound")]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The releases that run real Kafka jars.
     #[command(flatten)]
@@ -82,11 +82,11 @@ pub struct RunArgs {
     /// Also run each scenario on the jars in this directory, instead of those of --jars or --kafka. Fail only on failures that this baseline lacks
     #[arg(long, value_name = "DIR", value_parser = jars_args::parse_jars, conflicts_with_all = ["seeds", "schedule"])]
     pub baseline: Option<Release>,
-    /// The known bugs; with any, output is not compared.
+    /// The bug and rule overrides. If any is set, the expected output is not compared.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// Turn the wire encoding of messages on or off, whatever the scenarios say
-    #[arg(long, value_name = "on|off", value_parser = wire)]
+    #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     pub wire: Option<Wire>,
     /// Write what every node leaves behind into DIR/SCENARIO/node-N: its directories, and a server.properties that
     /// points to them. What still runs at the end is left as if it were killed
@@ -101,7 +101,7 @@ pub struct RunArgs {
     /// Logging of the model crates.
     #[command(flatten)]
     pub log: LogArgs,
-    /// What is printed beside the verdicts.
+    /// The event trace.
     #[command(flatten)]
     pub trace: TraceArgs,
     /// The output format.
@@ -109,7 +109,7 @@ pub struct RunArgs {
     pub output: OutputArgs,
 }
 
-pub(crate) fn wire(text: &str) -> Result<Wire, String> {
+pub(crate) fn parse_wire(text: &str) -> Result<Wire, String> {
     match text {
         "on" => Ok(Wire::On),
         "off" => Ok(Wire::Off),
@@ -137,14 +137,14 @@ pub(crate) fn run_sources(
             .advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
             .into());
     }
-    let in_use = JarsInUse::of(args.all_jars());
+    let jvm_guard = JvmGuard::new(args.all_jars());
     let (mut reports, unreadable) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
         Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
     jars_args::check_drivers(args.all_jars())?;
-    in_use.print_notes(console)?;
+    jvm_guard.print_notes(console)?;
     let unused_rules = schedules::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
     outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
     if args.deny_warnings && !unused_rules.is_empty() {
@@ -153,11 +153,11 @@ pub(crate) fn run_sources(
     if args.bless {
         bless(&mut reports, console)?;
     }
-    // If something cannot be written, the results are printed first.
+    // Write errors are returned only after the results have been printed.
     let keep = |dir| keep::keep(&reports, dir);
-    let kept = args.keep.as_deref().map_or(Ok(()), keep);
+    let keep_result = args.keep.as_deref().map_or(Ok(()), keep);
     let is_private = |report| keep::access(report) == Access::OwnerOnly;
-    if let (Some(dir), Ok(())) = (&args.keep, &kept)
+    if let (Some(dir), Ok(())) = (&args.keep, &keep_result)
         && reports.iter().any(is_private)
     {
         Access::OwnerOnly.warn(dir, console);
@@ -168,7 +168,7 @@ pub(crate) fn run_sources(
     )
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable as u64));
-    let saved = save_page(args, &options, &reports, exit, console);
+    let save_result = save_page(args, &options, &reports, exit, console);
     match args.output.form() {
         OutputForm::Json => {
             let include = document::Include {
@@ -185,8 +185,8 @@ pub(crate) fn run_sources(
             page::print(console, &reports, unreadable, args.trace.is_on())?;
         }
     }
-    kept?;
-    saved?;
+    keep_result?;
+    save_result?;
     Ok(exit)
 }
 
@@ -216,7 +216,7 @@ fn run_each(
     for mut source in sources {
         args.insert
             .iter()
-            .try_for_each(|commands| inserted::insert(&mut source, commands))?;
+            .try_for_each(|commands| insertion::insert(&mut source, commands))?;
         let mut load = Loader::beside(&source.path);
         let report = run_once(
             (source, &args.jars.bound),
@@ -237,7 +237,7 @@ fn run_each(
                 {
                     report.outcome.ignore_transcript();
                 }
-                schedules::excuse_timing(&mut report);
+                schedules::ignore_timing_mismatches(&mut report);
                 let baseline = args.baseline.filter(|_| report.has_real_node());
                 report.change = baseline
                     .map(|baseline| baseline::compare(&report, baseline))
@@ -277,7 +277,7 @@ fn check_outputs(args: &RunArgs, sources: &[ScenarioText]) -> Result<(), Command
 }
 
 fn options(args: &RunArgs) -> Result<Options, CommandError> {
-    let for_output = match args.report {
+    let defaults = match args.report {
         Some(_) => viewer::options(),
         None => Options::default(),
     };
@@ -286,8 +286,8 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         release: overrides.release,
         quirks: overrides.quirks,
         wire: args.wire,
-        detail: args.trace.detail().and(for_output.detail),
-        ..for_output
+        detail: args.trace.detail().and(defaults.detail),
+        ..defaults
     })
 }
 
@@ -302,7 +302,7 @@ fn save_page(
     let Some(file) = &args.report else {
         return Ok(());
     };
-    // A page without the unreadable scenario would look complete, and block the next attempt.
+    // A partial report would look complete, and a rerun could not overwrite the file.
     if exit == Exit::BadInput {
         writeln!(
             console.err,
@@ -315,16 +315,16 @@ fn save_page(
         || args.insert.is_some()
         || options.wire.is_some()
         || options.quirks != engine::run::BugOverrides::default();
-    let typed = is_changed.then(|| console.typed.clone());
+    let command_line = is_changed.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report
             .schedules
             .iter()
-            .filter_map(|others| others.failed.first());
+            .filter_map(|seed_runs| seed_runs.failed.first());
         failed.map(|(seed, _)| format!("{} fails with --seed {seed}", report.source.name))
     });
     let page = html::PageOptions {
-        typed: typed.as_deref(),
+        command_line: command_line.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
         ..html::PageOptions::new(exit, failures.collect())
     };
@@ -389,8 +389,8 @@ fn run_once(
     schedule: Option<u64>,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
-    let located = |problem| LocatedProblem::new(&source, problem);
-    let mut scenario = parse(&source.text).map_err(located)?.with_jars(jars);
+    let locate = |problem| LocatedProblem::new(&source, problem);
+    let mut scenario = parse(&source.text).map_err(locate)?.with_jars(jars);
     if let Some(seed) = schedule {
         scenario = scenario.with_schedule(seed);
     }
@@ -400,7 +400,7 @@ fn run_once(
         Secrets::Redacted => playback::run_with_shared_files,
     };
     let mut outcome =
-        run(&scenario, options, &mut |path| load.load(path), shared).map_err(located)?;
+        run(&scenario, options, &mut |path| load.load(path), shared).map_err(locate)?;
     if schedule.is_some() {
         outcome.ignore_transcript();
     }
@@ -420,7 +420,7 @@ fn run_once(
     })
 }
 
-/// Runs the scenario again, this time with its messages: they connect the events of different nodes.
+/// Returns the events that led to the violation. Reruns the scenario with message tracing, to link events across nodes.
 fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
     let detail = Detail {
         messages: true,

@@ -1,6 +1,6 @@
 //! `kraftsim shrink`: reduces a failing scenario to the shortest one that fails in the same way.
 
-mod shrinking;
+mod shrinker;
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -24,11 +24,11 @@ use serde::Serialize;
 use serde_json::Value;
 use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
-pub(crate) use self::shrinking::Shrinking;
+pub(crate) use self::shrinker::Shrinker;
 use super::run;
 use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
-use crate::jars_args::{self, JarsArgs, JarsInUse};
+use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputForm};
 
@@ -44,11 +44,11 @@ interrupted.";
 #[derive(Clone, Copy, Debug, Args)]
 pub struct EffortArgs {
     /// The search for shorter scenarios ends after this number of simulated events
-    #[arg(long, value_name = "EVENTS", default_value_t = EFFORT, value_parser = events)]
+    #[arg(long, value_name = "EVENTS", default_value_t = EFFORT, value_parser = parse_event_count)]
     pub effort: u64,
 }
 
-fn events(text: &str) -> Result<u64, String> {
+fn parse_event_count(text: &str) -> Result<u64, String> {
     let expected = "expected a number of events, such as 5000000";
     text.parse().map_err(|_| expected.to_owned())
 }
@@ -72,7 +72,7 @@ pub struct ShrinkArgs {
     /// The releases that run real Kafka jars.
     #[command(flatten)]
     pub jars: JarsArgs,
-    /// The search for shorter scenarios.
+    /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
     /// The output format.
@@ -81,8 +81,8 @@ pub struct ShrinkArgs {
 }
 
 /// The result for a violation or for a failed expectation, as it is printed.
-struct Shortest {
-    /// The scenario below a comment that names its failure.
+struct ShrinkResult {
+    /// The scenario text, preceded by a comment that names the failure.
     text: String,
     /// The last line of the output.
     verdict: String,
@@ -95,14 +95,14 @@ struct Shortest {
     runs: u64,
     /// Whether nothing shorter was found, so that this is the input scenario.
     is_given: bool,
-    /// The checks of the given scenario.
+    /// The invariant checks of the input scenario.
     checks: Checks,
 }
 
-impl Shortest {
+impl ShrinkResult {
     fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>, checks: Checks) -> Self {
         let id = shrunk.violation.id;
-        Shortest {
+        ShrinkResult {
             checks,
             text: with_violation_comment(shrunk),
             verdict: if shrunk.scenario.has_jars() {
@@ -123,7 +123,7 @@ impl Shortest {
 
     fn of_expectation(shrunk: &ShrunkExpectation, bugs: Vec<&'static str>, checks: Checks) -> Self {
         let verdict = visible(&shrunk.failure).into_owned();
-        Shortest {
+        ShrinkResult {
             text: format!("# {verdict}.\n{}", shrunk.scenario),
             verdict: match &bugs[..] {
                 [] => verdict,
@@ -157,7 +157,7 @@ pub(crate) fn run_with(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let jars: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
-    let _in_use = JarsInUse::of(jars.iter().copied());
+    let _jvm_guard = JvmGuard::new(jars.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jars.is_empty() {
         return shrink_folder(args, rerun, console);
     }
@@ -177,7 +177,7 @@ pub(crate) fn run_with(
     } else {
         plain_run(source, jars, &shrunk.text)?.file_text()
     };
-    let written = match &args.write {
+    let write_result = match &args.write {
         Some(path) => moved(&text, &source.path, path)
             .and_then(|text| write_new(path, &text, "--write"))
             .inspect(|()| scenarios::access_for(&text).warn(path, console))
@@ -211,7 +211,7 @@ pub(crate) fn run_with(
         }
         OutputForm::Text => {
             // If the file cannot be written, the scenario is printed, so that the result is not lost.
-            if !matches!(written, Ok(true)) {
+            if !matches!(write_result, Ok(true)) {
                 write!(console.out, "{text}")?;
                 if is_masked {
                     let note = "passwords are masked; --write and --show-secrets keep them";
@@ -222,7 +222,7 @@ pub(crate) fn run_with(
             writeln!(console.err, "{}", shrunk.verdict)?;
         }
     }
-    written?;
+    write_result?;
     Ok(Exit::interrupted_if(interrupted))
 }
 
@@ -247,7 +247,7 @@ fn nothing_to_shrink(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let failures = plain_run(source, jars, &source.text)?.outcome.failures;
-    let why = failures.first().map_or_else(
+    let reason = failures.first().map_or_else(
         || "no invariant is violated, and no expectation fails".to_owned(),
         |first| {
             format!(
@@ -257,11 +257,11 @@ fn nothing_to_shrink(
             )
         },
     );
-    writeln!(console.err, "{}: {}", source.name, visible(&why))?;
+    writeln!(console.err, "{}: {}", source.name, visible(&reason))?;
     Ok(Exit::Failed)
 }
 
-fn summary(shrunk: &Shortest, interrupted: bool) -> String {
+fn summary(shrunk: &ShrinkResult, interrupted: bool) -> String {
     let before = counted(shrunk.commands_before as u64, "command");
     let line = if shrunk.is_given {
         format!("nothing shorter was found, so this is the given scenario with its {before}")
@@ -340,24 +340,24 @@ fn shrink(
     source: &ScenarioText,
     jars: &[Release],
     jobs: &Jobs,
-    effort: u64,
-) -> Result<Option<Shortest>, LocatedProblem> {
+    max_events: u64,
+) -> Result<Option<ShrinkResult>, LocatedProblem> {
     let (scenario, loaded) = with_files(source)?;
     let scenario = scenario.with_jars(jars);
-    let located = |problem| LocatedProblem::new(source, problem);
+    let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
     let repeatable = Repeatable::new(&scenario, &options, &loaded);
     let Some(judgement) = until_interrupted(|| repeatable.judge_up_to_error()) else {
         return Ok(None);
     };
-    let judgement = judgement.map_err(located)?;
+    let judgement = judgement.map_err(locate)?;
     let checks = judgement.checks();
-    let what = format!("looking for a shorter {}", visible(&source.name));
-    let search = Shrinking {
+    let message = format!("looking for a shorter {}", visible(&source.name));
+    let search = Shrinker {
         jobs,
-        effort,
-        until: None,
-        what,
+        max_events,
+        deadline: None,
+        message,
     };
     // If the scenario passes, shrink a violation that it expects.
     let status = if judgement.assertions_hold() {
@@ -367,26 +367,26 @@ fn shrink(
     };
     let violations = judgement
         .violations()
-        .filter(|judged| judgement.status(judged) == status);
-    let Some(target) = violations.min_by_key(|judged| {
-        let is_known = judged.causes.iter().flatten().next().is_some();
-        (is_known, judged.violation.at)
+        .filter(|entry| judgement.status(entry) == status);
+    let Some(target) = violations.min_by_key(|entry| {
+        let is_known = entry.causes.iter().flatten().next().is_some();
+        (is_known, entry.violation.at)
     }) else {
         let shrunk = search
-            .with_progress(|first_of| shrink_expectation(&scenario, &loaded, first_of, effort));
+            .with_progress(|first_of| shrink_expectation(&scenario, &loaded, first_of, max_events));
         return match shrunk {
             // Ctrl-C ends the first run with an error.
             Err(_) if jobs.interrupted() => Ok(None),
-            shrunk => Ok(shrunk.map_err(located)?.as_ref().map(|shrunk| {
-                Shortest::of_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
+            shrunk => Ok(shrunk.map_err(locate)?.as_ref().map(|shrunk| {
+                ShrinkResult::of_expectation(shrunk, Vec::from_iter(judgement.causes()), checks)
             })),
         };
     };
     let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = search
         .run(&scenario, &loaded, (TrialEnd::at(&target.violation), &bugs))
-        .map_err(located)?;
-    Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs, checks)))
+        .map_err(locate)?;
+    Ok(shrunk.map(|shrunk| ShrinkResult::of_violation(&shrunk, bugs, checks)))
 }
 
 /// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.
@@ -401,7 +401,7 @@ pub(crate) fn report_of(
         &original.jars,
         &viewer::options(),
     );
-    let mut report = report.map_err(|_| unreadable())?;
+    let mut report = report.map_err(|_| reparse_error())?;
     let judgement = &mut report.outcome.judgement;
     if judgement.failures().count() == 1 {
         judgement.attribute(Status::Failed, &[], |_| vec![causes]);
@@ -422,10 +422,10 @@ fn with_violation_comment(shrunk: &Shrunk) -> String {
 
 fn plain_run(source: &ScenarioText, jars: &[Release], text: &str) -> Result<RunReport, Diagnosis> {
     run::report_without_causes(with_text(source, text), jars, &Options::default())
-        .map_err(|_| unreadable())
+        .map_err(|_| reparse_error())
 }
 
-fn unreadable() -> Diagnosis {
+fn reparse_error() -> Diagnosis {
     Diagnosis::new("the shrunk scenario cannot be read again")
         .advice("this is a bug in kraftsim: please report it with the scenario")
 }

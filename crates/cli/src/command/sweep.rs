@@ -30,7 +30,7 @@ use super::run::{self, html};
 use crate::builds::Builds;
 use crate::output::{check_output_file, reject};
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, build_parser};
+use crate::release_args::{QuirkArgs, release_or_jars_parser};
 
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
@@ -63,9 +63,9 @@ pub struct SweepArgs {
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
     /// Run every process on this release, rule-set file or jars:DIR
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser())]
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     pub kafka: Option<Release>,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// Write the first scenario of each failing outcome into this new folder
@@ -101,10 +101,10 @@ pub(crate) fn run_with(
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, loaded) = match with_files(&source) {
-        Ok(read) => read,
+        Ok(inputs) => inputs,
         Err(problem) => return reject(console, &problem),
     };
-    let builds = Builds::of(jars.iter().copied().chain(args.kafka));
+    let builds = Builds::new(jars.iter().copied().chain(args.kafka));
     let scenario = scenario.with_jars(jars);
     let sweep = until_interrupted(|| Sweep::with_options(&scenario, &loaded, &options));
     builds.check()?;
@@ -121,7 +121,7 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let results = Results::of((&source, &scenario), jars, &sweep, &points, &jobs);
+    let results = Results::compute((&source, &scenario), jars, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
     run::page::print_search_warnings(
@@ -149,18 +149,18 @@ fn conclude(
         || !sweep.judgement.passed()
         || results.groups.iter().any(Group::has_failed);
     let exit = Exit::failed_if(has_failed.into()).max(Exit::interrupted_if(is_interrupted));
-    // If something cannot be written, the results are printed first.
-    let written = args.write.as_ref().map_or(Ok(()), |dir| {
+    // Write errors are returned only after the results have been printed.
+    let write_result = args.write.as_ref().map_or(Ok(()), |dir| {
         write(dir, source, sweep, &results.groups, console)
     });
     if args.write.is_some() && has_failed {
         builds.print_bindings(console)?;
     }
-    let saved = args.report.as_ref().map_or(Ok(()), |file| {
+    let save_result = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.jars, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
         let page = html::PageOptions {
-            typed: Some(&console.typed),
+            command_line: Some(&console.typed),
             secrets,
             ..html::PageOptions::new(exit, details)
         };
@@ -177,7 +177,7 @@ fn conclude(
             builds.print_limitations(console)?;
         }
     }
-    written.and(saved)?;
+    write_result.and(save_result)?;
     Ok(exit)
 }
 
@@ -187,20 +187,23 @@ fn unused_rules(
     points: &[&SweepPoint],
     jobs: &Jobs,
 ) -> Vec<String> {
-    outcomes::unused_rules(outcomes::changed_by(&source.text, sweep.options()), |id| {
-        let both = [
-            sweep.options().clone(),
-            outcomes::without(sweep.options(), id),
-        ];
-        points.is_empty()
-            || points.iter().any(|point| {
-                let [changed, base] = both.each_ref().map(|options| {
-                    let (_, outcome) = sweep.run_under(point, options);
-                    outcome.map(|outcome| outcome.hash_with_files)
-                });
-                changed != base || jobs.interrupted()
-            })
-    })
+    outcomes::unused_rules(
+        outcomes::scenario_rule_changes(&source.text, sweep.options()),
+        |id| {
+            let variants = [
+                sweep.options().clone(),
+                outcomes::revert_rule(sweep.options(), id),
+            ];
+            points.is_empty()
+                || points.iter().any(|point| {
+                    let [changed, base] = variants.each_ref().map(|options| {
+                        let (_, outcome) = sweep.run_under(point, options);
+                        outcome.map(|outcome| outcome.hash_with_files)
+                    });
+                    changed != base || jobs.interrupted()
+                })
+        },
+    )
 }
 
 /// The first run of each group, for the HTML report. Groups in which the fault keeps a command from executing are skipped.
@@ -259,9 +262,9 @@ fn write(
     NewFolder::with_access(dir, "--write", access, |folder| {
         for (at, group) in failed.enumerate() {
             let name = format!("{}.scenario", at + 1);
-            let (scenario, ending) = (&group.trial.scenario, visible(group.description()));
+            let (scenario, description) = (&group.trial.scenario, visible(group.description()));
             let scenario = viewer::with_options(scenario, sweep.options());
-            let heading = format!("# {}.\n# {ending}.\n", group.first);
+            let heading = format!("# {}.\n# {description}.\n", group.first);
             let text = file_text(&heading, &scenario, sweep);
             let text = moved(&text, &source.path, &folder.path().join(&name))?;
             folder

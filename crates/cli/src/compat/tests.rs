@@ -20,14 +20,14 @@ fn assert_alias(object: &Value, standard: &str, old: &str) {
 }
 
 #[test]
-fn explain_has_known_bugs() {
+fn explain_keeps_its_legacy_keys() {
     assert_alias(&document("explain", &[]), "known_bugs", "quirks");
     assert_alias(&document("explain 4.0.0", &[]), "known_bugs", "quirks");
     assert_alias(&document("explain KAFKA-20839", &[]), "known_bug", "quirk");
 }
 
 #[test]
-fn run_and_sweep_say_what_passed() {
+fn run_and_sweep_keep_their_legacy_keys() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("one.scenario");
     std::fs::write(
@@ -106,10 +106,10 @@ fn a_failure_folder_is_recognised_under_its_legacy_name() {
 }
 
 #[test]
-fn a_legacy_folder_name_has_the_words_of_the_place() {
-    let place = "the voter set at offset # has # new members and lacks # of the one at offset #";
+fn a_legacy_folder_name_is_a_truncated_slug() {
+    let message = "the voter set at offset # has # new members and lacks # of the one at offset #";
     let mut violation = campaign::ViolationRecord::default();
-    (violation.id, violation.place) = ("Q-1".to_owned(), place.to_owned());
+    (violation.id, violation.place) = ("Q-1".to_owned(), message.to_owned());
     assert_eq!(
         super::long_folder_name(&violation),
         "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"

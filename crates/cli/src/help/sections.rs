@@ -7,7 +7,7 @@ struct Section {
     /// The options that `-h` lists, each with a summary of one line.
     main: &'static [(&'static str, &'static str)],
     /// The options that only `--help` lists, separated by spaces.
-    more: &'static str,
+    advanced: &'static str,
 }
 
 const EXPLORE: [Section; 5] = [
@@ -19,7 +19,7 @@ const EXPLORE: [Section; 5] = [
             ("seeds", "The seeds: A..B, A..=B, or a single seed"),
             ("for", "Stop after this time, such as 60s"),
         ],
-        more: "voters quorum situation table with without rule baseline jobs",
+        advanced: "voters quorum situation table with without rule baseline jobs",
     },
     Section {
         heading: "Upgrade paths",
@@ -27,7 +27,7 @@ const EXPLORE: [Section; 5] = [
             ("from", "Test upgrades from these releases, or from `any`"),
             ("to", "Test upgrades to these releases, or to `any`"),
         ],
-        more: "brokers unsupported",
+        advanced: "brokers unsupported",
     },
     Section {
         heading: "Failures",
@@ -35,12 +35,12 @@ const EXPLORE: [Section; 5] = [
             ("failures", "Where shrunk failures are written"),
             ("new-only", "Look only for failures with no known cause"),
         ],
-        more: "accept no-failures effort",
+        advanced: "accept no-failures effort",
     },
     Section {
         heading: "Long campaigns",
         main: &[],
-        more: "until-saturated resume coverage rules shard out",
+        advanced: "until-saturated resume coverage rules shard out",
     },
     Section {
         heading: "Output",
@@ -52,7 +52,7 @@ const EXPLORE: [Section; 5] = [
             ),
             ("json", "Print JSON instead of text"),
         ],
-        more: "write keep trace log",
+        advanced: "write keep trace log",
     },
 ];
 
@@ -68,7 +68,7 @@ const REHEARSE: [Section; 4] = [
             ("data", "A copy of a node's directories"),
             ("on", "The release that the nodes run now"),
         ],
-        more: "image unformatted new-cluster cluster-id now live-copies assume with without rule",
+        advanced: "image unformatted new-cluster cluster-id now live-copies assume with without rule",
     },
     Section {
         heading: "Steps, in the order of the command line",
@@ -78,13 +78,13 @@ const REHEARSE: [Section; 4] = [
             ("release-version", "Finalize a release's feature levels"),
             ("path", "Read options and steps from a file"),
         ],
-        more: "then then-config start-order upgrade-feature downgrade-feature unsafe add-voter \
+        advanced: "then then-config start-order upgrade-feature downgrade-feature unsafe add-voter \
                remove-voter unregister-controller unregister-broker stop start kill reformat",
     },
     Section {
         heading: "Runs and verdict",
         main: &[("require", "Exit with status 1 unless this holds")],
-        more: "seed seeds crash-each leader jobs",
+        advanced: "seed seeds crash-each leader jobs",
     },
     Section {
         heading: "Output",
@@ -92,7 +92,7 @@ const REHEARSE: [Section; 4] = [
             ("report", "Write an HTML report"),
             ("json", "Print JSON instead of text"),
         ],
-        more: "junit markdown verbose write keep log show-secrets",
+        advanced: "junit markdown verbose write keep log show-secrets",
     },
 ];
 
@@ -108,8 +108,8 @@ pub(super) fn rehearse(command: Command) -> Command {
 fn arrange(mut command: Command, sections: &[Section]) -> Command {
     for section in sections {
         let main = section.main.iter().map(|(name, text)| (*name, Some(*text)));
-        let more = section.more.split(' ').map(|name| (name, None));
-        for (position, (name, summary)) in main.chain(more).enumerate() {
+        let advanced = section.advanced.split(' ').map(|name| (name, None));
+        for (position, (name, summary)) in main.chain(advanced).enumerate() {
             let is_named = |arg: &&Arg| arg.get_long().unwrap_or(arg.get_id().as_str()) == name;
             let arg = command.get_arguments().find(is_named);
             let id = arg.expect("sections contain only options").get_id().clone();

@@ -4,14 +4,14 @@
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
-/// Measures CPU time from a certain moment on.
+/// A stopwatch for the CPU time of the current thread.
 pub(crate) struct CpuClock {
     wall: Instant,
     thread_cpu_ns: Option<u64>,
 }
 
 impl CpuClock {
-    pub(crate) fn started() -> Self {
+    pub(crate) fn start() -> Self {
         CpuClock {
             wall: Instant::now(),
             thread_cpu_ns: thread_cpu_ns(),
@@ -42,7 +42,7 @@ pub(crate) fn peak_bytes() -> Option<u64> {
     Some(kib << 10)
 }
 
-/// Resets the maximum, if the system allows it. Otherwise the maximum covers the whole process.
+/// Resets the peak resident set size. If the system does not allow that, the peak covers the lifetime of the process.
 pub(super) fn reset_peak() {
     // Writing 5 resets `VmHWM`; see proc(5).
     let _ = fs::write("/proc/self/clear_refs", "5");

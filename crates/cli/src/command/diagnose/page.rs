@@ -1,4 +1,4 @@
-//! A diagnosis as text: the state, the causes, what is at risk, and the procedures.
+//! Prints a diagnosis as text: the state of the quorum, the causes, the risks, and the recovery procedures.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -26,10 +26,10 @@ const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persi
 
 pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
     let verdict = &diagnosis.verdict;
-    let truncated = |mut lines: Vec<SummaryLine>, limit: usize, what: &str| {
+    let truncate = |mut lines: Vec<SummaryLine>, limit: usize, text: &str| {
         if !verbose && lines.len() > limit {
             let rest = lines.split_off(limit - 1).len();
-            let more = format!("{rest} more {what} with --verbose");
+            let more = format!("{rest} more {text} with --verbose");
             lines.push(line(Tone::Faint, more));
         }
         lines
@@ -40,16 +40,16 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         summary::tone(verdict.status()),
         visible(&diagnosis.first_line()),
     )];
-    lines.extend(truncated(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
+    lines.extend(truncate(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     let mut risks = risks(diagnosis);
     summary::drop_repeated(&mut risks, &[]);
-    lines.extend(truncated(risks, MAX_RISKS, "problems"));
+    lines.extend(truncate(risks, MAX_RISKS, "problems"));
     let remedies = verdict
         .remedies()
         .into_iter()
         .map(|remedy| line(Tone::Strong, format!("what to do: {remedy}")));
-    lines.extend(truncated(remedies.collect(), MAX_CAVEATS, "remedies"));
-    lines.extend(truncated(summary::notes(verdict), MAX_CAVEATS, "notes"));
+    lines.extend(truncate(remedies.collect(), MAX_CAVEATS, "remedies"));
+    lines.extend(truncate(summary::notes(verdict), MAX_CAVEATS, "notes"));
     let unchecked = summary::not_checked(verdict);
     let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });
     lines.extend(
@@ -78,10 +78,10 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
 fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     for finding in &diagnosis.findings {
-        let why = format!("why: {}", visible(&finding.sentence));
-        lines.push(line(Tone::Strong, why));
-        if verbose && let Some(place) = &finding.evidence {
-            let reference = format!("     see {}", visible(&place.to_string()));
+        let reason = format!("why: {}", visible(&finding.sentence));
+        lines.push(line(Tone::Strong, reason));
+        if verbose && let Some(location) = &finding.evidence {
+            let reference = format!("     see {}", visible(&location.to_string()));
             lines.push(line(Tone::Faint, reference));
         }
     }
@@ -114,7 +114,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     lines.collect()
 }
 
-/// `free_lines` is the number of lines that are left on the first screen.
+/// Lists the recovery procedures, or the backup commands if there is none. `free_lines` is the unused part of [`MAX_LINES`].
 fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<SummaryLine> {
     let (procedures, mut lines) = (&diagnosis.procedures, vec![line(Tone::Faint, "")]);
     if diagnosis.verdict.has(
@@ -145,12 +145,12 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         Tone::Strong,
         "recovery procedures, as tried on copies; take one, the least destructive is first:",
     ));
-    let shown = if verbose {
+    let shown_count = if verbose {
         procedures.len()
     } else {
         MAX_PROCEDURES.min(procedures.len())
     };
-    for (number, procedure) in (1..).zip(&procedures[..shown]) {
+    for (number, procedure) in (1..).zip(&procedures[..shown_count]) {
         let heading = format!("  {number}. {}", title(procedure));
         let outcome = format!("     {}", visible(&procedure.outcome()));
         lines.extend([line(Tone::Strong, heading), line(tone(procedure), outcome)]);
@@ -164,7 +164,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     }
     if !verbose {
         let mut hint = "--procedure N prints the commands".to_owned();
-        if shown < procedures.len() {
+        if shown_count < procedures.len() {
             hint = format!("{hint}; --verbose shows all {}", procedures.len());
         }
         lines.push(line(Tone::Faint, hint));
@@ -172,7 +172,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     lines
 }
 
-/// Asks for the replica logs whose end offsets a recovery procedure needs; `None` if none is missing.
+/// A message that requests the replica logs that a recovery procedure needs; `None` if no log is missing.
 fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
     let unread = &diagnosis.unread_replicas;
     let partitions: BTreeSet<&String> = unread.values().flatten().collect();
@@ -186,7 +186,7 @@ fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
 
 fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
-    let is_given = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
+    let has_facts = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
     } else if let Some(request) = missing_evidence(diagnosis) {
@@ -197,7 +197,7 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
         ": change the configuration as described above, and diagnose again"
     } else if !facts
         .iter()
-        .all(|facts| facts.voter_ids().iter().all(is_given))
+        .all(|facts| facts.voter_ids().iter().all(has_facts))
     {
         ": give the other voters too"
     } else if verdict.has(|kind| match kind {
@@ -217,14 +217,17 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
 }
 
 fn has_cause(diagnosis: &Diagnosis, cause: Cause) -> bool {
-    diagnosis.findings.iter().any(|found| found.cause == cause)
+    diagnosis
+        .findings
+        .iter()
+        .any(|finding| finding.cause == cause)
 }
 
 fn title(procedure: &Procedure) -> String {
     let condition = procedure
         .only_if
         .as_ref()
-        .map(|what| format!("only if {what}: "));
+        .map(|text| format!("only if {text}: "));
     visible(&(condition.unwrap_or_default() + &procedure.title)).into_owned()
 }
 
@@ -286,12 +289,16 @@ fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
     for group in instructions.chunk_by(share_comment) {
         let mut nodes: Vec<_> = group.iter().filter_map(|step| step.node).collect();
         nodes.dedup();
-        let place = nodes
+        let location = nodes
             .first()
             .map(|_| format!("on {}: ", describe::nodes(&nodes)));
         lines.push(line(
             Tone::Faint,
-            format!("# {}{}", place.unwrap_or_default(), visible(&group[0].text)),
+            format!(
+                "# {}{}",
+                location.unwrap_or_default(),
+                visible(&group[0].text)
+            ),
         ));
         let commands = group.iter().filter_map(|step| step.shell.as_ref());
         lines.extend(commands.map(|shell| line(Tone::Strong, visible(shell))));
@@ -347,8 +354,8 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     }
     let name = console.paint(Tone::Strong, &format!("node {}", facts.node));
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
-    for (place, why) in &facts.damage {
-        let description = format!("{place}: {why}");
+    for (location, reason) in &facts.damage {
+        let description = format!("{location}: {reason}");
         writeln!(console.out, "  {}", visible(&description))?;
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The result of a search, as text or as a document.
+//! Prints the result of an exhaustive search as text or JSON.
 
 use engine::describe::{counted, visible};
 use scenario::Command;
@@ -41,7 +41,7 @@ pub(super) struct Outcome {
     pub(super) rows: Vec<Row>,
     /// The changed rules that made no difference.
     pub(super) unused_rules: Vec<String>,
-    pub(super) searched: Searched,
+    pub(super) results: Searched,
     /// All paths with at most this many faults have run and passed.
     pub(super) complete_depth: Option<u32>,
     pub(super) limit: Option<Limit>,
@@ -51,7 +51,7 @@ impl Outcome {
     /// The number of paths on which an expectation fails.
     pub(super) fn failed_paths(&self) -> u64 {
         let failed = self
-            .searched
+            .results
             .outcomes
             .iter()
             .filter(|(end, _)| !end.failed_lines.is_empty());
@@ -60,19 +60,19 @@ impl Outcome {
 }
 
 pub(super) fn rows(
-    searched: &Searched,
+    results: &Searched,
     text: &str,
     repeat_command: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
-    let rows = searched.outcomes.iter().map(|(end, (count, commands))| {
-        let unmet = end
+    let rows = results.outcomes.iter().map(|(end, (count, commands))| {
+        let failures = end
             .failed_lines
             .iter()
             .map(|(start, end)| format!("fails `{}`", &text[*start..*end]));
         Row {
             outcome: end.outcome.clone(),
             count: *count,
-            failures: unmet
+            failures: failures
                 .chain(end.violated.map(|id| format!("violates {id}")))
                 .collect(),
             again: repeat_command(commands),
@@ -148,8 +148,8 @@ fn document<'a>(
     outcome: &'a Outcome,
     report: Option<&'a RunReport>,
 ) -> Document<'a> {
-    let searched = &outcome.searched;
-    let counterexample = &searched.counterexample;
+    let results = &outcome.results;
+    let counterexample = &results.counterexample;
 
     Document {
         file: name,
@@ -168,24 +168,24 @@ fn document<'a>(
             restart_after_us: bounds.restart_after.as_micros(),
             window_us: bounds.window.as_micros(),
         },
-        states: searched.states,
-        paths: searched.paths,
-        pruned: searched.pruned,
+        states: results.states,
+        paths: results.paths,
+        pruned: results.pruned,
         outcomes: &outcome.rows,
         rules_not_consulted: &outcome.unused_rules,
-        checks: checks::document(&outcome.searched.checks),
+        checks: checks::document(&outcome.results.checks),
         limit: outcome.limit.map(Limit::name),
         complete_up_to_faults: outcome.complete_depth,
-        counterexample: counterexample.as_ref().map(|found| Counterexample {
-            violation: files::json::violation(&found.violation),
+        counterexample: counterexample.as_ref().map(|example| Counterexample {
+            violation: files::json::violation(&example.violation),
             known_bugs: known_bugs(report),
-            faults: strings(&found.deviations),
-            commands: strings(&found.commands),
+            faults: strings(&example.deviations),
+            commands: strings(&example.commands),
         }),
     }
 }
 
-/// `report` is the run of the counterexample, and `again` the command that repeats it.
+/// Prints the result. `report` is the run of the counterexample, and `repeat_command` reproduces that run.
 pub(super) fn print(
     console: &mut Console,
     form: OutputForm,
@@ -197,24 +197,24 @@ pub(super) fn print(
     if form == OutputForm::Json {
         return files::json::print(console, &document((name, bounds), outcome, report));
     }
-    let (states, paths) = (outcome.searched.states, outcome.searched.paths);
+    let (states, paths) = (outcome.results.states, outcome.results.paths);
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
     print_line(console, Tone::Strong, &visible(name))?;
     writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
-    if let Some(found) = &outcome.searched.counterexample {
+    if let Some(example) = &outcome.results.counterexample {
         let heading = format!(
             "a counterexample with {}, and none with fewer; {size}",
-            counted(found.deviations.len() as u64, "fault")
+            counted(example.deviations.len() as u64, "fault")
         );
         print_line(console, Tone::Bad, &heading)?;
-        writeln!(console.out, "{}", visible(&found.violation.to_string()))?;
+        writeln!(console.out, "{}", visible(&example.violation.to_string()))?;
         let causes = known_bugs(report);
         writeln!(console.out, "{}", engine::judge::describe_causes(causes))?;
         writeln!(
             console.out,
             "These commands at the end of the scenario repeat it:"
         )?;
-        for command in &found.commands {
+        for command in &example.commands {
             let line = command.to_string();
             let line = scenario::respelled(&line).unwrap_or(line);
             writeln!(console.out, "  {line}")?;
@@ -224,22 +224,22 @@ pub(super) fn print(
             .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
     } else if let Some(limit) = outcome.limit {
         let verdict = console.paint(Tone::Bad, "incomplete");
-        let (why, done) = (
+        let (reason, depth_note) = (
             limit.reason(),
             completed_depth_note(outcome).unwrap_or_default(),
         );
-        writeln!(console.out, "{verdict}: {why} after {size}{done}")?;
+        writeln!(console.out, "{verdict}: {reason} after {size}{depth_note}")?;
     } else if outcome.failed_paths() == 0 {
         let verdict = console.paint(Tone::Good, "no violation within these bounds");
         writeln!(console.out, "{verdict}, {size}")?;
     }
     if outcome.failed_paths() > 0 {
-        let (unmet, paths) = (outcome.failed_paths(), counted(paths, "path"));
-        let failed = format!("an expectation fails on {unmet} of {paths}");
+        let (failures, paths) = (outcome.failed_paths(), counted(paths, "path"));
+        let failed = format!("an expectation fails on {failures} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
     }
-    checks::print_gaps(console, &outcome.searched.checks)?;
+    checks::print_gaps(console, &outcome.results.checks)?;
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }
 

@@ -1,4 +1,4 @@
-//! The rules in which releases differ, and those that decide an activation.
+//! Compares releases rule by rule. A rule is a named point at which the behaviour of Kafka releases differs.
 
 use std::io;
 use std::iter::zip;
@@ -33,12 +33,12 @@ pub(super) fn decides_activation(row: &RuleRow) -> bool {
     row.room == "bootstrap" || ACTIVATION_RULES.contains(&row.full_name().as_str())
 }
 
-/// Several releases, side by side.
+/// The differences between several releases.
 pub(super) struct Comparison {
     names: Vec<&'static str>,
     /// For each rule that differs, its row in each release.
     rows: Vec<Vec<RuleRow>>,
-    /// The other differences: what differs, and its value in each release.
+    /// The differences in supported versions and known bugs: a label, and the value in each release.
     others: Vec<(String, Vec<String>)>,
 }
 
@@ -63,7 +63,7 @@ struct Document<'a> {
 }
 
 impl Comparison {
-    pub(super) fn of(releases: &[Release]) -> Self {
+    pub(super) fn new(releases: &[Release]) -> Self {
         let rules: Vec<Rules> = releases.iter().map(|release| release.rules()).collect();
         let columns: Vec<Vec<RuleRow>> = rules.iter().map(Rules::rows).collect();
         let rows =
@@ -104,7 +104,7 @@ impl Comparison {
             .map(|(_, content)| String::from_utf8_lossy(content));
         let final_kip = scenario::rule_file::rule_set(&text.unwrap_or_default())
             .expect("the program comes with this rule set");
-        let mut comparison = Comparison::of(&[
+        let mut comparison = Comparison::new(&[
             Release::V4_3_1,
             Release::V4_4_0,
             Release::Kip1170,

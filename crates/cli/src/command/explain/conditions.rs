@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
 
-const COMBINING: &str = "\
+const OPERATORS_HELP: &str = "\
 `no` negates a condition, and `and` combines two. A COUNT is `7`, `at-least 7` or `at-most 7`.
 A group of nodes can follow `any of` or `all of`, as in `never fenced any of brokers`.";
 
@@ -22,11 +22,11 @@ fn older_name(syntax: &str) -> Option<&'static str> {
     pairs.find_map(|(old, standard)| names(syntax).any(|name| name == *standard).then_some(*old))
 }
 
-/// All conditions for `conditions`, or the one with this name.
-pub(super) fn find(subject: &str) -> Option<Explanation> {
-    let subject = standard_name(subject).unwrap_or(subject);
+/// Looks up a condition by name. The query `conditions` selects all of them.
+pub(super) fn find(query: &str) -> Option<Explanation> {
+    let query = standard_name(query).unwrap_or(query);
     let mut rows = CONDITIONS.to_vec();
-    rows.retain(|(syntax, _)| subject == "conditions" || names(syntax).any(|name| name == subject));
+    rows.retain(|(syntax, _)| query == "conditions" || names(syntax).any(|name| name == query));
     (!rows.is_empty()).then_some(Explanation(rows))
 }
 
@@ -41,15 +41,15 @@ struct Entry {
 impl Explanation {
     pub(super) fn print(&self, console: &mut Console) -> std::io::Result<()> {
         for (syntax, meaning) in &self.0 {
-            let older = older_name(syntax).map(|old| format!(" (older name: {old})"));
+            let alias_note = older_name(syntax).map(|old| format!(" (older name: {old})"));
             let syntax = console.paint(Tone::Strong, syntax);
             writeln!(
                 console.out,
                 "{syntax}{}\n  {meaning}",
-                older.unwrap_or_default()
+                alias_note.unwrap_or_default()
             )?;
         }
-        writeln!(console.out, "\n{COMBINING}")
+        writeln!(console.out, "\n{OPERATORS_HELP}")
     }
 
     pub(super) fn document(&self) -> Value {

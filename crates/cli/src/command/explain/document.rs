@@ -146,7 +146,7 @@ pub(super) fn releases_with(rule: &RuleRow, behaviour: &Behaviour) -> Vec<&'stat
         .collect()
 }
 
-/// The name of a subject that has only a summary. The variant is its key.
+/// The name of an item that has only a summary. The variant determines the JSON key.
 #[derive(Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Name {
@@ -156,15 +156,15 @@ pub(super) enum Name {
 }
 
 #[derive(Serialize)]
-struct Summarized {
+struct SummaryDocument {
     #[serde(flatten)]
     name: Name,
     summary: &'static str,
 }
 
 impl Name {
-    pub(super) fn with(self, summary: &'static str) -> impl Serialize {
-        Summarized {
+    pub(super) fn with_summary(self, summary: &'static str) -> impl Serialize {
+        SummaryDocument {
             name: self,
             summary,
         }

@@ -112,10 +112,10 @@ mod tests {
 
     #[test]
     fn every_cause_has_an_error_unless_kafka_reports_none() {
-        let has_none = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
-        let without: Vec<_> = Cause::all().filter(has_none).collect();
+        let has_no_symptom = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
+        let silent_causes: Vec<_> = Cause::all().filter(has_no_symptom).collect();
         assert_eq!(
-            without,
+            silent_causes,
             [Cause::OwnWords, Cause::ReplicasGone, Cause::UnsafeRestart]
         );
     }

@@ -1,4 +1,4 @@
-//! `docs/generated/releases.md`: all rules, and the releases and known bugs with each behaviour.
+//! Generates `docs/generated/releases.md`, which lists each rule's behaviour in each release.
 
 use std::fmt::{self, Write as _};
 
@@ -6,7 +6,7 @@ use records::feature::MetadataVersion;
 use releases::known_bugs::PATCHES;
 use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules};
 
-const HEAD: &str = "\
+const INTRODUCTION: &str = "\
 # Differences between releases
 
 Each difference between the simulated releases is a *rule* with named behaviours. `kraftsim explain --page` generates this page, and a
@@ -21,9 +21,8 @@ A known bug overrides one rule, and is listed with that rule below. `--with BUG`
 Sources are paths in Kafka's source tree, on the branch of the release.
 ";
 
-/// The whole page.
 pub(super) fn page() -> String {
-    let mut page = HEAD.to_owned();
+    let mut page = INTRODUCTION.to_owned();
     write_page(&mut page).expect("writing into a string does not fail");
     page
 }
@@ -55,9 +54,9 @@ fn write_page(page: &mut String) -> fmt::Result {
             component = row.room;
             writeln!(page, "\n## Rules of {}", title(component))?;
         }
-        let in_force: Vec<&'static str> =
+        let active_behaviours: Vec<&'static str> =
             columns.iter().map(|rows| rows[at].behaviour.name).collect();
-        write_rule(page, row, &in_force)?;
+        write_rule(page, row, &active_behaviours)?;
     }
     Ok(())
 }
@@ -78,18 +77,18 @@ fn write_overview(page: &mut String, columns: &[Vec<RuleRow>]) -> fmt::Result {
     )?;
     for at in 0..columns[0].len() {
         write!(page, "| {} |", columns[0][at].full_name())?;
-        let mut before = "";
+        let mut previous = "";
         for rows in columns {
             let name = rows[at].behaviour.name;
-            write!(page, " {} |", if name == before { "" } else { name })?;
-            before = name;
+            write!(page, " {} |", if name == previous { "" } else { name })?;
+            previous = name;
         }
         writeln!(page)?;
     }
     Ok(())
 }
 
-fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Result {
+fn write_rule(page: &mut String, row: &RuleRow, active_behaviours: &[&str]) -> fmt::Result {
     writeln!(
         page,
         "\n### {}\n\n{} Source: `{}`.\n",
@@ -102,9 +101,9 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
         "| behaviour | lines and bugs | description |\n|---|---|---|"
     )?;
     for behaviour in row.behaviours {
-        let names_in_force: Vec<&str> = RuleSet::ALL
+        let release_lines: Vec<&str> = RuleSet::ALL
             .iter()
-            .zip(in_force)
+            .zip(active_behaviours)
             .filter(|(_, name)| **name == behaviour.name)
             .map(|(rule_set, _)| rule_set.name())
             .collect();
@@ -113,10 +112,10 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             .filter(|bug| behaviour_set_by(bug.id, row) == behaviour.name)
             .map(|bug| bug.id)
             .collect();
-        let names_in_force = [names_in_force, bug_ids].concat().join(", ");
+        let release_lines = [release_lines, bug_ids].concat().join(", ");
         writeln!(
             page,
-            "| {} | {names_in_force} | {} |",
+            "| {} | {release_lines} | {} |",
             behaviour.name, behaviour.sentence
         )?;
     }

@@ -1,4 +1,4 @@
-//! The tickets that the project cites, apart from the known bugs.
+//! Looks up the Kafka JIRA tickets that kraftsim cites but does not model as switchable bugs.
 
 use std::fmt;
 
@@ -9,7 +9,7 @@ pub(super) struct Ticket {
     #[serde(rename = "ticket")]
     pub(super) id: &'static str,
     summary: &'static str,
-    /// A known bug, or a file of the repository.
+    /// Where to read more: the id of a known bug, or a path in the repository.
     see: &'static str,
 }
 

@@ -1,4 +1,4 @@
-//! Reads `--accept`.
+//! Parses `--accept`, which lists the failure causes that do not fail a campaign.
 
 use campaign::Accepted;
 use invariants::known_failures::findings;
@@ -22,21 +22,21 @@ pub(super) fn is_signature(name: &str) -> bool {
 }
 
 /// Parses a value of `--accept` to its canonical spelling: a signature, a known bug, a finding, `all` or `none`.
-pub(super) fn cause(given: &str) -> Result<&'static str, String> {
+pub(super) fn parse_cause(text: &str) -> Result<&'static str, String> {
     let finding_names = || findings().map(|(name, _)| name);
     let mut others = finding_names()
         .chain(invariants::bugs_of_real_nodes())
         .chain([ALL, NONE]);
-    let given = given.trim();
-    if is_signature(given) {
-        return Ok(given.to_owned().leak());
+    let text = text.trim();
+    if is_signature(text) {
+        return Ok(text.to_owned().leak());
     }
-    let found = others.find(|name| name.eq_ignore_ascii_case(given));
-    found
-        .or(KnownBug::named(given).ok().map(|bug| bug.id))
+    let exact_match = others.find(|name| name.eq_ignore_ascii_case(text));
+    exact_match
+        .or(KnownBug::named(text).ok().map(|bug| bug.id))
         .ok_or_else(|| {
             let names = finding_names().chain(KNOWN_BUGS.iter().map(|bug| bug.id));
-            let nearest = releases::nearest(given, names);
+            let nearest = releases::nearest(text, names);
             format!(
                 "expected `all`, `none`, or a known bug, finding or signature \
                  that explore has printed, such as {nearest}"
@@ -45,15 +45,15 @@ pub(super) fn cause(given: &str) -> Result<&'static str, String> {
 }
 
 /// The policy for the values of `--accept`; `None` if there are none.
-pub(super) fn accepted(names: &[&str]) -> Result<Option<Accepted>, terminal::Diagnosis> {
+pub(super) fn policy(names: &[&str]) -> Result<Option<Accepted>, terminal::Diagnosis> {
     Ok(Some(match names {
         [] => return Ok(None),
         [ALL] => Accepted::All,
         [NONE] => Accepted::Only([].into()),
         _ if names.contains(&ALL) || names.contains(&NONE) => {
-            let what = "--accept has `all` or `none` beside another value";
+            let message = "--accept has `all` or `none` beside another value";
             return Err(
-                terminal::Diagnosis::new(what).advice("give only that word, or only the causes")
+                terminal::Diagnosis::new(message).advice("give only that word, or only the causes")
             );
         }
         _ => Accepted::Only(names.iter().map(|name| (*name).to_owned()).collect()),

@@ -58,7 +58,7 @@ that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at 
 
 /// Options that track coverage and progress across seeds and invocations.
 #[derive(Clone, Debug, Args)]
-pub struct CountingArgs {
+pub struct CoverageArgs {
     /// Stop when more seeds would probably reach nothing new: at least 500 ran, and the second half of them reached no change of
     /// roles, order of callbacks or response that the first half had not reached. Without --seeds, nothing else stops the run
     #[arg(long, conflicts_with = "table")]
@@ -114,7 +114,7 @@ pub struct ExploreArgs {
     pub length: Option<Duration>,
     /// Coverage and resumption.
     #[command(flatten)]
-    pub counting: CountingArgs,
+    pub counting: CoverageArgs,
     /// Run only part I of N of the seeds, and store the result for `kraftsim merge`. The same command continues a shard that was killed
     #[arg(
         long,
@@ -170,17 +170,17 @@ pub struct ExploreArgs {
     pub new_only: bool,
     /// Accept only failures with these known bugs or findings as their causes, so that any other one fails; or `all`, or `none`. A
     /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
-    #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::cause)]
+    #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::parse_cause)]
     pub accept: Vec<&'static str>,
     /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
     #[arg(long, conflicts_with = "table")]
     pub verbose: bool,
     #[command(flatten)]
     pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
-    /// The search for shorter scenarios.
+    /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
@@ -235,15 +235,15 @@ impl ExploreArgs {
         !self.no_failures
             && !self.table
             && self.shard.is_none()
-            && (self.runs_paths() || !self.shows_one_seed())
+            && (self.runs_upgrade_paths() || !self.shows_one_seed())
     }
 
-    pub(super) fn runs_paths(&self) -> bool {
+    pub(super) fn runs_upgrade_paths(&self) -> bool {
         self.profile == SeedKind::UpgradePath || self.upgrade.sources_and_targets().is_some()
     }
 
-    /// The profile or the upgrade, as the headline names it.
-    pub(super) fn subject(&self) -> String {
+    /// The name of the campaign in the output: the profile, or the source and target releases.
+    pub(super) fn title(&self) -> String {
         self.upgrade.sources_and_targets().map_or_else(
             || self.profile.to_string(),
             |(from, to)| format!("upgrade from {from} to {to}"),
@@ -286,7 +286,7 @@ impl ExploreArgs {
             .chain(path_releases)
         {
             if let Some(jars) = jvm::Jars::of(*release) {
-                // Scenarios tell the sets of jars apart by their names.
+                // Each build needs a distinct name, because scenarios refer to builds by name.
                 let number = numbers.next().ok_or_else(|| {
                     terminal::Diagnosis::new("--kafka names too many sets of jars")
                 })?;
@@ -322,8 +322,8 @@ impl ExploreArgs {
         self.situations.iter().map(|kind| kind.name()).collect()
     }
 
-    /// The key of this campaign in a resume file: its options without the seeds, and a digest of its profile. Stored files fix
-    /// the spelling.
+    /// The key of this campaign in a resume file: the options without the seeds, and a digest of the profile. The key spells
+    /// `--unsupported` as its alias `--beyond`, to match existing files.
     pub(super) fn resume_key(&self) -> String {
         let rules = self.counting.rules.then(|| "--rules".to_owned());
         let options = self.command(&self.kafka_argument(), &self.selection(), rules, "--beyond");
@@ -355,7 +355,7 @@ impl ExploreArgs {
         extra_option: Option<String>,
         unsupported_flag: &str,
     ) -> String {
-        let mut words = vec![match self.upgrade.sources_and_targets() {
+        let mut parts = vec![match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
                 "kraftsim explore --from {} --to {}",
                 shell::path(from.to_string()),
@@ -368,29 +368,29 @@ impl ExploreArgs {
         }];
         if !selection.situations.is_empty() {
             let names = selection.situations.iter().map(|kind| kind.name());
-            words.push(format!("--situation {}", join(names, ",")));
+            parts.push(format!("--situation {}", join(names, ",")));
         }
-        words.extend(selection.voters.map(|voters| format!("--voters {voters}")));
+        parts.extend(selection.voters.map(|voters| format!("--voters {voters}")));
         let quorum = selection.quorum.map(QuorumKind::name);
-        words.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
-        words.extend(extra_option);
+        parts.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
+        parts.extend(extra_option);
         if !releases.is_empty() {
             let quoted = self.has_jars().then(|| shell::path(releases));
-            words.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
+            parts.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
         }
         let baseline = self.baseline.and_then(jvm::Jars::of);
-        words.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));
-        words.extend(self.new_only.then(|| "--new-only".to_owned()));
-        words.extend(
+        parts.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));
+        parts.extend(self.new_only.then(|| "--new-only".to_owned()));
+        parts.extend(
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
         );
-        words.extend(self.brokers.then(|| "--brokers".to_owned()));
-        words.extend(self.beyond.then(|| unsupported_flag.to_owned()));
-        words.extend(crate::release_args::override_flags(
-            &self.quirks.added(),
+        parts.extend(self.brokers.then(|| "--brokers".to_owned()));
+        parts.extend(self.beyond.then(|| unsupported_flag.to_owned()));
+        parts.extend(crate::release_args::override_flags(
+            &self.quirks.added_ids(),
             &self.quirks.mended,
         ));
-        words.join(" ")
+        parts.join(" ")
     }
 }
 

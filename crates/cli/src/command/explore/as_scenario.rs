@@ -23,7 +23,7 @@ pub(super) fn report(
     command_line: &[String],
 ) -> Result<RunReport, Diagnosis> {
     let report = run_as_scenario(args, replay)?;
-    // The checks of an upgrade lie outside of its scenario, which can pass although the seed failed.
+    // Some upgrade checks are not part of the scenario, so the scenario can pass although the seed failed.
     let is_unreproduced = exit == Exit::Failed && report.status() != RunStatus::Failed;
     if let Some(path) = &args.write {
         let mut text = report.file_text();
@@ -39,7 +39,7 @@ pub(super) fn report(
     {
         let details = replay.description.lines().filter(|_| is_unreproduced);
         let page = html::PageOptions {
-            typed: Some(command_line),
+            command_line: Some(command_line),
             ..html::PageOptions::new(exit, details.map(str::to_owned).collect())
         };
         page.save(path, std::slice::from_ref(&report))?;
@@ -61,7 +61,7 @@ pub(super) fn save_page(
         writeln!(console.err, "no seed ran, so --report writes no page")?;
     } else {
         let page = html::PageOptions {
-            typed: Some(&console.typed),
+            command_line: Some(&console.typed),
             ..page
         };
         page.save(path, runs)?;
@@ -84,7 +84,7 @@ pub(super) fn run_without_causes(
 ) -> Result<RunReport, Diagnosis> {
     let seed = replay.seed;
     let mut title = match args.upgrade.sources_and_targets() {
-        Some(_) => format!("Seed {seed} of the {}", args.subject()),
+        Some(_) => format!("Seed {seed} of the {}", args.title()),
         None => format!("Seed {seed} of profile {}", args.profile),
     };
     let releases = args.kafka_argument();
@@ -126,9 +126,11 @@ pub(super) fn run_without_causes(
 }
 
 /// The error for a scenario that does not reproduce its seed, which is a bug in kraftsim.
-fn replay_error(replay: &Replay, why: &str) -> Diagnosis {
+fn replay_error(replay: &Replay, reason: &str) -> Diagnosis {
     let seed = replay.seed;
-    Diagnosis::new(format!("seed {seed} cannot be shown as a scenario: {why}"))
-        .expected(format!("hash {:016x}", replay.hash))
-        .advice("this is a bug in kraftsim: please report it with the command that you ran")
+    Diagnosis::new(format!(
+        "seed {seed} cannot be shown as a scenario: {reason}"
+    ))
+    .expected(format!("hash {:016x}", replay.hash))
+    .advice("this is a bug in kraftsim: please report it with the command that you ran")
 }

@@ -1,4 +1,4 @@
-//! `--baseline`: the campaign of the other build, and the classes in which the builds differ.
+//! Implements `--baseline`, which runs the same seeds on an unpatched Kafka build for comparison.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -10,11 +10,11 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
-use super::stored_options::{options, unreadable};
+use super::stored_options::{jars_read_error, options};
 
 impl ExploreArgs {
     /// The releases that the baseline replaces. The jars of `--from` stay, so that both builds are upgraded from the same release.
-    fn patched(&mut self) -> impl Iterator<Item = &mut Release> {
+    fn patched_releases(&mut self) -> impl Iterator<Item = &mut Release> {
         let targets = self.upgrade.to.iter_mut().flat_map(|list| &mut list.0);
         self.kafka
             .iter_mut()
@@ -23,6 +23,7 @@ impl ExploreArgs {
             .filter(|release| release.is_jars())
     }
 
+    /// Builds the regression check against the baseline; `None` without `--baseline`.
     pub(super) fn gate(&self) -> Result<Option<Gate>, Diagnosis> {
         let Some(baseline) = self.baseline else {
             return Ok(None);
@@ -33,7 +34,7 @@ impl ExploreArgs {
             ..self.clone()
         };
         baseline_args
-            .patched()
+            .patched_releases()
             .for_each(|release| *release = baseline);
         let baseline_args = baseline_args.resolve_releases()?;
         let bind = |name, jars| {
@@ -61,10 +62,10 @@ impl ExploreArgs {
         };
         for jars in self
             .clone()
-            .patched()
+            .patched_releases()
             .filter_map(|release| Jars::of(*release))
         {
-            let read_error = |error| unreadable(jars, &error);
+            let read_error = |error| jars_read_error(jars, &error);
             let loaded = jars.loaded_classes().map_err(read_error)?;
             for class in jars.changed_classes(baseline).map_err(read_error)? {
                 let is_loaded = loaded.contains(&class);

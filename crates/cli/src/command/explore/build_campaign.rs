@@ -18,14 +18,14 @@ impl ExploreArgs {
         releases: &[Release],
         selection: &Selection,
     ) -> Result<Campaign, Diagnosis> {
-        let accepted = super::accept::accepted(&self.accept)?;
+        let accepted = super::accept::policy(&self.accept)?;
         if let Some(bug) = self
             .accept
             .iter()
             .find(|cause| self.quirks.planted.contains(cause))
         {
-            let what = format!("--with injects {bug}, and an injected bug is never accepted");
-            return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
+            let message = format!("--with injects {bug}, and an injected bug is never accepted");
+            return Err(Diagnosis::new(message).advice("remove it from --with or from --accept"));
         }
         let campaign = self.base_campaign(releases, selection)?;
         Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
@@ -33,13 +33,14 @@ impl ExploreArgs {
 
     /// The `--with` bugs that are redundant, because every release has them. Empty with `--new-only`, where `--with` keeps a bug
     /// from being removed.
-    pub(super) fn already_present(&self, releases: &[Release]) -> Vec<&'static str> {
+    pub(super) fn redundant_bugs(&self, releases: &[Release]) -> Vec<&'static str> {
         if self.new_only || releases.is_empty() {
             return Vec::new();
         }
         let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.quirks.planted.iter().copied();
-        let has_delta_bugs = self.runs_paths() || self.profile == SeedKind::Faults(Profile::Limits);
+        let has_delta_bugs =
+            self.runs_upgrade_paths() || self.profile == SeedKind::Faults(Profile::Limits);
         injected
             .filter(|id| has_delta_bugs || !search::DELTA_BUGS.contains(id))
             .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
@@ -59,11 +60,11 @@ impl ExploreArgs {
         } else {
             releases
         };
-        let quirks = self.bug_overrides(releases)?;
+        let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &SeedKind| {
             check_quorum_kind(profile, releases, selection)?;
             let exploration =
-                exploration_of(profile, releases, quirks.clone())?.with(selection.clone());
+                exploration_of(profile, releases, overrides.clone())?.with(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
         match &self.profile {
@@ -73,7 +74,7 @@ impl ExploreArgs {
                 } else {
                     Scope::Supported
                 };
-                let paths = Campaign::of_paths(releases.to_vec(), scope, quirks);
+                let paths = Campaign::of_paths(releases.to_vec(), scope, overrides);
                 Ok(if self.brokers {
                     paths.with_brokers()
                 } else {
@@ -81,7 +82,7 @@ impl ExploreArgs {
                 })
             }
             kind @ (SeedKind::All | SeedKind::Full) => {
-                // A profile that these releases or options rule out gives its slots to the others.
+                // Profiles that the releases or options do not support are skipped, so the other profiles get more seeds.
                 let mix = if *kind == SeedKind::All {
                     SeedKind::mix()
                 } else {
@@ -91,20 +92,20 @@ impl ExploreArgs {
                 let needs_model = |profile: &SeedKind| {
                     self.has_jars() && *profile == SeedKind::Faults(Profile::Combined)
                 };
-                let possible = mix
+                let explorations = mix
                     .iter()
                     .filter(|(profile, _)| !needs_model(profile))
-                    .filter_map(|(profile, slots)| {
-                        Some((profile.name(), exploration(profile).ok()?, *slots))
+                    .filter_map(|(profile, weight)| {
+                        Some((profile.name(), exploration(profile).ok()?, *weight))
                     });
-                Ok(Campaign::of_several(possible.collect(), self.new_only))
+                Ok(Campaign::of_several(explorations.collect(), self.new_only))
             }
             profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),
         }
     }
 
     fn upgrades(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
-        let quirks = self.bug_overrides(&[&from[..], &to].concat())?;
+        let overrides = self.bug_overrides(&[&from[..], &to].concat())?;
         let mut generator = self
             .quorum
             .into_iter()
@@ -119,8 +120,8 @@ impl ExploreArgs {
                 Brokers::Combined,
             ]);
         }
-        Campaign::of_upgrades(generator, quirks).map_err(|error| {
-            let diagnosis = Diagnosis::new(error.to_string()).at(self.subject());
+        Campaign::of_upgrades(generator, overrides).map_err(|error| {
+            let diagnosis = Diagnosis::new(error.to_string()).at(self.title());
             match error {
                 Error::UnsupportedCluster(_) => {
                     diagnosis.advice("leave out --quorum dynamic, or begin on 3.9 or later")
@@ -135,30 +136,34 @@ impl ExploreArgs {
         for release in releases {
             self.quirks.rules_of(*release)?;
         }
-        let mut quirks = self.quirks.quirks()?;
+        let mut overrides = self.quirks.quirks()?;
         if self.new_only {
-            quirks = quirks.without_known_bugs(releases);
+            overrides = overrides.without_known_bugs(releases);
             if self.profile == SeedKind::Faults(Profile::Limits) {
-                quirks = quirks.without_pedantic_bugs(releases);
+                overrides = overrides.without_pedantic_bugs(releases);
             }
         }
-        Ok(quirks)
+        Ok(overrides)
     }
 }
 
+/// Builds the random run generator of a single fault profile.
+///
 /// # Panics
 ///
-/// If the profile is a mix, or that of upgrade paths.
+/// If `profile` is `all`, `full` or `upgrade`.
 pub(crate) fn exploration_of(
     profile: &SeedKind,
     releases: &[Release],
-    quirks: BugOverrides,
+    overrides: BugOverrides,
 ) -> Result<Exploration, Diagnosis> {
     let exploration = match profile {
-        SeedKind::Recipe { recipe, .. } => Exploration::of_recipe(recipe.clone(), releases, quirks)
-            .map_err(|error| error.to_string()),
+        SeedKind::Recipe { recipe, .. } => {
+            Exploration::of_recipe(recipe.clone(), releases, overrides)
+                .map_err(|error| error.to_string())
+        }
         SeedKind::Faults(profile) => {
-            Exploration::new(*profile, releases, quirks).map_err(|error| error.to_string())
+            Exploration::new(*profile, releases, overrides).map_err(|error| error.to_string())
         }
         SeedKind::UpgradePath | SeedKind::All | SeedKind::Full => {
             unreachable!("this is not a single exploration")

@@ -1,4 +1,4 @@
-//! The comparison with a baseline, as text.
+//! Formats the comparison between a patched Kafka build and its baseline.
 
 use campaign::{Change, ComparedFailure, Summary};
 use engine::describe::{counted, visible};
@@ -9,11 +9,11 @@ use super::arguments::ExploreArgs;
 /// The number of classes that are listed without `--verbose`.
 const MAX_CLASSES: usize = 10;
 
-pub(super) fn probably(causes: &[String]) -> Option<String> {
+pub(super) fn describe_likely_causes(causes: &[String]) -> Option<String> {
     (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
 }
 
-/// The result if no seed has failed.
+/// The one-line verdict of a comparison in which no seed has failed.
 pub(super) fn headline(summary: &Summary) -> String {
     let undecided = summary
         .compared
@@ -34,7 +34,7 @@ pub(super) fn headline(summary: &Summary) -> String {
     }
 }
 
-pub(super) fn not_loaded(summary: &Summary) -> Vec<&str> {
+pub(super) fn unloaded_classes(summary: &Summary) -> Vec<&str> {
     let classes = summary.changed_classes.iter();
     classes
         .filter_map(|(class, is_loaded)| (!is_loaded).then_some(class.as_str()))
@@ -43,21 +43,24 @@ pub(super) fn not_loaded(summary: &Summary) -> Vec<&str> {
 
 pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     let mut lines = Vec::new();
-    let compared = || summary.compared.iter();
+    let failures = || summary.compared.iter();
     let has_own_entry = |name: &String| {
-        compared()
+        failures()
             .any(|failure| failure.signature == *name && failure.result != Change::Consequence)
     };
     let is_listed_under_cause = |failure: &ComparedFailure| {
         failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(has_own_entry)
     };
-    for failure in compared().filter(|failure| !is_listed_under_cause(failure)) {
+    for failure in failures().filter(|failure| !is_listed_under_cause(failure)) {
         lines.extend(entry(args, failure));
-        let later = compared().filter(|later| {
-            is_listed_under_cause(later) && later.follows.as_ref() == Some(&failure.signature)
+        let consequences = failures().filter(|other| {
+            is_listed_under_cause(other) && other.follows.as_ref() == Some(&failure.signature)
         });
-        let later: Vec<&str> = later.map(|later| later.signature.as_str()).collect();
-        lines.extend((!later.is_empty()).then(|| format!("  followed by {}", later.join(", "))));
+        let consequences: Vec<&str> = consequences.map(|other| other.signature.as_str()).collect();
+        lines.extend(
+            (!consequences.is_empty())
+                .then(|| format!("  followed by {}", consequences.join(", "))),
+        );
     }
     let unused = args
         .accept
@@ -65,21 +68,21 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         .filter(|name| is_signature(name) && summary.excused.times(&(**name).to_owned()) == 0);
     lines.extend(unused.map(|name| format!("accepted, but in no seed: {name}")));
     if args.baseline.is_some() {
-        let (changed, missed) = (summary.changed_classes.len(), not_loaded(summary));
+        let (changed, unloaded) = (summary.changed_classes.len(), unloaded_classes(summary));
         lines.push(format!(
             "changed classes: {changed}, of which {} loaded; seeds that run differently on the baseline: {}",
-            changed - missed.len(),
+            changed - unloaded.len(),
             summary.diverged
         ));
-        let shown = if args.verbose {
-            missed.len()
+        let limit = if args.verbose {
+            unloaded.len()
         } else {
             MAX_CLASSES
         };
-        for class in missed.iter().take(shown) {
+        for class in unloaded.iter().take(limit) {
             lines.push(format!("  not loaded: {}", visible(class)));
         }
-        if let more @ 1.. = missed.len().saturating_sub(shown) {
+        if let more @ 1.. = unloaded.len().saturating_sub(limit) {
             lines.push(format!("  and {more} more, which --verbose lists"));
         }
     }
@@ -99,7 +102,7 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         Change::Consequence => "consequence",
         _ => "undecided",
     };
-    let cause = probably(&failure.violation.probably)
+    let cause = describe_likely_causes(&failure.violation.probably)
         .map(|text| format!("; {text}"))
         .unwrap_or_default();
     let seeds = counted(failure.seeds, "seed");

@@ -17,7 +17,7 @@ const MIN_SEEDS_TO_REPORT: u64 = 100;
 /// How many unreached points are listed without a coverage file.
 const MAX_LISTED: usize = 4;
 
-/// Says whether more seeds would probably reach something new.
+/// Describes whether more seeds are likely to increase the coverage.
 pub(super) fn saturation(summary: &Summary) -> String {
     let last = summary.seeds_until_last_new();
     if summary.is_saturated() {
@@ -29,8 +29,8 @@ pub(super) fn saturation(summary: &Summary) -> String {
     }
 }
 
-fn missing<'a>(summary: &Summary, to_reach: &'a BTreeSet<Point>) -> Vec<&'a Point> {
-    to_reach
+fn unreached<'a>(summary: &Summary, goals: &'a BTreeSet<Point>) -> Vec<&'a Point> {
+    goals
         .iter()
         .filter(|point| summary.coverage.times(point) == 0)
         .collect()
@@ -42,7 +42,7 @@ pub(super) struct Document<'a> {
     not_reached: Vec<String>,
 }
 
-pub(super) fn document<'a>(summary: &'a Summary, to_reach: &BTreeSet<Point>) -> Document<'a> {
+pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<Point>) -> Document<'a> {
     let mut kinds: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
     for (point, count) in summary.coverage.iter() {
         kinds
@@ -50,16 +50,16 @@ pub(super) fn document<'a>(summary: &'a Summary, to_reach: &BTreeSet<Point>) -> 
             .or_default()
             .insert(&point.what, count.times);
     }
-    let missing = missing(summary, to_reach).into_iter();
+    let unreached = unreached(summary, goals).into_iter();
     Document {
         reached: kinds,
-        not_reached: missing
+        not_reached: unreached
             .map(|point| format!("{}: {}", point.kind, point.what))
             .collect(),
     }
 }
 
-/// With a coverage file, lists what only earlier runs reached and what no run did. Otherwise it prints at most one line.
+/// Prints the coverage points that the campaign missed: all of them with a coverage file, otherwise a one-line summary.
 pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -> io::Result<()> {
     let Some(file) = ledger.coverage() else {
         return print_unreached(console, summary, ledger.to_reach());
@@ -83,15 +83,15 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
 fn print_unreached(
     console: &mut Console,
     summary: &Summary,
-    to_reach: &BTreeSet<Point>,
+    goals: &BTreeSet<Point>,
 ) -> io::Result<()> {
-    let missing = missing(summary, to_reach);
-    if missing.is_empty() || summary.ran() < MIN_SEEDS_TO_REPORT {
+    let unreached = unreached(summary, goals);
+    if unreached.is_empty() || summary.ran() < MIN_SEEDS_TO_REPORT {
         return Ok(());
     }
-    let labels = missing.iter().take(MAX_LISTED);
+    let labels = unreached.iter().take(MAX_LISTED);
     let labels = labels.map(|point| format!("{} {}", point.kind, point.what));
-    let more = match missing.len().saturating_sub(MAX_LISTED) {
+    let more = match unreached.len().saturating_sub(MAX_LISTED) {
         0 => String::new(),
         more => format!("; and {more} more (--coverage FILE lists them)"),
     };

@@ -27,11 +27,14 @@ pub(super) struct Document<'a> {
     ran: u64,
     interrupted: bool,
     ended: Ended,
+    /// The older name of `passed_count`.
     held: u64,
     passed_count: u64,
     failed: u64,
+    /// The number of seeds that failed with no known cause.
     new: u64,
     new_only: bool,
+    /// The number of seeds whose failures were accepted.
     hidden: u64,
     violations: BTreeMap<&'a str, u64>,
     events: u64,
@@ -73,9 +76,10 @@ pub(super) fn document<'a>(
         messages: summary.messages,
         faults: summary.faults,
         simulated_us: summary.simulated_us,
-        slowest_recovery: summary
-            .slowest
-            .map(|(took, seed)| Recovery { us: took, seed }),
+        slowest_recovery: summary.slowest.map(|(duration_us, seed)| Recovery {
+            us: duration_us,
+            seed,
+        }),
         hash: format!("{:016x}", summary.hash()),
         failures: failures.collect(),
     }
@@ -85,6 +89,7 @@ pub(super) fn document<'a>(
 struct FailedSeed<'a> {
     seed: u64,
     hash: String,
+    /// A description of the generated cluster.
     drawn: &'a str,
     violations: &'a [ViolationRecord],
     faults: u64,

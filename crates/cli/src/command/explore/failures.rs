@@ -1,4 +1,4 @@
-//! A folder for each failure with its consequences: the shortest scenario that reproduces it, and the files for debugging it.
+//! Writes a folder for each group of related failures, with the shortest scenario that reproduces it and files for debugging.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -21,7 +21,7 @@ use super::as_scenario;
 use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
-use crate::command::shrink::{Shrinking, report_of};
+use crate::command::shrink::{Shrinker, report_of};
 
 const SUMMARY_NAME: &str = "failure.json";
 /// The name of the shortest scenario.
@@ -32,9 +32,9 @@ pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
     /// For each failure, its own folder from an earlier run, if there is one.
     earlier_folders: Vec<Option<PathBuf>>,
-    /// `None` if no failures are written.
+    /// The path of the folder; `None` if the failure was not saved.
     folder: Option<PathBuf>,
-    /// `None` if the folder exists already: it is not changed.
+    /// The result of writing the folder; `None` if this run did not write it.
     written: Option<WrittenFailure>,
 }
 
@@ -48,30 +48,30 @@ struct WrittenFailure {
 
 /// Shrinks the worst failure of each group, new failures first, and writes it to a folder. After Ctrl-C, failures are written
 /// unshrunk. After the `--for` deadline, no more are written once one has been.
-pub(super) fn keep(
+pub(super) fn write_all(
     args: &ExploreArgs,
     campaign: &Campaign,
     summary: &Summary,
     runner: &Runner,
 ) -> Result<Vec<FailureFolder>, Diagnosis> {
-    let mut kept: Vec<FailureFolder> = Vec::new();
+    let mut folders: Vec<FailureFolder> = Vec::new();
     let groups = summary.groups();
     let count = groups.len();
     for (at, group) in groups.into_iter().enumerate() {
         let distinct = group.worst;
         let (mut folder, mut written) = (None, None);
-        // Writing a failure runs it several times.
+        // Check the deadline first, because writing a failure needs several reruns.
         let is_out_of_time = runner.until.is_some_and(|until| Instant::now() >= until)
-            && kept.iter().any(|failure| failure.written.is_some());
+            && folders.iter().any(|failure| failure.written.is_some());
         if args.writes_failures() && !is_out_of_time {
-            let (name, exists) = folder_for(args, distinct, &kept)?;
+            let (name, exists) = folder_for(args, distinct, &folders)?;
             if !exists {
-                let what = format!(
+                let message = format!(
                     "failure {} of {count}, {}: looking for a shorter scenario",
                     at + 1,
                     distinct.violation.id
                 );
-                let search = shrinking(args, runner, distinct, what, count - at);
+                let search = shrinker_for(args, runner, distinct, message, count - at);
                 written = Some(write(args, campaign, distinct, &name, &search)?);
             }
             folder = Some(args.failures.join(name));
@@ -80,31 +80,32 @@ pub(super) fn keep(
             if folder.is_none() || *failure == distinct {
                 return None;
             }
-            let (name, exists) = folder_for(args, failure, &kept).ok()?;
+            let (name, exists) = folder_for(args, failure, &folders).ok()?;
             exists.then(|| args.failures.join(name))
         });
         let earlier_folders = earlier_folders.collect();
-        kept.push(FailureFolder {
+        folders.push(FailureFolder {
             earlier_folders,
             failures: group.failures.into_iter().cloned().collect(),
             folder,
             written,
         });
     }
-    Ok(kept)
+    Ok(folders)
 }
 
 /// Configures the shrinking of one failure. The `remaining` failures share the rest of the time equally.
-fn shrinking<'a>(
+fn shrinker_for<'a>(
     args: &ExploreArgs,
     runner: &'a Runner,
     distinct: &DistinctFailure,
-    what: String,
+    message: String,
     remaining: usize,
-) -> Shrinking<'a> {
+) -> Shrinker<'a> {
     let now = Instant::now();
-    let share = |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
-    // An injected bug gets the full effort, because its shortest scenario is the point of injecting it.
+    let deadline_for =
+        |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
+    // An injected bug gets the full budget, because users inject a bug to get its shortest reproducer.
     let causes = &distinct.violation.known_bugs;
     let injected_bugs = &args.quirks.planted;
     let is_injected = causes.iter().any(|id| injected_bugs.contains(&id.as_str()));
@@ -112,11 +113,11 @@ fn shrinking<'a>(
     // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
     let is_hang = args.has_jars()
         && distinct.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
-    Shrinking {
+    Shrinker {
         jobs: &runner.jobs,
-        effort: if is_hang { 0 } else { effort },
-        until: runner.until.map(share),
-        what,
+        max_events: if is_hang { 0 } else { effort },
+        deadline: runner.until.map(deadline_for),
+        message,
     }
 }
 
@@ -124,7 +125,7 @@ fn shrinking<'a>(
 fn folder_for(
     args: &ExploreArgs,
     distinct: &DistinctFailure,
-    kept: &[FailureFolder],
+    folders: &[FailureFolder],
 ) -> Result<(String, bool), Diagnosis> {
     let (violation, seed) = (&distinct.violation, distinct.earliest);
     // Returns the first name that is free or has this failure.
@@ -136,7 +137,7 @@ fn folder_for(
                 return Ok((name, false));
             }
             let is_taken = |other: &FailureFolder| other.folder.as_ref() == Some(&folder);
-            if !kept.iter().any(is_taken) && contains_failure(&folder, distinct)? {
+            if !folders.iter().any(is_taken) && contains_failure(&folder, distinct)? {
                 return Ok((name, true));
             }
         }
@@ -179,7 +180,7 @@ fn shrink_failure(
     args: &ExploreArgs,
     campaign: &Campaign,
     distinct: &DistinctFailure,
-    search: &Shrinking<'_>,
+    search: &Shrinker<'_>,
 ) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
     let outcome = &campaign.replay(distinct.earliest);
     let names = KNOWN_BUGS
@@ -219,7 +220,7 @@ pub(super) fn runs_to_show(
     args: &ExploreArgs,
     campaign: &Campaign,
     summary: &Summary,
-    kept: Vec<FailureFolder>,
+    folders: Vec<FailureFolder>,
     runner: &Runner,
 ) -> Result<Vec<RunReport>, Diagnosis> {
     if summary.distinct.is_empty() {
@@ -229,14 +230,14 @@ pub(super) fn runs_to_show(
             .map(|seed| as_scenario::run_as_scenario(args, &campaign.replay(seed)))
             .collect();
     }
-    // `keep` has returned the failures in the same order.
-    let mut cached_runs = kept.into_iter().map(|failure| failure.written?.run);
+    // `write_all` returns the folders in the order of `summary.groups()`.
+    let mut cached_runs = folders.into_iter().map(|failure| failure.written?.run);
     let groups = summary.groups();
     let runs = groups.iter().enumerate().map(|(at, group)| {
         let (distinct, remaining) = (group.worst, groups.len() - at);
         let (id, seed) = (&distinct.violation.id, distinct.earliest);
-        let what = format!("{id}: looking for a shorter scenario");
-        let search = shrinking(args, runner, distinct, what, remaining);
+        let message = format!("{id}: looking for a shorter scenario");
+        let search = shrinker_for(args, runner, distinct, message, remaining);
         let mut run = match cached_runs.next().flatten() {
             Some(run) => run,
             None => shrink_failure(args, campaign, distinct, &search)?.2,
@@ -256,11 +257,11 @@ fn write(
     campaign: &Campaign,
     distinct: &DistinctFailure,
     name: &str,
-    search: &Shrinking<'_>,
+    search: &Shrinker<'_>,
 ) -> Result<WrittenFailure, Diagnosis> {
     let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, search)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
-    let is_cut_short = search.is_over();
+    let is_cut_short = search.should_stop();
     let summary = document(args, distinct, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     Ok(WrittenFailure {
@@ -277,7 +278,7 @@ pub(super) fn write_folder(
     summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
     let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
-    let logs = KafkaLogs::of(shrunk)?.files();
+    let logs = KafkaLogs::capture(shrunk)?.files();
     NewFolder::create_filled(parent, name, |folder| {
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
@@ -311,7 +312,8 @@ fn events(shrunk: &RunReport) -> String {
     lines.map(|line| line + "\n").collect()
 }
 
-/// The content of `failure.json`. Only upgrade paths have `steps`, and only other runs on jars have the last two fields.
+/// The content of `failure.json`. `steps` is set for upgrade paths; `signature` and `probably` (the likely causes) are set for
+/// fault runs on real jars. `again` has the commands that rerun the seeds.
 #[derive(Serialize)]
 pub(super) struct FailureFile {
     pub(super) version: u64,

@@ -36,12 +36,12 @@ impl ExploreArgs {
         jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
-    /// What is known about the cause of a failure.
+    /// Describes the cause of a failure, from its confirmed `causes` and its `likely` ones.
     pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
-        match (self.baseline, comparison::probably(likely)) {
+        match (self.baseline, comparison::describe_likely_causes(likely)) {
             (Some(_), None) => "introduced".to_owned(),
-            (Some(_), Some(probably)) => format!("introduced, {probably}"),
-            (None, Some(probably)) => probably,
+            (Some(_), Some(description)) => format!("introduced, {description}"),
+            (None, Some(description)) => description,
             (None, None) if self.has_jars() => {
                 "may be a known bug, which --baseline would show".to_owned()
             }
@@ -50,7 +50,7 @@ impl ExploreArgs {
     }
 }
 
-/// Refuses the options that need the model, or that need jars.
+/// Rejects model-only options if jars are used, and jars-only options otherwise.
 pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
     let has_patched_build = args
         .upgrade
@@ -73,9 +73,9 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         }
         return Ok(());
     }
-    if args.new_only || !args.quirks.added().is_empty() || !args.quirks.mended.is_empty() {
-        let what = "known bugs and rules cannot be switched in jars";
-        return Err(Diagnosis::new(what).advice(
+    if args.new_only || !args.quirks.added_ids().is_empty() || !args.quirks.mended.is_empty() {
+        let message = "known bugs and rules cannot be switched in jars";
+        return Err(Diagnosis::new(message).advice(
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",
         ));
     }
@@ -102,8 +102,8 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "the jars may have changed since the earlier run",
         ),
     ];
-    if let Some((_, option, why)) = unsupported.iter().find(|(is_given, ..)| *is_given) {
-        let error = Diagnosis::new(format!("{option} does not take jars: {why}"));
+    if let Some((_, option, reason)) = unsupported.iter().find(|(is_set, ..)| *is_set) {
+        let error = Diagnosis::new(format!("{option} does not take jars: {reason}"));
         return Err(error.advice("leave it out, or name a modelled release"));
     }
     Ok(())
@@ -113,20 +113,20 @@ fn seeds_with_real_nodes(summary: &Summary) -> u64 {
     summary.skipped.times(&Skip::RealNode.name().to_owned())
 }
 
-/// Seeds in which every node drew a modelled release say nothing about the jars.
+/// Fails if the campaign passed without ever starting a real node, because the jars were then not tested.
 pub(super) fn check_used(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
     if args.has_jars()
         && summary.ran() > 0
         && summary.failed == 0
         && seeds_with_real_nodes(summary) == 0
     {
-        let what = "no seed had a real node, so there is no verdict on the jars";
-        return Err(Diagnosis::new(what).advice("run more seeds, or give only jars to --kafka"));
+        let message = "no seed had a real node, so there is no verdict on the jars";
+        return Err(Diagnosis::new(message).advice("run more seeds, or give only jars to --kafka"));
     }
     Ok(())
 }
 
-/// Prints the failures that do not fail the campaign, and what does not apply to real nodes.
+/// Prints the comparison with the baseline, and the checks and faults that do not apply to real nodes.
 pub(super) fn print(
     console: &mut Console,
     args: &ExploreArgs,
@@ -174,7 +174,7 @@ pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<D
         comparison: &summary.compared,
         diverged: summary.diverged,
         changed_classes: summary.changed_classes.len(),
-        classes_not_loaded: comparison::not_loaded(summary),
+        classes_not_loaded: comparison::unloaded_classes(summary),
         fixed: verdict::document(&summary.fixed),
         shared: verdict::document(&summary.shared),
     });

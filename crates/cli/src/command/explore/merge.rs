@@ -1,4 +1,4 @@
-//! `kraftsim merge`: the result of a campaign from the files of its shards.
+//! `kraftsim merge`: combines the result files of `explore --shard` into the result of the whole campaign.
 
 use std::path::PathBuf;
 
@@ -39,7 +39,7 @@ pub struct MergeArgs {
     pub no_failures: bool,
     #[command(flatten)]
     pub(super) defaulted: crate::defaulted_args::DefaultedArgs,
-    /// The search for shorter scenarios.
+    /// The shrinking budget.
     #[command(flatten)]
     pub effort: EffortArgs,
     /// Add what the seeds reached to this file, and print what no run with it reached
@@ -82,10 +82,10 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         Ok(combined) => combined,
         Err(problems) => return report_problems(&problems, console),
     };
-    let mut args = stored_options::arguments(&combined, &merge.jars).map_err(|why| {
+    let mut args = stored_options::arguments(&combined, &merge.jars).map_err(|reason| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
-            .found(visible(&why))
+            .found(visible(&reason))
             .advice(
                 "merge with the kraftsim that ran them, and name each \
                  set of their jars with --jars DIR",
@@ -94,7 +94,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     if args.has_jars() {
         args = args.resolve_releases()?;
     }
-    let _in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
+    let _jvm_guard = crate::jars_args::JvmGuard::new(args.jars().into_iter().chain(args.baseline));
     (args.failures, args.no_failures, args.effort) =
         (merge.failures.clone(), merge.no_failures, merge.effort);
     (args.report, args.output) = (merge.report.clone(), merge.output.clone());

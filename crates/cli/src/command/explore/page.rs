@@ -1,4 +1,4 @@
-//! The progress of a campaign, and the result of a fault campaign as text.
+//! Prints the progress of a campaign, and the result of a fault campaign as text.
 
 use std::io;
 
@@ -17,7 +17,7 @@ use crate::output::print_line;
 /// How many failing seeds are printed in full.
 const MAX_PRINTED: usize = 10;
 
-/// A bar on standard error, if that is a terminal. If the number of seeds is unknown, it only counts them.
+/// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
     let template = if runner.until.is_some() || runner.until_saturated {
         "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
@@ -28,30 +28,30 @@ pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
 }
 
 /// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
-pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summary) {
+pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, summary_so_far: &Summary) {
     progress.inc(1);
     if result.has_failed() && !result.is_pending() {
-        progress.set_message(format!("{} failed", before.failed + 1));
+        progress.set_message(format!("{} failed", summary_so_far.failed + 1));
     }
 }
 
-/// The console is borrowed by the code that waits for this seed, so the warning goes to standard error directly.
-pub(super) fn warn_slow_seed(seed: u64, waited: std::time::Duration) {
-    let seconds = waited.as_secs();
+/// Warns about a slow seed. Writes directly to standard error, because the waiting caller has borrowed the console.
+pub(super) fn warn_slow_seed(seed: u64, elapsed: std::time::Duration) {
+    let seconds = elapsed.as_secs();
     eprintln!(
         "warning: seed {seed} has run for {seconds} s, and may never end; --seeds {seed} runs it alone"
     );
 }
 
 /// A line for each failure and each cause that no earlier seed had.
-fn new_findings(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Vec<String> {
+fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summary) -> Vec<String> {
     if args.seeds.count() == 1 || result.is_pending() {
         return Vec::new();
     }
-    let found = format!("found with seed {}", result.seed);
+    let prefix = format!("found with seed {}", result.seed);
     let is_new = |violation: &&ViolationRecord| {
         result.path.is_none()
-            && !before.has(violation)
+            && !summary_so_far.has(violation)
             && (args.verbose
                 || violation.known_bugs.is_empty() && result.predecessor_of(violation).is_none())
     };
@@ -61,7 +61,7 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Ve
         .filter(is_new)
         .map(|violation| {
             format!(
-                "{found} ({}): {violation}",
+                "{prefix} ({}): {violation}",
                 args.describe_causes(&violation.known_bugs, &violation.probably)
             )
         })
@@ -70,21 +70,20 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Ve
         let new = path
             .new_failure
             .iter()
-            .filter(|failure| before.new_paths.times(failure) == 0);
+            .filter(|failure| summary_so_far.new_paths.times(failure) == 0);
         lines.extend(new.map(|failure| {
             format!(
-                "{found} ({}): {}",
-                super::comparison::probably(&failure.probably)
+                "{prefix} ({}): {}",
+                super::comparison::describe_likely_causes(&failure.probably)
                     .as_deref()
                     .unwrap_or("no known bug"),
                 failure.invariant.as_deref().unwrap_or("upgrade path")
             )
         }));
-        let causes = path
-            .causes
-            .iter()
-            .filter(|cause| args.verbose && !args.new_only && before.causes.times(cause) == 0);
-        lines.extend(causes.map(|cause| format!("{found} (this is {cause})")));
+        let causes = path.causes.iter().filter(|cause| {
+            args.verbose && !args.new_only && summary_so_far.causes.times(cause) == 0
+        });
+        lines.extend(causes.map(|cause| format!("{prefix} (this is {cause})")));
     }
     lines
 }
@@ -95,10 +94,10 @@ pub(super) fn report_seed(
     args: &ExploreArgs,
     progress: &ProgressBar,
     result: &SeedResult,
-    before: &Summary,
+    summary_so_far: &Summary,
 ) {
-    advance(progress, result, before);
-    for line in new_findings(args, result, before) {
+    advance(progress, result, summary_so_far);
+    for line in new_findings(args, result, summary_so_far) {
         // If the stream stays broken, printing the summary fails.
         let _ = progress.suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
     }
@@ -119,14 +118,14 @@ pub(super) fn print_failures(
             let causes = args.describe_causes(&violation.known_bugs, &violation.probably);
             writeln!(console.out, "  {causes}")?;
         }
-        let drawn = campaign::standard_description(&result.drawn);
+        let description = campaign::standard_description(&result.drawn);
         writeln!(
             console.out,
-            "  generated: {drawn}\n  hash {:016x}",
+            "  generated: {description}\n  hash {:016x}",
             result.hash
         )?;
-        let again = args.repeat_command(result.seed);
-        writeln!(console.out, "  again: {again}\n")?;
+        let command = args.repeat_command(result.seed);
+        writeln!(console.out, "  again: {command}\n")?;
     }
     let more = summary.failures.iter().skip(MAX_PRINTED);
     let more: Vec<String> = more.map(|result| result.seed.to_string()).collect();
@@ -152,7 +151,7 @@ pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
-    ended: Ended,
+    stop_reason: Ended,
 ) -> io::Result<()> {
     let failed = summary.failed;
     let verdict = if summary.ran() == 0 {
@@ -181,7 +180,7 @@ pub(super) fn print_verdict(
         let text = format!("{failed} failed ({}){suffix}", counts.join(", "));
         console.paint(Tone::Bad, &text)
     };
-    let seeds = seeds_ran(args, summary, ended, "seed");
+    let seeds = describe_seed_count(args, summary, stop_reason, "seed");
     let (profile, releases) = (&args.profile, args.kafka_argument());
     writeln!(console.out, "{profile}, {releases}: {seeds}: {verdict}")?;
     if profile.leaves_contract() {
@@ -197,18 +196,23 @@ pub(super) fn print_verdict(
 }
 
 /// How many seeds have run, and why the other requested ones have not.
-pub(super) fn seeds_ran(args: &ExploreArgs, summary: &Summary, ended: Ended, unit: &str) -> String {
+pub(super) fn describe_seed_count(
+    args: &ExploreArgs,
+    summary: &Summary,
+    stop_reason: Ended,
+    unit: &str,
+) -> String {
     let is_bounded = !args.seeds.is_unbounded();
-    let why = match ended {
+    let reason = match stop_reason {
         Ended::Interrupted => ", then interrupted",
         Ended::Time if is_bounded => ", then out of time",
         _ => "",
     };
-    if is_bounded && !why.is_empty() {
+    if is_bounded && !reason.is_empty() {
         let requested = counted(args.seeds.count(), unit);
-        format!("{} of {requested}{why}", summary.ran())
+        format!("{} of {requested}{reason}", summary.ran())
     } else {
-        format!("{}{why}", counted(summary.ran(), unit))
+        format!("{}{reason}", counted(summary.ran(), unit))
     }
 }
 
@@ -222,9 +226,12 @@ pub(super) fn print_totals(console: &mut Console, summary: &Summary) -> io::Resu
         counted(summary.simulated_us / 1_000_000, "simulated second"),
         summary.hash()
     )?;
-    if let Some((took, seed)) = summary.slowest {
-        let took = Time::from_micros(took);
-        writeln!(console.out, "the slowest recovery took {took}: seed {seed}")?;
+    if let Some((duration, seed)) = summary.slowest {
+        let duration = Time::from_micros(duration);
+        writeln!(
+            console.out,
+            "the slowest recovery took {duration}: seed {seed}"
+        )?;
     }
     Ok(())
 }

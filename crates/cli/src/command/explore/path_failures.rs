@@ -1,4 +1,4 @@
-//! The distinct failures of upgrade paths: each is shrunk by its steps, and gets a folder.
+//! Shrinks each distinct failure of an upgrade path (a sequence of upgrade steps), and writes it to a folder.
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -14,10 +14,11 @@ use super::as_scenario::{run_as_scenario, run_without_causes};
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
-/// The paths that fail in the same way. Its JSON has the keys of the other profiles.
+/// A group of upgrade paths with the same failure. The JSON keys match those of the fault profiles.
 #[derive(Serialize)]
 pub(super) struct FailedPath {
     id: String,
+    /// The location of the violation, which is always empty for upgrade paths.
     place: &'static str,
     seeds: u64,
     symptom: Option<String>,
@@ -26,6 +27,7 @@ pub(super) struct FailedPath {
     existed: bool,
     commands: Option<usize>,
     known_bugs: Vec<String>,
+    /// The likely causes, if the failure occurred on real jars.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     probably: Vec<String>,
     steps: Vec<String>,
@@ -37,7 +39,7 @@ pub(super) struct FailedPath {
 }
 
 /// The distinct failures, the new ones first. They are shrunk if folders are to be written.
-pub(super) fn shrunk(
+pub(super) fn shrink_all(
     args: &ExploreArgs,
     campaign: &Campaign,
     summary: &Summary,
@@ -48,7 +50,7 @@ pub(super) fn shrunk(
         .new_paths
         .iter()
         .map(|(failure, count)| (Some(failure), no_causes, count.times, count.first_seed));
-    // The shards of earlier versions do not say which paths have the same failure.
+    // Shard files from older kraftsim versions do not group failures, so each of their seeds is its own group.
     let ungrouped = summary.failures.iter().filter(|result| {
         result.is_new()
             && result
@@ -64,7 +66,7 @@ pub(super) fn shrunk(
         .chain(ungrouped.map(|result| (None, no_causes, 1, result.seed)))
         .chain(known)
         .collect();
-    let effort = if args.writes_failures() {
+    let budget = if args.writes_failures() {
         args.shrink_budget(args.has_jars())
     } else {
         0
@@ -76,10 +78,10 @@ pub(super) fn shrunk(
             let until = runner
                 .until
                 .map(|until| now + until.saturating_duration_since(now) / remaining);
-            let is_over =
+            let should_stop =
                 || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
             let signature = failure.and_then(|failure| failure.signature.as_deref());
-            let replay = campaign.shrunk_path((seed, signature), effort, &is_over);
+            let replay = campaign.shrunk_path((seed, signature), budget, &should_stop);
             FailedPath {
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
@@ -96,7 +98,7 @@ pub(super) fn shrunk(
                     .map(|failure| failure.probably.clone())
                     .unwrap_or_default(),
                 steps: replay.steps.clone(),
-                cut_short: effort > 0 && is_over(),
+                cut_short: budget > 0 && should_stop(),
                 replay,
             }
         },
@@ -113,8 +115,8 @@ impl FailedPath {
         campaign: &Campaign,
     ) -> Result<(), Diagnosis> {
         let Replay { seed, hash, .. } = self.replay;
-        let subject = self.known_bugs.first().unwrap_or(&self.id);
-        let name = format!("{}-{:08x}", subject.replace(' ', "-"), hash >> 32);
+        let prefix = self.known_bugs.first().unwrap_or(&self.id);
+        let name = format!("{}-{:08x}", prefix.replace(' ', "-"), hash >> 32);
         let folder = args.failures.join(&name);
         self.existed = folder.join(SHRUNK_NAME).is_file();
         if !self.existed {

@@ -2,7 +2,7 @@ use campaign::SeedKind;
 use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::ErrorKind;
 
-/// Reads a name or a path, and lists the names in completions.
+/// Parses `--profile`: a built-in name or the path of a TOML file. Shell completions offer the built-in names.
 #[derive(Clone)]
 pub(super) struct ProfileParser;
 
@@ -16,10 +16,10 @@ impl TypedValueParser for ProfileParser {
         value: &std::ffi::OsStr,
     ) -> Result<SeedKind, clap::Error> {
         let text = value.to_string_lossy();
-        SeedKind::named(&text).map_err(|why| {
+        SeedKind::named(&text).map_err(|reason| {
             let argument = argument.map(ToString::to_string).unwrap_or_default();
-            let what = format!("invalid value '{text}' for '{argument}': {why}\n");
-            clap::Error::raw(ErrorKind::ValueValidation, what).with_cmd(command)
+            let message = format!("invalid value '{text}' for '{argument}': {reason}\n");
+            clap::Error::raw(ErrorKind::ValueValidation, message).with_cmd(command)
         })
     }
 

@@ -14,13 +14,13 @@ use crate::command::run::document::Trace;
 use crate::command::{checks, run};
 use crate::output_args::OutputForm;
 
-/// `earlier` are the seeds that failed in earlier runs with `--resume`.
+/// Writes the failures and the report, and prints the result. `earlier_failures` has the failing seeds of earlier `--resume` runs.
 pub(super) fn conclude(
     args: &ExploreArgs,
     campaign: &Campaign,
     runner: &Runner,
     mut ledger: Ledger,
-    (mut summary, mut ended, earlier): (Summary, Ended, &[Seeds]),
+    (mut summary, mut stop_reason, earlier_failures): (Summary, Ended, &[Seeds]),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     if let Some(gate) = &runner.gate {
@@ -30,15 +30,15 @@ pub(super) fn conclude(
         )?;
         gate.conclude(campaign, &mut summary, (&runner.jobs, runner.until));
         if runner.jobs.interrupted() {
-            ended = Ended::Interrupted;
+            stop_reason = Ended::Interrupted;
         }
     }
     let summary = &summary;
     args.check_jars()?;
     jars::check_used(args, summary)?;
-    // If something cannot be written, the results are printed first.
-    let mut paths = if args.runs_paths() {
-        path_failures::shrunk(args, campaign, summary, runner)
+    // Write errors are returned only after the results have been printed.
+    let mut paths = if args.runs_upgrade_paths() {
+        path_failures::shrink_all(args, campaign, summary, runner)
     } else {
         Vec::new()
     };
@@ -46,7 +46,7 @@ pub(super) fn conclude(
         .iter_mut()
         .filter(|_| args.writes_failures())
         .try_for_each(|path| path.write(args, campaign))
-        .and_then(|()| failures::keep(args, campaign, summary, runner));
+        .and_then(|()| failures::write_all(args, campaign, summary, runner));
     args.check_jars()?;
     let is_written = |all: &Vec<FailureFolder>| {
         !args.writes_failures() || all.iter().all(FailureFolder::has_folder)
@@ -56,18 +56,18 @@ pub(super) fn conclude(
     print(
         args,
         campaign,
-        (summary, ended, earlier),
+        (summary, stop_reason, earlier_failures),
         &ledger,
         (failures, &paths),
         console,
     )?;
     let folders = folders?;
     ledger_saved?;
-    let exit = exit(summary, ended, earlier);
+    let exit = exit(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
         let mut page = run::html::PageOptions::new(exit, Vec::new());
-        let runs = if args.runs_paths() {
-            page.verdict = Some(upgrade::page_verdict(args, (summary, ended), &paths));
+        let runs = if args.runs_upgrade_paths() {
+            page.verdict = Some(upgrade::page_verdict(args, (summary, stop_reason), &paths));
             let replays = upgrade::replays(campaign, summary, paths);
             replays
                 .iter()
@@ -81,12 +81,12 @@ pub(super) fn conclude(
     Ok(exit)
 }
 
-fn exit(summary: &Summary, ended: Ended, earlier: &[Seeds]) -> Exit {
-    if summary.has_no_verdict() && ended != Ended::Interrupted {
+fn exit(summary: &Summary, stop_reason: Ended, earlier_failures: &[Seeds]) -> Exit {
+    if summary.has_no_verdict() && stop_reason != Ended::Interrupted {
         return Exit::BadInput;
     }
-    Exit::failed_if(summary.failed + earlier.len() as u64)
-        .max(Exit::interrupted_if(ended == Ended::Interrupted))
+    Exit::failed_if(summary.failed + earlier_failures.len() as u64)
+        .max(Exit::interrupted_if(stop_reason == Ended::Interrupted))
 }
 
 /// The result as JSON. It has either `faults` or `paths`.
@@ -105,7 +105,7 @@ struct Document<'a> {
     jars: Option<jars::Document<'a>>,
     failed_earlier: &'a [Seeds],
     passed: bool,
-    distinct: Distinct<'a>,
+    distinct: DistinctFailures<'a>,
     coverage: coverage::Document<'a>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trace: Option<Trace<'a>>,
@@ -113,7 +113,7 @@ struct Document<'a> {
 
 #[derive(Serialize)]
 #[serde(untagged)]
-enum Distinct<'a> {
+enum DistinctFailures<'a> {
     Seeds(Vec<failures::Entry<'a>>),
     Paths(&'a [FailedPath]),
 }
@@ -121,7 +121,7 @@ enum Distinct<'a> {
 fn print(
     args: &ExploreArgs,
     campaign: &Campaign,
-    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
+    (summary, stop_reason, earlier_failures): (&Summary, Ended, &[Seeds]),
     ledger: &Ledger,
     (failures, paths): (&[FailureFolder], &[FailedPath]),
     console: &mut Console,
@@ -132,12 +132,12 @@ fn print(
         .last_seed()
         .filter(|_| is_shown)
         .map(|seed| campaign.replay(seed));
-    let exit = exit(summary, ended, earlier);
+    let exit = exit(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.shows_one_seed());
     let report = report
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
-    let traced = report.as_ref().filter(|_| args.trace.is_on());
+    let traced_run = report.as_ref().filter(|_| args.trace.is_on());
     let unused_rules = super::rule_sets::report(args, summary, console)?;
     let is_upgrade = args.profile == SeedKind::UpgradePath;
     if !is_text {
@@ -148,29 +148,29 @@ fn print(
             Distinct::Seeds(summary.distinct.iter().filter_map(entry).collect())
         };
         let document = Document {
-            faults: (!is_upgrade).then(|| document::document(args, summary, ended)),
-            paths: is_upgrade.then(|| upgrade::document(args, summary, ended)),
+            faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),
+            paths: is_upgrade.then(|| upgrade::document(args, summary, stop_reason)),
             rules_not_consulted: unused_rules,
             accept: &args.accept,
             excused: verdict::document(&summary.excused),
             skipped: verdict::document(&summary.skipped),
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
-            failed_earlier: earlier,
+            failed_earlier: earlier_failures,
             passed: exit == Exit::Held,
             distinct,
             coverage: coverage::document(summary, ledger.to_reach()),
-            trace: traced.map(|report| Trace(&report.outcome.journal)),
+            trace: traced_run.map(|report| Trace(&report.outcome.journal)),
         };
         return files::json::print(console, &document);
     }
-    if let Some(report) = traced {
+    if let Some(report) = traced_run {
         run::page::print_trace(console, report)?;
     }
     if is_upgrade {
-        upgrade::print_verdict(console, args, (summary, ended), paths)?;
+        upgrade::print_verdict(console, args, (summary, stop_reason), paths)?;
     } else {
-        page::print_verdict(console, args, summary, ended)?;
+        page::print_verdict(console, args, summary, stop_reason)?;
     }
     verdict::print(console, args, summary, failures)?;
     jars::print(console, args, summary)?;

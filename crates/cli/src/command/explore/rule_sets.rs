@@ -34,7 +34,7 @@ pub(super) fn report(
     }
     let releases = args.kafka_releases();
     let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.quirks()?);
-    let compared = summary.ran().min(MAX_COMPARED);
+    let seed_count = summary.ran().min(MAX_COMPARED);
     let ids = outcomes::unused_rules(changes, |id| {
         let mut base = args.clone();
         base.quirks.mended.push(id);
@@ -43,7 +43,7 @@ pub(super) fn report(
             .ok()
             .is_none_or(|base| differs(summary, &base))
     });
-    let runs = format!("each of the first {} is", counted(compared, "seed"));
+    let runs = format!("each of the first {} is", counted(seed_count, "seed"));
     outcomes::warn_unused_rules(console, &ids, &runs)?;
     Ok(ids)
 }
@@ -51,23 +51,23 @@ pub(super) fn report(
 /// Whether the first seeds of `summary` run differently in `base`. Hashes are comparable because reverting a rule does not
 /// rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
 fn differs(summary: &Summary, base: &Campaign) -> bool {
-    let mut repeated = Summary::default();
+    let mut rerun_summary = Summary::default();
     for (seed, hash) in summary.hashes().take(MAX_COMPARED as usize) {
         let result = base.seed(seed, &[]);
         if result.hash != hash {
             return true;
         }
-        repeated
+        rerun_summary
             .merge(Summary::of(&result))
             .expect("a summary has each seed once");
     }
     // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
     let rules = base.rules().into_iter();
     let ignored: BTreeSet<_> = rules.map(|rule| Reached::from(rule).kind).collect();
-    let is_complete = repeated.ran() == summary.ran();
-    let [original, rerun] = [summary, &repeated].map(|runs| {
+    let is_complete = rerun_summary.ran() == summary.ran();
+    let [original, rerun] = [summary, &rerun_summary].map(|runs| {
         let points = runs.coverage.iter().filter(|(point, count)| {
-            Some(count.first_seed) <= repeated.last_seed() && !ignored.contains(&*point.kind)
+            Some(count.first_seed) <= rerun_summary.last_seed() && !ignored.contains(&*point.kind)
         });
         points.map(|(point, count)| (point, count.first_seed, is_complete.then_some(count.times)))
     });

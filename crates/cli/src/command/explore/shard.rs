@@ -15,7 +15,7 @@ use super::stored_options::options;
 /// How often the file is saved. A killed shard loses at most this much work.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The file with the seeds that have run, or a new one.
+/// Opens the shard's result file to resume it, or creates the file.
 fn open_or_create(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -27,11 +27,11 @@ fn open_or_create(
             .advice("leave out --shard, or the options that show one seed"));
     }
     if !(shard.count..=shard.count * MAX_SEEDS_PER_SHARD).contains(&args.seeds.count()) {
-        let what = format!(
+        let message = format!(
             "each of {} needs 1 to {MAX_SEEDS_PER_SHARD} seeds",
             counted(shard.count, "shard")
         );
-        return Err(Diagnosis::new(what)
+        return Err(Diagnosis::new(message)
             .advice("name the seeds of the whole campaign, such as --seeds 1..100001"));
     }
     let new = ShardFile::new(shard, args.seeds, options(args)?);
@@ -47,9 +47,9 @@ fn open_or_create(
         .or_else(|| (!old.is_of_this_build(campaign)).then(|| "runs of another build".to_owned()))
     {
         None => Ok(old),
-        Some(found) => Err(Diagnosis::new("this file belongs to another shard")
+        Some(difference) => Err(Diagnosis::new("this file belongs to another shard")
             .at(path.display().to_string())
-            .found(found)
+            .found(difference)
             .advice(advice)),
     }
 }
@@ -61,25 +61,25 @@ pub(super) fn run(
     (shard, path): (Shard, &Path),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let earlier = open_or_create(args, campaign, shard, path)?;
+    let initial_file = open_or_create(args, campaign, shard, path)?;
     let save = |new_results: &Summary| {
         // Results after a JVM failure are invalid, so they are not saved.
         args.check_jars()?;
-        let (mut file, mut new_results) = (earlier.clone(), new_results.clone());
+        let (mut file, mut new_results) = (initial_file.clone(), new_results.clone());
         new_results.changed_classes = args.changed_classes()?;
         file.summary
             .merge(new_results)
             .expect("only the rest of the seeds runs");
         file.write(path).map(|()| file)
     };
-    let rest = Vec::from_iter(earlier.rest());
-    if earlier.summary.ran() > 0 {
-        let seeds = counted(earlier.summary.ran(), "seed");
+    let remaining = Vec::from_iter(initial_file.rest());
+    if initial_file.summary.ran() > 0 {
+        let seeds = counted(initial_file.summary.ran(), "seed");
         writeln!(console.err, "shard {shard}: {seeds} ran before")?;
     }
-    let progress = page::progress(runner, rest.iter().map(|seeds| seeds.count()).sum());
+    let progress = page::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
     let mut last_write = Instant::now();
-    let (summary, _) = runner.run(campaign, &rest, |result, before| {
+    let (summary, _) = runner.run(campaign, &remaining, |result, before| {
         page::report_seed(console, args, &progress, result, before);
         if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
@@ -106,7 +106,7 @@ pub(super) fn run(
         range.count(),
         visible(&path)
     )?;
-    // A scheduler must run an unfinished shard again, whatever it has found.
+    // An unfinished shard exits as interrupted even if seeds failed, so that a scheduler reruns it.
     Ok(if file.rest().is_some() {
         Exit::Interrupted
     } else {

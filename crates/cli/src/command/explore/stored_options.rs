@@ -1,4 +1,4 @@
-//! The options of a campaign as a shard stores them. They name jars by digest, so that a file can never choose code to execute.
+//! Saves campaign options in a shard file, and restores them. Jars are stored as digests, so a file cannot select code to run.
 
 use std::path::Path;
 
@@ -31,7 +31,7 @@ const VALUES: [&str; 10] = [
     "without",
 ];
 
-/// Shards of earlier versions lack the last four keys, so those are left out unless they are used.
+/// The options in a shard file. The last four keys are omitted if unset, to match files from older versions.
 #[derive(Serialize)]
 #[serde(rename_all = "kebab-case")]
 struct StoredOptions<'a> {
@@ -44,6 +44,7 @@ struct StoredOptions<'a> {
     with: &'a [&'static str],
     without: &'a [&'static str],
     new_only: bool,
+    /// The value of `--unsupported`.
     beyond: bool,
     brokers: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -64,7 +65,7 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let text = is_file
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
         .transpose()
-        .map_err(|why| Diagnosis::new(why).at(name))?;
+        .map_err(|reason| Diagnosis::new(reason).at(name))?;
 
     let (mut kafka, mut from, mut to) = (Vec::new(), None, None);
     match args.upgrade.sources_and_targets() {
@@ -98,7 +99,7 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
 }
 
 #[derive(Parser)]
-struct Stored {
+struct StoredCommand {
     #[command(flatten)]
     args: ExploreArgs,
 }
@@ -117,10 +118,10 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
             Ok(format!("--{key}={value}"))
         })
     });
-    let words = std::iter::once("explore".to_owned())
+    let argv = std::iter::once("explore".to_owned())
         .chain(flags)
         .chain(values.collect::<Result<Vec<_>, String>>()?);
-    let mut args = Stored::try_parse_from(words)
+    let mut args = Stored::try_parse_from(argv)
         .map_err(|error| error.to_string().lines().take(1).collect::<String>())?
         .args;
     let name = options["profile"].as_str().unwrap_or_default();
@@ -133,7 +134,7 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
     Ok(args)
 }
 
-pub(super) fn unreadable(jars: &Jars, error: &DriverError) -> Diagnosis {
+pub(super) fn jars_read_error(jars: &Jars, error: &DriverError) -> Diagnosis {
     Diagnosis::new("these jars cannot be read, so there is no verdict")
         .at(jars.path().display().to_string())
         .found(error.to_string())
@@ -147,7 +148,8 @@ fn stored_names<'a>(
         .map(|release| match Jars::of(*release) {
             Some(jars) => Ok(format!(
                 "{PREFIX}{}",
-                jars.digest().map_err(|error| unreadable(jars, &error))?
+                jars.digest()
+                    .map_err(|error| jars_read_error(jars, &error))?
             )),
             None => Ok(release.to_string()),
         });

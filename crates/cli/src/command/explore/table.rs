@@ -41,7 +41,7 @@ struct Row {
     cell: Cell,
     summary: Summary,
     ended: Ended,
-    took: Duration,
+    elapsed: Duration,
 }
 
 /// Runs every cell, and prints each when it is done.
@@ -70,7 +70,7 @@ pub(super) fn run(
             cell,
             summary,
             ended,
-            took: started_at.elapsed(),
+            elapsed: started_at.elapsed(),
         };
         if args.output.form() == OutputForm::Text && row.summary.ran() > 0 {
             progress.suspend(|| print_row(console, args, &row))?;
@@ -81,7 +81,7 @@ pub(super) fn run(
         }
     }
     progress.finish_and_clear();
-    let total = Total::of(&rows, planned, started_at.elapsed());
+    let total = Total::new(&rows, planned, started_at.elapsed());
     match args.output.form() {
         OutputForm::Json => json::print(console, &document(args, &rows, &total))?,
         OutputForm::Text => total.print(console)?,
@@ -93,7 +93,7 @@ pub(super) fn run(
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
     let sets = match args.kafka.as_slice() {
         [] => ReleaseSet::table_defaults(),
-        given => given.to_vec(),
+        selected => selected.to_vec(),
     };
     let voters = args.voters.map_or(VOTERS.to_vec(), |count| vec![count]);
     let quorums = args
@@ -101,7 +101,7 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
         .map_or(QuorumKind::ALL.to_vec(), |kind| vec![kind]);
     let situations = match args.situations.as_slice() {
         [] => Situation::ALL.to_vec(),
-        given => given.to_vec(),
+        selected => selected.to_vec(),
     };
     let mut cells = Vec::new();
     for releases in sets {
@@ -142,12 +142,12 @@ struct Total {
     failed: u64,
     events: u64,
     simulated_us: u64,
-    took: Duration,
+    elapsed: Duration,
     interrupted: bool,
 }
 
 impl Total {
-    fn of(rows: &[Row], planned: usize, took: Duration) -> Self {
+    fn new(rows: &[Row], planned: usize, elapsed: Duration) -> Self {
         let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         Total {
             cells: rows.len(),
@@ -156,7 +156,7 @@ impl Total {
             failed: sum(|summary| summary.failed),
             events: sum(|summary| summary.events),
             simulated_us: sum(|summary| summary.simulated_us),
-            took,
+            elapsed,
             interrupted: rows.iter().any(|row| row.ended == Ended::Interrupted),
         }
     }
@@ -177,7 +177,7 @@ impl Total {
             counted(self.ran, "seed"),
             counted(self.events, "event"),
             counted(self.simulated_us / 3_600_000_000, "simulated hour"),
-            seconds(self.took)
+            seconds(self.elapsed)
         )
     }
 }
@@ -191,7 +191,7 @@ fn print_heading(console: &mut Console) -> io::Result<()> {
 }
 
 fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result<()> {
-    let (cell, summary, took) = (&row.cell, &row.summary, row.took);
+    let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
     let failed = format!("{:>7}", summary.failed);
     let failed = if summary.failed == 0 {
         failed
@@ -207,7 +207,7 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
         cell.situation.name(),
         summary.ran(),
         summary.events,
-        seconds(took)
+        seconds(elapsed)
     )?;
     for outcome in summary.failures.iter().take(MAX_LISTED) {
         let ids = outcome.violations.iter().map(|violation| {
@@ -227,8 +227,8 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
     console.out.flush()
 }
 
-fn seconds(took: Duration) -> String {
-    format!("{}.{} s", took.as_secs(), took.subsec_millis() / 100)
+fn seconds(elapsed: Duration) -> String {
+    format!("{}.{} s", elapsed.as_secs(), elapsed.subsec_millis() / 100)
 }
 
 #[derive(Serialize)]
@@ -269,7 +269,7 @@ struct Document<'a> {
 
 fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
     let cells = rows.iter().map(|row| {
-        let (cell, summary, took) = (&row.cell, &row.summary, row.took);
+        let (cell, summary, elapsed) = (&row.cell, &row.summary, row.elapsed);
         let failing = summary.failures.iter().map(|outcome| {
             let ids = outcome.violations.iter().map(|record| record.id.as_str());
             let command =
@@ -291,7 +291,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
             events: summary.events,
             simulated_us: summary.simulated_us,
             hash: format!("{:016x}", summary.hash()),
-            took_ms: took.as_millis() as u64,
+            took_ms: elapsed.as_millis() as u64,
             failures: failing.collect(),
         }
     });
@@ -303,7 +303,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
         failed: total.failed,
         events: total.events,
         simulated_us: total.simulated_us,
-        took_ms: total.took.as_millis() as u64,
+        took_ms: total.elapsed.as_millis() as u64,
         interrupted: total.interrupted,
     }
 }

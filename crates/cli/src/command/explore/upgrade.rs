@@ -1,4 +1,4 @@
-//! The result of upgrade paths: their outcomes, their causes, and the steps taken.
+//! Prints the result of a campaign of upgrade paths as text, as JSON, or as the banner of an HTML report.
 
 mod grid;
 
@@ -72,7 +72,7 @@ pub(super) fn print_tables(
 
 /// The first line of the result.
 fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
-    let paths = super::page::seeds_ran(args, summary, ended, "path");
+    let paths = super::page::describe_seed_count(args, summary, ended, "path");
     let failed = summary.failed;
     let result = if summary.ran() == 0 {
         "nothing was checked".to_owned()
@@ -81,7 +81,7 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
     } else if args.baseline.is_some() {
         format!("{failed} failed, unlike the baseline")
     } else if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::of(summary);
+        let table = UpgradeTable::new(summary);
         format!(
             "{} passed, {} hit a known hazard, {failed} failed",
             table.passed_count, table.hazard_count
@@ -101,7 +101,7 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
         };
         format!("{outcomes}; {verdict}; hash {:016x}", summary.hash())
     };
-    format!("{}: {paths}: {result}", args.subject())
+    format!("{}: {paths}: {result}", args.title())
 }
 
 /// The lines below the headline, in the terminal and on the page.
@@ -109,12 +109,12 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
     let mut sections: Vec<Vec<String>> =
         failures.iter().map(|failure| failure.lines(args)).collect();
     if args.upgrade.sources_and_targets().is_some() {
-        let table = UpgradeTable::of(summary);
+        let table = UpgradeTable::new(summary);
         sections.push(args.upgrade.untested_notes(args.quorum));
         sections.push(table.hazard_lines());
         sections.extend((summary.ran() > 1).then(|| table.rollback_lines()));
     }
-    sections.push(FaultCounts::of(summary).line().into_iter().collect());
+    sections.push(FaultCounts::new(summary).line().into_iter().collect());
     sections.retain(|lines| !lines.is_empty());
     sections.join(&String::new())
 }
@@ -185,6 +185,7 @@ pub(super) fn replays(
         .collect()
 }
 
+/// The number of paths with one outcome. `beyond` names their unsupported operation, and `ending` is the id of `outcome`.
 #[derive(Clone, Serialize)]
 struct OutcomeCount {
     beyond: Option<&'static str>,
@@ -223,8 +224,9 @@ struct Upgrade {
     table: UpgradeTable,
 }
 
+/// Path counts by result. `as_asked` is the older name of `as_requested`; `stated` counts the other expected outcomes.
 #[derive(Serialize)]
-struct EndCounts {
+struct ResultCounts {
     as_asked: u64,
     as_requested: u64,
     stated: u64,
@@ -252,7 +254,7 @@ pub(super) struct Document<'a> {
     interrupted: bool,
     ended: Ended,
     #[serde(flatten)]
-    ends: Option<EndCounts>,
+    ends: Option<ResultCounts>,
     failed: u64,
     new: u64,
     #[serde(flatten)]
@@ -302,10 +304,10 @@ pub(super) fn document<'a>(
         .map(|(from, to)| Upgrade {
             from: names(from),
             to: names(to),
-            table: UpgradeTable::of(summary),
+            table: UpgradeTable::new(summary),
         });
     let is_profile = upgrade.is_none();
-    let ends = EndCounts {
+    let ends = ResultCounts {
         as_asked: summary.ends.times(&PathEnd::AsAsked),
         as_requested: summary.ends.times(&PathEnd::AsAsked),
         stated: summary.ends.times(&PathEnd::Stated),
@@ -332,7 +334,7 @@ pub(super) fn document<'a>(
         tables: is_profile.then_some(tables),
         hash: format!("{:016x}", summary.hash()),
         failures: failures.collect(),
-        faults: FaultCounts::of(summary),
+        faults: FaultCounts::new(summary),
         upgrade,
     }
 }

@@ -37,9 +37,9 @@ impl UpgradeArgs {
             generator.pairs().unwrap_or_default().into_iter().unzip();
         let lists = [("from", from.0, sources), ("to", to.0, targets)].into_iter();
         let lines = lists
-            .filter(|(_, named, _)| *named != Generator::all_releases())
-            .flat_map(|(option, named, used)| {
-                let unused = named
+            .filter(|(_, requested, _)| *requested != Generator::all_releases())
+            .flat_map(|(option, requested, used)| {
+                let unused = requested
                     .into_iter()
                     .filter(move |release| !used.contains(release));
                 unused.map(move |release| {

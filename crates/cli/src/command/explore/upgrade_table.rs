@@ -1,4 +1,4 @@
-//! The result of `--from` and `--to`: the paths that passed, the known hazards, and the rollbacks.
+//! Summarizes `explore --from --to`: the upgrades that passed, the hazards (known Kafka problems) that they hit, and rollbacks.
 
 use std::cmp::Reverse;
 
@@ -12,11 +12,11 @@ const WIDTH: usize = 110;
 #[derive(Serialize)]
 pub(super) struct UpgradeTable {
     pub(super) passed_count: u64,
-    /// The paths that went wrong only for accepted causes.
+    /// The number of paths whose failures all have accepted causes.
     pub(super) hazard_count: u64,
     hazards: Vec<HazardRow>,
     rollbacks: Vec<RollbackRow>,
-    /// `None` if the runs do not show that any step can be rolled back.
+    /// The last stage after which rollbacks succeeded; `None` if the runs show no such stage.
     last_reversible_step: Option<&'static str>,
     /// The paths in which `upgrade --release-version` made a static quorum dynamic.
     made_dynamic: u64,
@@ -49,7 +49,7 @@ pub(super) struct FaultCounts {
 }
 
 impl FaultCounts {
-    pub(super) fn of(summary: &Summary) -> Self {
+    pub(super) fn new(summary: &Summary) -> Self {
         let [fired, unfired] = [PathEvent::FaultFired, PathEvent::FaultUnfired]
             .map(|event| summary.path_events.times(&event));
         FaultCounts { fired, unfired }
@@ -62,7 +62,7 @@ impl FaultCounts {
 }
 
 impl RollbackRow {
-    fn of(summary: &Summary, stage: Stage) -> Self {
+    fn new(summary: &Summary, stage: Stage) -> Self {
         let count = |outcome| {
             summary
                 .path_events
@@ -78,8 +78,7 @@ impl RollbackRow {
         }
     }
 
-    /// Whether every upgrade passes through this stage. The result for one feature says nothing about another, and a downgrade
-    /// is not a plain rollback.
+    /// Whether every upgrade passes through this stage, unlike the optional upgrades and downgrades of single features.
     fn is_standard_stage(&self) -> bool {
         !matches!(self.stage, Stage::FeatureUpgrade | Stage::FeatureDowngrade)
     }
@@ -100,7 +99,7 @@ impl RollbackRow {
 }
 
 impl UpgradeTable {
-    pub(super) fn of(summary: &Summary) -> Self {
+    pub(super) fn new(summary: &Summary) -> Self {
         let hazards = summary.path_events.iter().filter_map(|(event, count)| {
             let PathEvent::Hazard(name) = event else {
                 return None;
@@ -118,7 +117,7 @@ impl UpgradeTable {
         hazards.sort_by_key(|row| Reverse(row.paths));
         let rollbacks: Vec<_> = Stage::ALL
             .iter()
-            .map(|stage| RollbackRow::of(summary, *stage))
+            .map(|stage| RollbackRow::new(summary, *stage))
             .collect();
         let tried = rollbacks
             .iter()
@@ -145,8 +144,8 @@ impl UpgradeTable {
                 counted(row.paths, "path"),
                 row.first_seed
             ));
-            lines.extend(wrapped("  when:        ", row.precondition));
-            lines.extend(wrapped(
+            lines.extend(wrap_with_label("  when:        ", row.precondition));
+            lines.extend(wrap_with_label(
                 "  workaround:  ",
                 row.workaround.unwrap_or("None is recorded."),
             ));
@@ -202,7 +201,7 @@ impl UpgradeTable {
     }
 }
 
-fn wrapped(label: &str, text: &str) -> Vec<String> {
+fn wrap_with_label(label: &str, text: &str) -> Vec<String> {
     let indent = " ".repeat(label.len());
     let options = textwrap::Options::new(WIDTH)
         .initial_indent(label)

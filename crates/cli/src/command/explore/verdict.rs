@@ -1,4 +1,4 @@
-//! What follows the verdict: an entry for each distinct failure, and what was excused or not checked.
+//! Prints the details of a campaign's verdict: the distinct failures, the accepted failures, and the skipped checks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -26,7 +26,7 @@ struct Entry<'a> {
     example: Option<&'a str>,
     /// The worst consequence; `None` if none is worse than the first failure.
     worst: Option<&'a ViolationRecord>,
-    repeat: String,
+    rerun_command: String,
 }
 
 impl Entry<'_> {
@@ -50,7 +50,7 @@ impl Entry<'_> {
         let rest = example
             .into_iter()
             .chain(worst)
-            .chain([self.repeat.clone()]);
+            .chain([self.rerun_command.clone()]);
         std::iter::once(first)
             .chain(rest.map(|line| format!("  {line}")))
             .collect()
@@ -60,25 +60,25 @@ impl Entry<'_> {
 fn entries<'a>(
     args: &ExploreArgs,
     summary: &'a Summary,
-    kept: &'a [FailureFolder],
+    folders: &'a [FailureFolder],
 ) -> Vec<Entry<'a>> {
     let entries = summary.groups().into_iter().enumerate().map(|(at, group)| {
         let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
-        let mut listed = BTreeSet::new();
+        let mut seen_ids = BTreeSet::new();
         let ids = group
             .failures
             .iter()
             .map(|failure| failure.violation.id.as_str());
         Entry {
-            invariant_ids: ids.filter(|id| listed.insert(*id)).collect(),
+            invariant_ids: ids.filter(|id| seen_ids.insert(*id)).collect(),
             seeds: group.seeds,
             causes: &first.known_bugs,
             likely_causes: &first.probably,
             example: first.known_bugs.is_empty().then_some(&first.what),
             worst: (worst != first).then_some(worst),
-            repeat: kept
+            rerun_command: folders
                 .get(at)
-                .and_then(|kept| kept.commands(args))
+                .and_then(|folder| folder.commands(args))
                 .unwrap_or_else(|| args.repeat_command(group.worst.earliest)),
         }
     });
@@ -89,9 +89,9 @@ pub(super) fn print(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
-    kept: &[FailureFolder],
+    folders: &[FailureFolder],
 ) -> io::Result<()> {
-    let mut entries = entries(args, summary, kept).into_iter();
+    let mut entries = entries(args, summary, folders).into_iter();
     let mut printed = 0;
     while (args.verbose || printed < MAX_LINES)
         && let Some(entry) = entries.next()

@@ -11,32 +11,32 @@ use files::config_file::read_named;
 struct ToolOption {
     long: &'static str,
     short: char,
-    value: Value,
+    value: ValueMode,
     /// Whether this is one of the mutually exclusive options that choose the initial voters.
     is_quorum_option: bool,
 }
 
 /// Whether an option has a value, and what happens if it is repeated.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Value {
+enum ValueMode {
     None,
     Last,
     All,
 }
 
 const OPTIONS: [ToolOption; 9] = [
-    option("--config", 'c', Value::Last),
-    option("--cluster-id", 't', Value::Last),
-    option("--add-scram", 'S', Value::All),
-    option("--ignore-formatted", 'g', Value::None),
-    option("--release-version", 'r', Value::Last),
-    option("--feature", 'f', Value::All),
-    quorum_option("--standalone", 's', Value::None),
-    quorum_option("--no-initial-controllers", 'N', Value::None),
-    quorum_option("--initial-controllers", 'I', Value::Last),
+    option("--config", 'c', ValueMode::Last),
+    option("--cluster-id", 't', ValueMode::Last),
+    option("--add-scram", 'S', ValueMode::All),
+    option("--ignore-formatted", 'g', ValueMode::None),
+    option("--release-version", 'r', ValueMode::Last),
+    option("--feature", 'f', ValueMode::All),
+    quorum_option("--standalone", 's', ValueMode::None),
+    quorum_option("--no-initial-controllers", 'N', ValueMode::None),
+    quorum_option("--initial-controllers", 'I', ValueMode::Last),
 ];
 
-const fn option(long: &'static str, short: char, value: Value) -> ToolOption {
+const fn option(long: &'static str, short: char, value: ValueMode) -> ToolOption {
     ToolOption {
         long,
         short,
@@ -45,7 +45,7 @@ const fn option(long: &'static str, short: char, value: Value) -> ToolOption {
     }
 }
 
-const fn quorum_option(long: &'static str, short: char, value: Value) -> ToolOption {
+const fn quorum_option(long: &'static str, short: char, value: ValueMode) -> ToolOption {
     ToolOption {
         is_quorum_option: true,
         ..option(long, short, value)
@@ -67,8 +67,8 @@ const KRAFTSIM_FLAGS: [&str; 1] = ["--json"];
 /// Maximum size of all argument files together. Without a limit, a file that names itself would be read forever.
 const MAX_BYTES: usize = 1 << 20;
 
-/// Converts the arguments after `format` to the form for clap. The error is that of the tool.
-pub(super) fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
+/// Normalizes the arguments after `format` for clap. The error is a usage message in the style of kafka-storage.
+pub(super) fn normalize(arguments: Vec<String>) -> Result<Vec<String>, String> {
     let (kraftsim_args, tool_args) = split(arguments);
     let mut parser = Parser {
         remaining: tool_args.into(),
@@ -138,46 +138,46 @@ impl Parser {
                 Err(self.unrecognized(&rest))
             };
         }
-        let term = self.remaining.pop_front().expect("an option is next");
-        if term == "--" {
+        let token = self.remaining.pop_front().expect("an option is next");
+        if token == "--" {
             self.after_separator = true;
             return Ok(());
         }
-        let (flag, embedded) = match term.split_once('=') {
+        let (flag, inline_value) = match token.split_once('=') {
             Some((flag, value)) => (flag, Some(value.to_owned())),
-            None => (term.as_str(), None),
+            None => (token.as_str(), None),
         };
         match resolve(flag)? {
-            Resolved::Help => self.wants_help = true,
-            Resolved::Option(option) => self.parse_option(option, embedded)?,
-            Resolved::Unknown => self.parse_short_options(&term)?,
+            OptionMatch::Help => self.wants_help = true,
+            OptionMatch::Option(option) => self.parse_option(option, inline_value)?,
+            OptionMatch::Unknown => self.parse_short_options(&token)?,
         }
         Ok(())
     }
 
     /// Names the unknown options, but no values, because a value may be a part of a credential that contains a space.
-    fn unrecognized(&self, terms: &[String]) -> String {
+    fn unrecognized(&self, tokens: &[String]) -> String {
         let is_scram = |(option, _): &(&ToolOption, _)| option.long == "--add-scram";
         if self.parsed.iter().any(is_scram) {
-            let count = terms.len();
+            let count = tokens.len();
             return format!(
                 "unrecognized arguments: {count} after --add-scram, not shown: put a credential in quotes"
             );
         }
-        let named = terms.iter().map(|term| match term.split_once('=') {
+        let redacted = tokens.iter().map(|token| match token.split_once('=') {
             Some((name, _)) => format!("{name}=…"),
-            None => term.clone(),
+            None => token.clone(),
         });
         format!(
             "unrecognized arguments: {}",
-            named.collect::<Vec<_>>().join(" ")
+            redacted.collect::<Vec<_>>().join(" ")
         )
     }
 
     /// Reads several short options in one word. The value of the last one can follow directly.
-    fn parse_short_options(&mut self, term: &str) -> Result<(), String> {
-        let unknown = |parser: &Self| Err(parser.unrecognized(&[term.to_owned()]));
-        let letters = term
+    fn parse_short_options(&mut self, token: &str) -> Result<(), String> {
+        let unknown = |parser: &Self| Err(parser.unrecognized(&[token.to_owned()]));
+        let letters = token
             .strip_prefix('-')
             .filter(|letters| !letters.starts_with('-'));
         let Some(letters) = letters else {
@@ -191,7 +191,7 @@ impl Parser {
             let Some(option) = OPTIONS.iter().find(|option| option.short == letter) else {
                 return unknown(self);
             };
-            if option.value == Value::None {
+            if option.value == ValueMode::None {
                 self.parse_option(option, None)?;
                 continue;
             }
@@ -204,7 +204,7 @@ impl Parser {
     fn parse_option(
         &mut self,
         option: &'static ToolOption,
-        embedded: Option<String>,
+        inline_value: Option<String>,
     ) -> Result<(), String> {
         let earlier = self.parsed.iter().find(|(other, _)| other.is_quorum_option);
         if let Some((other, _)) = earlier.filter(|_| option.is_quorum_option)
@@ -216,13 +216,13 @@ impl Parser {
             ));
         }
         let value =
-            match (option.value, embedded) {
-                (Value::None, None) => None,
-                (Value::None, Some(_)) => {
+            match (option.value, inline_value) {
+                (ValueMode::None, None) => None,
+                (ValueMode::None, Some(_)) => {
                     return Err(format!("argument {}: it takes no value", option.long));
                 }
-                (Value::Last | Value::All, Some(value)) => Some(value),
-                (Value::Last | Value::All, None) => {
+                (ValueMode::Last | ValueMode::All, Some(value)) => Some(value),
+                (ValueMode::Last | ValueMode::All, None) => {
                     let has_value = !self.remaining.is_empty() && !self.is_option_next()?;
                     let value = self.remaining.pop_front().filter(|_| has_value);
                     Some(value.ok_or_else(|| {
@@ -230,7 +230,7 @@ impl Parser {
                     })?)
                 }
             };
-        // The errors of all other options repeat their value.
+        // Reject a misplaced credential now, because later error messages would print the value.
         let is_credential = |value: &str| value.to_ascii_lowercase().contains("password=");
         if option.long != "--add-scram" && value.as_deref().is_some_and(is_credential) {
             return Err(format!(
@@ -238,7 +238,7 @@ impl Parser {
                 option.long
             ));
         }
-        if option.value != Value::All {
+        if option.value != ValueMode::All {
             self.parsed.retain(|(other, _)| other.long != option.long);
         }
         self.parsed.push((option, value));
@@ -282,41 +282,41 @@ impl Parser {
     }
 }
 
-enum Resolved {
+enum OptionMatch {
     Option(&'static ToolOption),
     Help,
     Unknown,
 }
 
 /// The option with this name, or the only option that begins with it.
-fn resolve(flag: &str) -> Result<Resolved, String> {
+fn resolve(flag: &str) -> Result<OptionMatch, String> {
     let names =
         |option: &'static ToolOption| [option.long.to_owned(), format!("-{}", option.short)];
     if ["--help", "-h"].contains(&flag) {
-        return Ok(Resolved::Help);
+        return Ok(OptionMatch::Help);
     }
     if let Some(option) = OPTIONS
         .iter()
         .find(|option| names(option).iter().any(|name| name == flag))
     {
-        return Ok(Resolved::Option(option));
+        return Ok(OptionMatch::Option(option));
     }
-    let mut found = Vec::new();
+    let mut candidates = Vec::new();
     for option in &OPTIONS {
         let matching = names(option)
             .into_iter()
             .filter(|name| name.starts_with(flag));
-        found.extend(matching.map(|name| (name, Resolved::Option(option))));
+        candidates.extend(matching.map(|name| (name, OptionMatch::Option(option))));
     }
     let help = ["--help", "-h"]
         .into_iter()
         .filter(|name| name.starts_with(flag));
-    found.extend(help.map(|name| (name.to_owned(), Resolved::Help)));
-    match found.len() {
-        0 => Ok(Resolved::Unknown),
-        1 => Ok(found.remove(0).1),
+    candidates.extend(help.map(|name| (name.to_owned(), OptionMatch::Help)));
+    match candidates.len() {
+        0 => Ok(OptionMatch::Unknown),
+        1 => Ok(candidates.remove(0).1),
         _ => {
-            let names: Vec<String> = found.into_iter().map(|(name, _)| name).collect();
+            let names: Vec<String> = candidates.into_iter().map(|(name, _)| name).collect();
             Err(format!(
                 "ambiguous option: {flag} could match {}",
                 names.join(", ")
@@ -332,16 +332,16 @@ fn is_negative_number(text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::canonical;
+    use super::normalize;
 
     fn normalized(arguments: &str) -> Result<String, String> {
         let arguments = arguments.split(' ').map(str::to_owned).collect();
-        canonical(arguments).map(|parsed| parsed.join(" "))
+        normalize(arguments).map(|parsed| parsed.join(" "))
     }
 
     #[test]
     fn options_are_parsed_like_kafka_storage() {
-        for (given, expected) in [
+        for (input, expected) in [
             ("-c f -t x", "--config=f --cluster-id=x"),
             ("--con f --cl=x", "--config=f --cluster-id=x"),
             ("-c f -t x -t y", "--config=f --cluster-id=y"),
@@ -369,13 +369,13 @@ mod tests {
                 "--config=f --cluster-id=x --standalone",
             ),
         ] {
-            assert_eq!(normalized(given), Ok(expected.to_owned()), "{given}");
+            assert_eq!(normalized(input), Ok(expected.to_owned()), "{input}");
         }
     }
 
     #[test]
     fn invalid_arguments_are_rejected_like_kafka_storage() {
-        for (given, message) in [
+        for (input, message) in [
             ("-c f -t -abc", "expected one argument"),
             ("-c f -t", "expected one argument"),
             ("-c f", "--cluster-id is required"),
@@ -394,8 +394,8 @@ mod tests {
             ("-c f -t x -- -s", "unrecognized arguments: -s"),
             ("-c f -t @nowhere", "Could not read"),
         ] {
-            let found = normalized(given).unwrap_err();
-            assert!(found.contains(message), "{given}: {found}");
+            let error = normalized(input).unwrap_err();
+            assert!(error.contains(message), "{input}: {error}");
         }
     }
 }

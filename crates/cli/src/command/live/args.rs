@@ -33,7 +33,7 @@ pub struct LiveArgs {
     /// The release whose rules are followed; by default, a replay uses those of its recording
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
     pub kafka: Option<Release>,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// Listen on and connect to other addresses than loopback; anyone who reaches the port can change the metadata

@@ -24,7 +24,7 @@ use crate::output::{check_output_file, print_line};
 const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
 
 #[derive(Default)]
-struct Replayed {
+struct ReplayResult {
     steps: u64,
     hash: Digest,
     ended: Option<Ended>,
@@ -37,39 +37,35 @@ pub(super) fn run(
     path: &Path,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let unreadable = |found: String| {
+    let read_error = |found: String| {
         Diagnosis::new("the recording cannot be read")
             .at(path.display().to_string())
             .expected("a file that `kraftsim live --record` wrote")
             .found(visible(&found))
     };
-    let damaged = |error: RecordingError| unreadable(error.to_string());
+    let corruption_error = |error: RecordingError| read_error(error.to_string());
     check_output_file(args.report.as_deref(), "--report")?;
     let file = disk::regular::open(path)
-        .map_err(|error| unreadable(error.to_string()))?
+        .map_err(|error| read_error(error.to_string()))?
         .file;
-    let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(damaged)?;
-    let files = start.files().map_err(damaged)?;
-    let node = node_start(args, &args.quirks.quirks()?, &start).map_err(unreadable)?;
+    let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(corruption_error)?;
+    let files = start.files().map_err(corruption_error)?;
+    let node = node_start(args, &args.quirks.quirks()?, &start).map_err(read_error)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
-    let replayed =
-        replay(&mut run, start.server(), &mut reader, args.report.is_some()).map_err(damaged)?;
-    if replayed.steps == 0 && replayed.difference.is_none() {
-        let why = run
+    let result = replay(&mut run, start.server(), &mut reader, args.report.is_some())
+        .map_err(corruption_error)?;
+    if result.steps == 0 && result.difference.is_none() {
+        let reason = run
             .machine()
             .down()
             .map(|down| format!(", because the node does not start: {down}"));
-        return Err(unreadable(format!("no step{}", why.unwrap_or_default())).into());
+        return Err(read_error(format!("no step{}", reason.unwrap_or_default())).into());
     }
-    let mut outcome = run.finish(
-        replayed.ended.as_ref(),
-        replayed.hash.value(),
-        replayed.steps,
-    );
+    let mut outcome = run.finish(result.ended.as_ref(), result.hash.value(), result.steps);
     outcome.title = Some(format!("Live node {id} on {release}"));
-    let steps = counted(replayed.steps, "step");
-    let (tone, status, headline) = match &replayed.difference {
+    let steps = counted(result.steps, "step");
+    let (tone, status, headline) = match &result.difference {
         None => (
             Tone::Good,
             Status::Passed,
@@ -86,7 +82,7 @@ pub(super) fn run(
             (Tone::Bad, Status::Failed, text)
         }
     };
-    let end = match (&replayed.ended, &replayed.difference) {
+    let exit_note = match (&result.ended, &result.difference) {
         (Some(ended), _) => Some(format!("node {id} exits: {}", visible(&ended.to_string()))),
         (None, None) => Some(format!(
             "node {id} has not exited: it was killed or still runs, or the recording is truncated"
@@ -94,19 +90,20 @@ pub(super) fn run(
         (None, Some(_)) => None,
     };
     print_line(console, tone, &headline)?;
-    end.iter()
+    exit_note
+        .iter()
         .try_for_each(|line| writeln!(console.out, "{line}"))?;
     if let Some(page) = &args.report {
         let verdict = Verdict::new(status, headline)
-            .details(end)
+            .details(exit_note)
             .not_checked([NOT_CHECKED.to_owned()]);
         write_report(page, path, &verdict, &outcome, files)?;
         writeln!(console.err, "wrote {}", page.display())?;
     }
-    Ok(Exit::failed_if(replayed.difference.is_some().into()))
+    Ok(Exit::failed_if(result.difference.is_some().into()))
 }
 
-/// The options of the command line replace those of the recording.
+/// Builds the node's startup parameters. Command-line options override the recorded ones.
 fn node_start(
     args: &LiveArgs,
     overrides: &BugOverrides,
@@ -116,7 +113,7 @@ fn node_start(
         .kafka
         .map_or_else(|| start.kafka.parse(), Ok)
         .map_err(|error| error.to_string())?;
-    let merged = |recorded: &[String], added: &[String], removed: &[String]| {
+    let merge = |recorded: &[String], added: &[String], removed: &[String]| {
         recorded
             .iter()
             .filter(|id| !removed.contains(id))
@@ -125,8 +122,8 @@ fn node_start(
             .collect()
     };
     let quirks = BugOverrides {
-        with: merged(&start.with, &overrides.with, &overrides.without),
-        without: merged(&start.without, &overrides.without, &overrides.with),
+        with: merge(&start.with, &overrides.with, &overrides.without),
+        without: merge(&start.without, &overrides.without, &overrides.with),
     };
     let rules = quirks.rules(release).map_err(|error| error.to_string())?;
     let config =
@@ -134,19 +131,19 @@ fn node_start(
     Ok(start.node(config, rules))
 }
 
-/// Stops at the first difference, because later inputs were reactions to the recorded outputs.
+/// Replays the recorded inputs until an output differs. Later inputs depend on the recorded outputs, so they are skipped.
 fn replay(
     run: &mut ExternalRun,
     mut server: Server,
     reader: &mut Reader<impl BufRead>,
     records_states: bool,
-) -> Result<Replayed, RecordingError> {
-    let mut replayed = Replayed::default();
+) -> Result<ReplayResult, RecordingError> {
+    let mut result = ReplayResult::default();
     if records_states {
         run.look();
     }
     while let Some(recorded) = reader.next_step()? {
-        let step = match replayed.ended {
+        let step = match result.ended {
             None => run.with_node(recorded.at, |node, disk| {
                 server.handle(node, recorded.at, &recorded.input, disk)
             }),
@@ -162,14 +159,14 @@ fn replay(
             }
         }
         let Some(step) = step.filter(|step| step.hash == recorded.hash) else {
-            replayed.difference = Some((reader.line(), recorded));
+            result.difference = Some((reader.line(), recorded));
             break;
         };
-        replayed.steps += 1;
-        replayed.hash.write_u64(step.hash);
-        replayed.ended = step.ended;
+        result.steps += 1;
+        result.hash.write_u64(step.hash);
+        result.ended = step.ended;
     }
-    Ok(replayed)
+    Ok(result)
 }
 
 fn write_report(

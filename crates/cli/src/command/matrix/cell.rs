@@ -1,4 +1,4 @@
-//! One start of one server with one disk.
+//! Computes one cell of the matrix: starts a controller on a prepared disk, and records how it bootstraps.
 
 use engine::judge::{Judgement, Policy};
 use files::given::node_files;
@@ -9,7 +9,7 @@ use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
 use releases::Release;
 use scenario::action::QuorumKind;
 
-use super::prepared::Prepared;
+use super::fixture::Fixture;
 
 /// A cell of the matrix. `T` is the type of its rows.
 pub(super) struct Cell<T> {
@@ -25,7 +25,7 @@ pub(super) struct Cell<T> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct CellOutcome {
     /// Whether the controller is active without having written the records that were formatted.
-    pub loses_formatted: bool,
+    pub loses_formatted_records: bool,
     pub deletes_legacy_file: bool,
     /// Whether the controller became active, found no leader, or exited.
     pub verdict: PhaseVerdict,
@@ -34,7 +34,7 @@ pub(super) struct CellOutcome {
     /// Number of bootstrap records.
     pub records: usize,
     /// How the bootstrap records were written, if there were any.
-    pub write: Option<Write>,
+    pub write: Option<WriteMode>,
     /// The metadata.version in the bootstrap records.
     pub metadata_version: Option<&'static str>,
     /// Why the process exited.
@@ -43,33 +43,33 @@ pub(super) struct CellOutcome {
 
 /// How bootstrap records are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Write {
+pub(super) enum WriteMode {
     /// In a metadata transaction, between its begin and end records.
     Transaction,
     /// In one batch.
     AtomicBatch,
 }
 
-impl Write {
+impl WriteMode {
     pub(super) fn name(self) -> &'static str {
         match self {
-            Write::Transaction => "transaction",
-            Write::AtomicBatch => "atomic-batch",
+            WriteMode::Transaction => "transaction",
+            WriteMode::AtomicBatch => "atomic-batch",
         }
     }
 }
 
 impl CellOutcome {
     /// Starts `server` on a copy of a prepared disk.
-    pub(super) fn of(prepared: &Prepared, server: Release) -> (Self, Judgement) {
+    pub(super) fn compute(fixture: &Fixture, server: Release) -> (Self, Judgement) {
         let node = PlannedNode {
-            config: prepared.config.clone(),
-            disk: prepared.disk.clone(),
+            config: fixture.config.clone(),
+            disk: fixture.disk.clone(),
             release: server,
         };
-        let id = prepared.config.node_id();
+        let id = fixture.config.node_id();
         let mut run = rehearse(&Plan::new(vec![node]));
-        // Some disks must be refused, so an exit is an outcome.
+        // Kafka is expected to reject some disks, so a process exit does not count as a violation.
         run.remarks.exits.clear();
         run.remarks.process_exits.clear();
         let judgement = Judgement::of(&run.violations, run.remarks, Policy::default());
@@ -80,7 +80,7 @@ impl CellOutcome {
             .map(|activation| activation.records.clone())
             .unwrap_or_default();
         let source = activation.map_or(SourceKind::None, |activation| activation.source);
-        let has_transaction = node_files::log(&mut node.disk, prepared.config.server())
+        let has_transaction = node_files::log(&mut node.disk, fixture.config.server())
             .iter()
             .any(|batch| {
                 let data = batch
@@ -92,16 +92,16 @@ impl CellOutcome {
                 decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
             });
         let write = if has_transaction {
-            Write::Transaction
+            WriteMode::Transaction
         } else {
-            Write::AtomicBatch
+            WriteMode::AtomicBatch
         };
         let outcome = CellOutcome {
-            loses_formatted: phase.verdict == PhaseVerdict::Active
-                && prepared
-                    .formatted
+            loses_formatted_records: phase.verdict == PhaseVerdict::Active
+                && fixture
+                    .expected_source
                     .is_some_and(|formatted| formatted != source),
-            deletes_legacy_file: prepared.is_legacy_file_deleted_on(&node.disk),
+            deletes_legacy_file: fixture.is_legacy_file_deleted_on(&node.disk),
             verdict: phase.verdict,
             source,
             records: records.len(),
@@ -137,12 +137,14 @@ impl CellOutcome {
             || self.label().to_owned(),
             |version| format!("{}, {version}", self.label()),
         );
-        let more = [
-            self.loses_formatted.then_some("loses formatted records"),
+        let notes = [
+            self.loses_formatted_records
+                .then_some("loses formatted records"),
             self.deletes_legacy_file
                 .then_some("deletes the legacy file"),
         ];
-        more.into_iter()
+        notes
+            .into_iter()
             .flatten()
             .fold(first, |all, line| format!("{all}\n{line}"))
     }
@@ -159,8 +161,8 @@ impl CellOutcome {
             (_, SourceKind::Configured) => 'C',
         };
         let suffix = match self.write {
-            Some(Write::Transaction) => "t",
-            Some(Write::AtomicBatch) | None => "",
+            Some(WriteMode::Transaction) => "t",
+            Some(WriteMode::AtomicBatch) | None => "",
         };
         format!("{letter}{}{suffix}", self.records)
     }
@@ -172,11 +174,11 @@ fn metadata_version(record: &VersionedRecord, server: Release) -> Option<&'stati
         return None;
     };
     let level = MetadataVersion(feature.feature_level);
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version(level);
+    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(level);
     let info = Line::ALL
         .iter()
         .rev()
-        .find_map(known)
+        .find_map(lookup)
         .or_else(|| server.rules().features.metadata_version(level))
         .filter(|_| feature.name == "metadata.version")?;
     Some(info.name)

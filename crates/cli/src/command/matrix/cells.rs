@@ -1,4 +1,4 @@
-//! All cells of the matrix.
+//! Computes all cells of the bootstrap matrix.
 
 use rayon::prelude::*;
 use releases::Release;
@@ -6,9 +6,10 @@ use releases::raft::VoterRecords;
 use scenario::action::QuorumKind;
 
 use super::cell::{Cell, CellOutcome};
-use super::prepared::{DirectoryState, Prepared};
+use super::fixture::{DirectoryState, Fixture};
 
-/// All formatters with all servers, and all states with all servers, each for both kinds of quorum.
+/// The outcome of starting each release on a disk formatted by each release (`formatters`), and in each directory state
+/// (`states`), for static and dynamic quorums.
 pub(super) struct Matrix {
     pub(super) releases: Vec<Release>,
     pub(super) formatters: Vec<Cell<Release>>,
@@ -22,15 +23,15 @@ impl Matrix {
         for quorum in QuorumKind::ALL {
             let releases = with_quorum(releases, quorum);
             for formatter in &releases {
-                let prepared = Prepared::formatted(*formatter, quorum, None)?;
+                let fixture = Fixture::format(*formatter, quorum, None)?;
                 for server in &releases {
-                    formatters.push((*formatter, quorum, *server, prepared.clone()));
+                    formatters.push((*formatter, quorum, *server, fixture.clone()));
                 }
             }
             for state in DirectoryState::ALL {
                 for server in &releases {
-                    let prepared = Prepared::in_state(state, *server, quorum);
-                    states.push((state, quorum, *server, prepared));
+                    let fixture = Fixture::in_state(state, *server, quorum);
+                    states.push((state, quorum, *server, fixture));
                 }
             }
         }
@@ -55,9 +56,9 @@ impl Matrix {
     }
 }
 
-fn start_all<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell<T>> {
-    let cell = |(row, quorum, server, prepared)| {
-        let (outcome, judgement) = CellOutcome::of(&prepared, server);
+fn start_all<T: Send>(starts: Vec<(T, QuorumKind, Release, Fixture)>) -> Vec<Cell<T>> {
+    let cell = |(row, quorum, server, fixture)| {
+        let (outcome, judgement) = CellOutcome::compute(&fixture, server);
         Cell {
             row,
             quorum,

@@ -3,7 +3,7 @@
 use engine::judge::Checks;
 use serde::Serialize;
 
-use super::cell::{Cell, Write};
+use super::cell::{Cell, WriteMode};
 use super::cells::Matrix;
 use super::real_cells::RealCells;
 use crate::builds::JarsCaveats;
@@ -76,9 +76,9 @@ fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
         outcome: outcome.verdict.name(),
         bootstrap_source: outcome.source.name(),
         bootstrap_records: outcome.records,
-        write: outcome.write.map(Write::name),
+        write: outcome.write.map(WriteMode::name),
         metadata_version: outcome.metadata_version,
-        loses_formatted_records: outcome.loses_formatted,
+        loses_formatted_records: outcome.loses_formatted_records,
         deletes_legacy_file: outcome.deletes_legacy_file,
         refusal: outcome.refusal.clone(),
     }

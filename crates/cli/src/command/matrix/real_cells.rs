@@ -9,30 +9,30 @@ use super::cells::Matrix;
 #[derive(Default)]
 pub(super) struct RealCells {
     pub(super) checks: Checks,
-    /// Each violation, after the name of its cell.
+    /// The violations, each prefixed with the name of its matrix cell.
     pub(super) failures: Vec<String>,
 }
 
 impl RealCells {
-    pub(super) fn of(matrix: &Matrix) -> Self {
-        let mut real = RealCells::default();
+    pub(super) fn new(matrix: &Matrix) -> Self {
+        let mut result = RealCells::default();
         for cell in &matrix.formatters {
             if cell.row.is_jars() || cell.server.is_jars() {
-                real.add(&format!("formatted by {}", cell.row), cell);
+                result.add(&format!("formatted by {}", cell.row), cell);
             }
         }
         for cell in matrix.states.iter().filter(|cell| cell.server.is_jars()) {
-            real.add(&format!("state {}", cell.row.number()), cell);
+            result.add(&format!("state {}", cell.row.number()), cell);
         }
-        real
+        result
     }
 
     fn add<T>(&mut self, row: &str, cell: &Cell<T>) {
         let (quorum, server) = (cell.quorum.name(), cell.server);
         let name = format!("{row}, {quorum} quorum, started on {server}");
         self.checks.merge(cell.judgement.checks());
-        for judged in cell.judgement.failures() {
-            self.failures.push(format!("{name}: {}", judged.violation));
+        for failure in cell.judgement.failures() {
+            self.failures.push(format!("{name}: {}", failure.violation));
         }
     }
 }

@@ -12,9 +12,9 @@ use scenario::action::QuorumKind;
 use terminal::Diagnosis;
 use viewer::{Grid, GridCell, GridRow};
 
-use super::cell::{Cell, CellOutcome, Write};
+use super::cell::{Cell, CellOutcome, WriteMode};
 use super::cells::{Matrix, with_quorum};
-use super::prepared::DirectoryState;
+use super::fixture::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
 use crate::output::strings;
@@ -30,19 +30,19 @@ struct CellScenario<'a> {
     server: Release,
 }
 
-/// Writes the page. Without `selected`, it has the newest patch release of each line with both kinds of quorum.
+/// Writes the HTML report. If `selected` is empty, shows the latest patch of each minor release that supports dynamic quorums.
 pub(super) fn save(
     path: &Path,
     matrix: &Matrix,
     (selected, jars): (&[Release], &[Release]),
-    typed: &[String],
+    command_line: &[String],
 ) -> Result<(), Diagnosis> {
-    let shown = if selected.is_empty() {
+    let releases = if selected.is_empty() {
         latest_patches()
     } else {
         selected.to_vec()
     };
-    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&shown, quorum)));
+    let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&releases, quorum)));
     let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
     let mut tables = Vec::new();
     for (quorum, servers) in kinds.clone() {
@@ -86,7 +86,7 @@ pub(super) fn save(
     let grids: Vec<Grid> = grids.collect();
     let page = html::PageOptions {
         grids: &grids,
-        typed: Some(typed),
+        command_line: Some(command_line),
         ..html::PageOptions::new(terminal::Exit::Held, Vec::new())
     };
     page.save(path, &reports?).map(drop)
@@ -134,10 +134,10 @@ fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String
     format!("format 1 with {release}{voters}{options}\n")
 }
 
-/// The commands that bring a disk into a state. `Prepared::in_state` does the same without a scenario.
+/// The commands that bring a disk into a state. `Fixture::in_state` does the same without a scenario.
 fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
-    let [older, newer] = super::prepared::versions(server);
+    let [older, newer] = super::fixture::versions(server);
     let options = format!(" metadata-version {older}");
     let legacy = format_command(Release::V3_9_2, quorum, &options)
         + "copy 1:bootstrap.checkpoint as legacy\n";
@@ -152,8 +152,8 @@ fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String
         DirectoryState::LegacyOnly => legacy + &format_on_4_4(" again") + &remove + put,
         DirectoryState::LegacyAndControl => {
             let checkpoint = "00000000000000000000-0000000000.checkpoint";
-            let cut = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
-            legacy + &format_on_4_4(" again") + &cut + put
+            let truncate = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
+            legacy + &format_on_4_4(" again") + &truncate + put
         }
         DirectoryState::ZeroOnly => format_on_4_4(""),
         DirectoryState::Both => legacy + &format_on_4_4(" again") + put,
@@ -172,17 +172,17 @@ impl CellScenario<'_> {
             name: "cell.scenario".to_owned(),
             text,
         };
-        let mismatch_error = |found: String| {
+        let mismatch_error = |actual: String| {
             Diagnosis::new(format!(
                 "the scenario for this cell has a different outcome: {title}"
             ))
-            .found(found)
+            .found(actual)
             .advice("this is a bug in kraftsim: please report it")
         };
         let loader = files::loader::Loader::beside(&source.path);
         let report = run::report_on(source, jars, &viewer::options(), loader)
             .map_err(|problem| mismatch_error(problem.rendered(terminal::Style::Plain)))?;
-        let found = outcome_of(&report);
+        let actual = outcome_of(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (
                 PhaseVerdict::Active,
@@ -191,10 +191,12 @@ impl CellScenario<'_> {
             ),
             other => (other, SourceKind::None, 0),
         };
-        if found == expected {
+        if actual == expected {
             Ok(report)
         } else {
-            Err(mismatch_error(format!("{found:?} instead of {expected:?}")))
+            Err(mismatch_error(format!(
+                "{actual:?} instead of {expected:?}"
+            )))
         }
     }
 
@@ -203,8 +205,8 @@ impl CellScenario<'_> {
         *number += 1;
         let outcome = self.outcome;
         let write = outcome.write.map(|write| match write {
-            Write::Transaction => "in a transaction",
-            Write::AtomicBatch => "in one batch",
+            WriteMode::Transaction => "in a transaction",
+            WriteMode::AtomicBatch => "in one batch",
         });
         let records = write.map(|write| {
             let version = outcome.metadata_version.unwrap_or("no metadata.version");

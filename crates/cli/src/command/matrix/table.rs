@@ -11,7 +11,7 @@ use terminal::{Console, Style};
 
 use super::cell::{Cell, CellOutcome};
 use super::cells::{Matrix, with_quorum};
-use super::prepared::DirectoryState;
+use super::fixture::DirectoryState;
 
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
@@ -23,20 +23,20 @@ The number counts the bootstrap records; t: in a metadata transaction, else in o
 ";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Form {
-    /// With a legend. Equal neighbouring releases share a row or a column.
+pub(super) enum CellFormat {
+    /// Short codes with a legend. Adjacent releases with equal outcomes share a row or a column.
     Codes,
-    Words,
+    Descriptions,
 }
 
 /// A row or a column: the names of its first and its last release, and its cells.
 type Line = ([String; 2], Vec<(String, PhaseVerdict)>);
 
 /// Prints the tables of formatters and of states.
-pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::Result<()> {
+pub(super) fn print(console: &mut Console, matrix: &Matrix, form: CellFormat) -> io::Result<()> {
     let title = |console: &mut Console, what: &str, quorum: QuorumKind| {
         let title = console.paint(Tone::Strong, &format!("{what}, {} quorum", quorum.name()));
-        let cells = if form == Form::Words {
+        let cells = if form == CellFormat::Descriptions {
             "; cells: the source of the bootstrap records, and their metadata.version"
         } else {
             ""
@@ -65,7 +65,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
                 "zero checkpoint",
                 "both files",
             ][usize::from(row.number())];
-            let name = if form == Form::Words {
+            let name = if form == CellFormat::Descriptions {
                 format!("state {}: {files}", row.number())
             } else {
                 format!("state {}", row.number())
@@ -74,14 +74,14 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
         });
         print_table(console, rows.collect(), releases, form)?;
     }
-    if form == Form::Words {
+    if form == CellFormat::Descriptions {
         return Ok(());
     }
     for state in DirectoryState::ALL {
         let files = state.files(Release::V3_9_0);
         writeln!(console.out, "state {}: {files}", state.number())?;
     }
-    let [legacy, zero] = super::prepared::versions(Release::V3_7_2);
+    let [legacy, zero] = super::fixture::versions(Release::V3_7_2);
     write!(
         console.out,
         "For 3.7 and 3.8, the files have {legacy} and {zero}.\n\n{LEGEND}"
@@ -103,12 +103,12 @@ fn line<T: PartialEq>(
     name: String,
     cells: &[Cell<T>],
     (row, quorum): (&T, QuorumKind),
-    form: Form,
+    form: CellFormat,
 ) -> Line {
     let row_cells = cells
         .iter()
         .filter(|cell| cell.quorum == quorum && cell.row == *row);
-    let text = if form == Form::Words {
+    let text = if form == CellFormat::Descriptions {
         CellOutcome::description
     } else {
         CellOutcome::code
@@ -121,9 +121,9 @@ fn line<T: PartialEq>(
     )
 }
 
-fn merge_equal(mut lines: Vec<Line>, form: Form) -> Vec<Line> {
+fn merge_equal(mut lines: Vec<Line>, form: CellFormat) -> Vec<Line> {
     lines.dedup_by(|([_, name], next), ([_, last], cells)| {
-        let is_same = form == Form::Codes && next == cells;
+        let is_same = form == CellFormat::Codes && next == cells;
         if is_same {
             last.clone_from(name);
         }
@@ -136,7 +136,7 @@ fn print_table(
     console: &mut Console,
     rows: Vec<Line>,
     servers: &[Release],
-    form: Form,
+    form: CellFormat,
 ) -> io::Result<()> {
     let columns = servers.iter().enumerate().map(|(at, server)| {
         (
@@ -162,7 +162,7 @@ fn print_table(
         std::iter::once(String::new()).chain(columns.iter().map(|(names, _)| range(names, "\n"))),
     );
     for (at, (names, _)) in rows.into_iter().enumerate() {
-        let cells = columns.iter().map(|(_, cells)| coloured(&cells[at]));
+        let cells = columns.iter().map(|(_, cells)| coloured_cell(&cells[at]));
         table.add_row(std::iter::once(TableCell::new(range(&names, " "))).chain(cells));
     }
     for column in table.column_iter_mut() {
@@ -175,7 +175,7 @@ fn print_table(
     writeln!(console.out, "{}\n", table.trim_fmt())
 }
 
-fn coloured((text, verdict): &(String, PhaseVerdict)) -> TableCell {
+fn coloured_cell((text, verdict): &(String, PhaseVerdict)) -> TableCell {
     let colour = match verdict {
         PhaseVerdict::Active => Color::Green,
         PhaseVerdict::NoLeader => Color::Yellow,
@@ -184,7 +184,7 @@ fn coloured((text, verdict): &(String, PhaseVerdict)) -> TableCell {
     TableCell::new(text).fg(colour)
 }
 
-/// Both tables below each other, with one line for each cell.
+/// Writes the formatter table and the state table as CSV, with one record per cell.
 pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
     let mut writer = csv::Writer::from_writer(out);
     writer.write_record("table,row,quorum,server,outcome,bootstrap_source,bootstrap_records,write,metadata_version,refusal".split(','))?;
@@ -198,7 +198,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 outcome.verdict.name(),
                 outcome.source.name(),
                 &outcome.records.to_string(),
-                outcome.write.map_or("", super::cell::Write::name),
+                outcome.write.map_or("", super::cell::WriteMode::name),
                 outcome.metadata_version.unwrap_or(""),
                 outcome.refusal.as_deref().unwrap_or(""),
             ])

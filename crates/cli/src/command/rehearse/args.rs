@@ -24,14 +24,14 @@ Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant o
 or input, such as a directory that does not exist, or files that cannot be read completely: nothing can be concluded from a part. \
 docs/limits.md says how much is read at most.";
 
-/// Which nodes are copied, and how their copies run.
+/// The options that select the nodes to copy into the simulator, and control the simulated runs.
 #[derive(Clone, Debug, Args)]
 #[command(mut_arg("config", |config| config.required(false).required_unless_present("archives")))]
 pub struct CopiesArgs {
     /// An archive of kraftsim collect for each node. It replaces -c, --data, --now and --live-copies
     #[arg(value_name = "ARCHIVE")]
     pub archives: Vec<String>,
-    /// Their configurations, directories and clocks.
+    /// The configurations, directories and clock of the nodes.
     #[command(flatten)]
     pub nodes: NodesArgs,
     /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one. In rehearse, any release can be jars:DIR
@@ -42,7 +42,7 @@ pub struct CopiesArgs {
         required = true
     )]
     pub on: Vec<Assignment>,
-    /// The known bugs.
+    /// The bug and rule overrides.
     #[command(flatten)]
     pub quirks: QuirkArgs,
     /// The first seed: it decides delays, elections and pauses between starts
@@ -69,10 +69,10 @@ pub struct CopiesArgs {
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 pub struct RehearseArgs {
-    /// The nodes, and what they run first.
+    /// The nodes and their initial releases.
     #[command(flatten)]
     pub copies: CopiesArgs,
-    /// What happens after the first start.
+    /// The steps that follow the first start.
     #[command(flatten)]
     pub path: PathArgs,
     /// Read options from a file, one per line, without the dashes (docs/upgrades.md)
@@ -114,14 +114,14 @@ pub struct RehearseArgs {
 
 /// How a rehearsal is printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReportForm {
+pub enum ReportFormat {
     Text,
     Json,
     JUnit,
     Markdown,
 }
 
-/// Mutually exclusive options that choose a [`ReportForm`].
+/// Mutually exclusive options that choose a [`ReportFormat`].
 #[derive(Clone, Debug, Args)]
 #[group(multiple = false)]
 #[expect(
@@ -142,12 +142,12 @@ pub struct ReportArgs {
 
 impl ReportArgs {
     /// The requested format.
-    pub fn form(&self) -> ReportForm {
+    pub fn form(&self) -> ReportFormat {
         match self {
-            ReportArgs { json: true, .. } => ReportForm::Json,
-            ReportArgs { junit: true, .. } => ReportForm::JUnit,
-            ReportArgs { markdown: true, .. } => ReportForm::Markdown,
-            _ => ReportForm::Text,
+            ReportArgs { json: true, .. } => ReportFormat::Json,
+            ReportArgs { junit: true, .. } => ReportFormat::JUnit,
+            ReportArgs { markdown: true, .. } => ReportFormat::Markdown,
+            _ => ReportFormat::Text,
         }
     }
 }
@@ -195,15 +195,15 @@ mod tests {
 
     #[test]
     fn an_explicit_seed_count_is_distinguished_from_the_default() {
-        for (more, is_given) in [(None, false), (Some("--seeds=32"), true)] {
-            let words = ["rehearse", "-c", "file", "--on", "4.4.0"]
+        for (extra_arg, is_explicit) in [(None, false), (Some("--seeds=32"), true)] {
+            let argv = ["rehearse", "-c", "file", "--on", "4.4.0"]
                 .into_iter()
-                .chain(more);
+                .chain(extra_arg);
             let matches =
-                CopiesArgs::augment_args(Command::new("rehearse")).try_get_matches_from(words);
+                CopiesArgs::augment_args(Command::new("rehearse")).try_get_matches_from(argv);
             let args = CopiesArgs::from_arg_matches(&matches.expect("the words are valid"))
                 .expect("they are complete");
-            assert_eq!(!args.defaulted.contains("seeds"), is_given);
+            assert_eq!(!args.defaulted.contains("seeds"), is_explicit);
         }
     }
 }

@@ -8,7 +8,7 @@ use records::NodeId;
 use releases::Release;
 use terminal::Diagnosis;
 
-/// One release for all nodes, or for one.
+/// Assigns a release to one node or to all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignment {
     /// The node that it applies to; `None` for all nodes.
@@ -51,14 +51,14 @@ impl FromStr for Assignments {
     }
 }
 
-/// Applies the assignments to `before`. An assignment for one node overrides the default for all nodes.
+/// Applies the assignments to `current`. An assignment for one node overrides the default for all nodes.
 pub(super) fn assign(
     nodes: &[NodeId],
-    before: &BTreeMap<NodeId, Release>,
+    current: &BTreeMap<NodeId, Release>,
     assignments: &[Assignment],
 ) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
     check_no_conflict(assignments)?;
-    let mut assigned = before.clone();
+    let mut assigned = current.clone();
     let default = assignments.iter().find(|entry| entry.node.is_none());
     if let Some(default) = default {
         assigned.extend(nodes.iter().map(|node| (*node, default.release)));
@@ -75,8 +75,9 @@ pub(super) fn assign(
     if let Some(Assignment { release, .. }) = default
         && !assigned.values().any(|other| other == release)
     {
-        let what = format!("{release} is given for all nodes, but every node has its own release");
-        return Err(Diagnosis::new(what)
+        let message =
+            format!("{release} is given for all nodes, but every node has its own release");
+        return Err(Diagnosis::new(message)
             .expected("a node without a release of its own")
             .advice("remove one of them; for a release after a restart, add another --then"));
     }
@@ -95,11 +96,11 @@ fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
                 Some(node) => format!("node {node}"),
                 None => "all nodes".to_owned(),
             };
-            let what = format!(
+            let message = format!(
                 "two releases for {target} in one step: {} and {}",
                 other.release, assignment.release
             );
-            return Err(Diagnosis::new(what)
+            return Err(Diagnosis::new(message)
                 .expected("one release for all nodes, and at most one for each node")
                 .advice("for a release after a restart, add another --then"));
         }
@@ -111,17 +112,22 @@ fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
 mod tests {
     use super::*;
 
-    fn parsed(text: &str) -> Vec<Assignment> {
+    fn parse_assignments(text: &str) -> Vec<Assignment> {
         text.parse::<Assignments>().unwrap().0
     }
 
     #[test]
     fn the_release_of_a_node_overrides_the_default() {
         let nodes = [NodeId(1), NodeId(2)];
-        let assigned = assign(&nodes, &BTreeMap::new(), &parsed("2=4.4.0,4.3.1")).unwrap();
+        let assigned = assign(
+            &nodes,
+            &BTreeMap::new(),
+            &parse_assignments("2=4.4.0,4.3.1"),
+        )
+        .unwrap();
         assert_eq!(assigned[&NodeId(1)].to_string(), "4.3.1");
         assert_eq!(assigned[&NodeId(2)].to_string(), "4.4.0");
-        let later = assign(&nodes, &assigned, &parsed("1=4.4.0")).unwrap();
+        let later = assign(&nodes, &assigned, &parse_assignments("1=4.4.0")).unwrap();
         assert_eq!(later[&NodeId(1)].to_string(), "4.4.0");
         assert_eq!(later[&NodeId(2)].to_string(), "4.4.0");
     }
@@ -129,16 +135,17 @@ mod tests {
     #[test]
     fn two_releases_for_one_node_are_an_error() {
         let nodes = [NodeId(1), NodeId(2)];
-        let refused = |text: &str| assign(&nodes, &BTreeMap::new(), &parsed(text)).is_err();
-        assert!(refused("4.0.2,4.4.0") && refused("4.0.2,1=4.4.0,1=4.3.1"));
-        assert!(refused("1=4.4.0,2=4.4.0,1=4.3.1"));
-        assert!(!refused("4.0.2,1=4.4.0") && !refused("4.4.0,4.4.0"));
+        let is_rejected =
+            |text: &str| assign(&nodes, &BTreeMap::new(), &parse_assignments(text)).is_err();
+        assert!(is_rejected("4.0.2,4.4.0") && is_rejected("4.0.2,1=4.4.0,1=4.3.1"));
+        assert!(is_rejected("1=4.4.0,2=4.4.0,1=4.3.1"));
+        assert!(!is_rejected("4.0.2,1=4.4.0") && !is_rejected("4.4.0,4.4.0"));
     }
 
     #[test]
     fn an_unused_default_is_an_error() {
         let nodes = [NodeId(1), NodeId(2)];
-        let assigned = |text: &str| assign(&nodes, &BTreeMap::new(), &parsed(text));
+        let assigned = |text: &str| assign(&nodes, &BTreeMap::new(), &parse_assignments(text));
         let error = assigned("4.0.2,1=4.4.0,2=4.3.1").unwrap_err().to_string();
         assert!(error.contains("4.0.2 is given for all nodes"), "{error}");
         assert!(assigned("4.0.2,1=4.4.0,2=4.0.2").is_ok());
@@ -146,7 +153,12 @@ mod tests {
 
     #[test]
     fn a_node_without_a_configuration_is_an_error() {
-        let error = assign(&[NodeId(1)], &BTreeMap::new(), &parsed("7=4.4.0")).unwrap_err();
+        let error = assign(
+            &[NodeId(1)],
+            &BTreeMap::new(),
+            &parse_assignments("7=4.4.0"),
+        )
+        .unwrap_err();
         assert!(error.to_string().contains("node 7"), "{error}");
     }
 

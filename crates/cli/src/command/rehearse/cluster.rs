@@ -11,12 +11,12 @@ use terminal::{CommandError, Console, Diagnosis};
 
 use super::args::CopiesArgs;
 use super::plan::plans;
-use super::typed_step::TypedStep;
+use super::step_arg::StepArg;
 
 /// The nodes that the user has supplied, and the plans to rehearse on them.
 pub(in crate::command) struct LoadedCluster {
     /// The configuration and files of each node.
-    pub(in crate::command) subjects: Vec<Subject>,
+    pub(in crate::command) node_sources: Vec<Subject>,
     pub(in crate::command) inputs: Inputs,
     /// Whether the directories were copied from running nodes.
     pub(super) is_live: bool,
@@ -26,24 +26,25 @@ impl LoadedCluster {
     /// Reads the nodes, and makes the plans of their first start and these steps.
     pub(super) fn read(
         copies: &CopiesArgs,
-        steps: &[TypedStep],
+        steps: &[StepArg],
         console: &mut Console,
     ) -> Result<Self, CommandError> {
         let releases = release_rules(copies, steps)?;
-        let mut subjects = copies
-            .nodes
-            .read_with_archives(&copies.archives, &releases, console)?;
-        let copies = &with_archive_defaults(copies, &subjects);
-        let plans = plans(copies, steps, &mut subjects, &releases)?;
-        let not_checked = subjects.iter().flat_map(|subject| &subject.not_checked);
+        let mut node_sources =
+            copies
+                .nodes
+                .read_with_archives(&copies.archives, &releases, console)?;
+        let copies = &with_archive_defaults(copies, &node_sources);
+        let plans = plans(copies, steps, &mut node_sources, &releases)?;
+        let not_checked = node_sources.iter().flat_map(|source| &source.not_checked);
         let unverified_services = not_checked.filter_map(|gap| match gap {
             NotChecked::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
         let unverified_services: Vec<String> = unverified_services.collect();
-        let nodes = subjects
+        let nodes = node_sources
             .iter_mut()
-            .map(|subject| (subject.node(), node_input(subject, &unverified_services)))
+            .map(|source| (source.node(), node_input(source, &unverified_services)))
             .collect();
         let mut inputs = if copies.live_copies {
             Inputs::of_running(plans, nodes)
@@ -52,7 +53,7 @@ impl LoadedCluster {
         };
         copies.assume.iter().for_each(|name| inputs.confirm(name));
         Ok(LoadedCluster {
-            subjects,
+            node_sources,
             inputs,
             is_live: copies.live_copies,
         })
@@ -62,7 +63,7 @@ impl LoadedCluster {
         copies: &CopiesArgs,
         console: &mut Console,
     ) -> Result<Self, CommandError> {
-        if copies.on.iter().any(|named| named.release.is_jars()) {
+        if copies.on.iter().any(|entry| entry.release.is_jars()) {
             let error = Diagnosis::new(
                 "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
             );
@@ -74,9 +75,9 @@ impl LoadedCluster {
     }
 }
 
-/// The arguments with the time and the state that the archives have recorded.
-fn with_archive_defaults(copies: &CopiesArgs, subjects: &[Subject]) -> CopiesArgs {
-    let collections = || subjects.iter().filter_map(|subject| subject.collection);
+/// Returns `copies` with `--now` and `--live-copies` defaulted from the archives of `kraftsim collect`.
+fn with_archive_defaults(copies: &CopiesArgs, node_sources: &[Subject]) -> CopiesArgs {
+    let collections = || node_sources.iter().filter_map(|source| source.collection);
     let last_ms = collections().map(|collection| collection.time_ms).max();
     let mut copies = copies.clone();
     // Round up to whole seconds, so that `--now` can reproduce the run.
@@ -98,26 +99,27 @@ fn unread_folder(reason: Unread) -> UnreadFolder {
     }
 }
 
-/// `unverified_services` are the Compose services whose host name may not match their address in the quorum configuration.
-fn node_input(subject: &mut Subject, unverified_services: &[String]) -> NodeInput {
+/// Converts a node's files to input for the verdict. `unverified_services` are the Compose services whose host name may not match
+/// their address in the quorum configuration.
+fn node_input(source: &mut Subject, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
-    node.segments = std::mem::take(&mut subject.segments);
-    let unread = std::mem::take(&mut subject.unread_folders).into_iter();
+    node.segments = std::mem::take(&mut source.segments);
+    let unread = std::mem::take(&mut source.unread_folders).into_iter();
     node.unread_folders = unread
         .map(|(folder, reason)| (folder, unread_folder(reason)))
         .collect();
     // A leftover lock file means an unclean stop, so a missing clean-shutdown marker was not lost in copying.
-    node.is_complete = subject.collection.is_some() || subject.has_lock_file;
-    node.was_stopped = subject
+    node.is_complete = source.collection.is_some() || source.has_lock_file;
+    node.was_stopped = source
         .collection
         .is_some_and(|collection| !collection.was_running);
-    node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
-    let service = subject.setting("node.id").service;
-    node.is_vote_assumed = subject.has_idle_command()
+    node.notes = [source.notes.as_slice(), &source.loaded.notes].concat();
+    let service = source.setting("node.id").service;
+    node.is_vote_assumed = source.has_idle_command()
         || service
             .as_ref()
             .is_some_and(|name| unverified_services.contains(name));
-    for gap in &subject.not_checked {
+    for gap in &source.not_checked {
         node.not_checked.push((gap.name(), gap.to_string()));
         node.assumed
             .extend(gap.is_assumption().then(|| gap.to_string()));
@@ -130,21 +132,20 @@ fn node_input(subject: &mut Subject, unverified_services: &[String]) -> NodeInpu
         // The controller of a combined node exits with its broker.
         node.is_vote_assumed |= matches!(gap, NotChecked::LogDirEntries { .. });
     }
-    node.exit = subject.exit.as_ref().map(early_exit);
-    node.cluster_id_variable = subject.cluster_id_variable();
-    node.has_links = subject.has_links;
+    node.exit = source.exit.as_ref().map(early_exit);
+    node.cluster_id_variable = source.cluster_id_variable();
+    node.has_links = source.has_links;
     node.is_container = service.is_some();
-    let on_disk = subject
+    let on_disk = source
         .found
         .iter()
         .filter(|file| NodeFile::is_meta_properties(file));
-    let files = subject.loaded.disk.files_in("");
+    let files = source.loaded.disk.files_in("");
     let in_memory =
         files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
     node.is_formatted_in_memory =
-        in_memory.count() > on_disk.count() + subject.other_directories.len();
-    node.other_directories
-        .clone_from(&subject.other_directories);
+        in_memory.count() > on_disk.count() + source.other_directories.len();
+    node.other_directories.clone_from(&source.other_directories);
     node
 }
 
@@ -158,18 +159,22 @@ fn early_exit(exit: &EntryPointExit) -> EarlyExit {
     early
 }
 
-/// The rules of every release that is named, in that order.
+/// The rules of each release in `--on` and in the steps.
 pub(super) fn release_rules(
     copies: &CopiesArgs,
-    steps: &[TypedStep],
+    steps: &[StepArg],
 ) -> Result<Vec<Rules>, Diagnosis> {
-    let later = steps.iter().flat_map(|step| match step {
-        TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
+    let step_assignments = steps.iter().flat_map(|step| match step {
+        StepArg::Then(releases) | StepArg::Roll(releases) => releases.0.as_slice(),
         _ => &[],
     });
-    let named = copies.on.iter().chain(later).map(|named| named.release);
-    named
-        .chain(steps.iter().filter_map(TypedStep::release))
+    let releases = copies
+        .on
+        .iter()
+        .chain(step_assignments)
+        .map(|entry| entry.release);
+    releases
+        .chain(steps.iter().filter_map(StepArg::release))
         .map(|release| copies.quirks.rules_of(release))
         .collect()
 }

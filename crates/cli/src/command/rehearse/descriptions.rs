@@ -11,19 +11,19 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
         let releases = plan.nodes.iter();
         let releases = releases.map(|node| (node.config.node_id(), node.release));
         let late_joiners = plan.joins_later();
-        let without = late_joiners
+        let suffix = late_joiners
             .first()
             .map(|_| format!(", without {}", nodes(&late_joiners)));
         return format!(
             "start on {}{}",
             describe_releases(&releases.collect()),
-            without.unwrap_or_default()
+            suffix.unwrap_or_default()
         );
     };
     step.to_string()
 }
 
-/// Where a process was killed.
+/// Describes the point at which a process was killed.
 pub(in crate::command) fn crash(point: CrashPoint) -> String {
     match point {
         CrashPoint::Disk { node, nth } => format!("node {node} before its disk operation {nth}"),
@@ -35,11 +35,11 @@ pub(in crate::command) fn crash(point: CrashPoint) -> String {
 
 /// The finalized features and the voters, if they differ from the previous phase.
 pub(in crate::command) fn facts(
-    before: Option<&PhaseOutcome>,
-    now: &QuorumFacts,
+    previous: Option<&PhaseOutcome>,
+    current: &QuorumFacts,
 ) -> Option<String> {
-    let before = before.and_then(|phase| phase.facts.as_ref());
-    if before == Some(now) {
+    let previous = previous.and_then(|phase| phase.facts.as_ref());
+    if previous == Some(current) {
         return None;
     }
     let version = |facts: &QuorumFacts| {
@@ -54,22 +54,22 @@ pub(in crate::command) fn facts(
         Some(old) => parts.push(format!("{name} {old} → {new}")),
         None => parts.push(format!("{name} {new}")),
     };
-    push_change("metadata.version", before.map(version), version(now));
+    push_change("metadata.version", previous.map(version), version(current));
     let mut names = vec!["kraft.version"];
-    let known = before.into_iter().chain([now]);
-    for name in known.flat_map(|facts| facts.features.keys()) {
+    let states = previous.into_iter().chain([current]);
+    for name in states.flat_map(|facts| facts.features.keys()) {
         if !names.contains(&name.as_str()) {
             names.push(name);
         }
     }
     for name in names {
         let level = |facts: &QuorumFacts| facts.level(name).to_string();
-        push_change(name, before.map(level), level(now));
+        push_change(name, previous.map(level), level(current));
     }
     push_change(
         "voters",
-        before.map(|facts| sequence(&facts.voters)),
-        sequence(&now.voters),
+        previous.map(|facts| sequence(&facts.voters)),
+        sequence(&current.voters),
     );
     Some(parts.join("; "))
 }

@@ -1,4 +1,4 @@
-//! A rehearsal as one JSON document.
+//! Serializes a rehearsal (a simulated run on copies of real nodes' files) as JSON.
 
 use std::collections::BTreeMap;
 
@@ -33,7 +33,7 @@ impl<T: Serialize> Serialize for ByNode<T> {
 
 #[derive(Serialize)]
 struct Document {
-    found: ByNode<FoundFiles>,
+    found: ByNode<InputFiles>,
     phases: Vec<Phase>,
     violations: Vec<Value>,
     hash: String,
@@ -44,7 +44,7 @@ struct Document {
     jars: Option<JarsCaveats>,
 }
 
-/// The files that were found, the result of each phase with the first seed, and the outcomes of all seeds.
+/// Builds the document: the input files, the result of each phase with the first seed, and the outcomes of all seeds.
 pub(super) fn document(
     cluster: &LoadedCluster,
     runs: &Runs,
@@ -53,7 +53,8 @@ pub(super) fn document(
     builds: &Builds,
     secrets: Secrets,
 ) -> impl Serialize {
-    let (subjects, plans, rehearsal) = (&cluster.subjects, cluster.inputs.plans(), &runs.first);
+    let (node_sources, plans, rehearsal) =
+        (&cluster.node_sources, cluster.inputs.plans(), &runs.first);
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
@@ -62,11 +63,11 @@ pub(super) fn document(
             groups.map(|group| outcome(plan, group))
         });
     Document {
-        found: ByNode(subjects.iter().map(found).collect()),
+        found: ByNode(node_sources.iter().map(input_files).collect()),
         phases: rehearsal
             .phases
             .iter()
-            .map(|outcome| phase(subjects, outcome, secrets))
+            .map(|outcome| phase(node_sources, outcome, secrets))
             .collect(),
         violations: rehearsal.violations.iter().map(json::violation).collect(),
         hash: format!("{:016x}", rehearsal.hash),
@@ -93,6 +94,7 @@ struct StepResult {
     brokers: Brokers,
     exited: Vec<i32>,
     answers: Vec<Response>,
+    /// The older name of `rollback`.
     way_back: Vec<RollbackDocument>,
     rollback: Vec<RollbackDocument>,
     reasons: Vec<String>,
@@ -150,7 +152,7 @@ struct Partitions {
 }
 
 #[derive(Serialize)]
-struct Unavailable {
+struct UnavailablePartitions {
     offline: Partitions,
     under_min_isr: Partitions,
 }
@@ -171,8 +173,8 @@ struct ImpliedRoll {
 struct Brokers {
     not_serving: ByNode<String>,
     warnings: Vec<BrokerWarning>,
-    during: Unavailable,
-    at_end: Unavailable,
+    during: UnavailablePartitions,
+    at_end: UnavailablePartitions,
     under_replicated: usize,
     implied_roll: Option<ImpliedRoll>,
 }
@@ -183,7 +185,7 @@ fn brokers(audit: &Audit) -> Brokers {
         count: list.count,
         first: list.first.clone(),
     };
-    let unavailable = |availability: &Availability| Unavailable {
+    let unavailable = |availability: &Availability| UnavailablePartitions {
         offline: list(&availability.offline),
         under_min_isr: list(&availability.under_min_isr),
     };
@@ -240,6 +242,7 @@ fn quorum(facts: &QuorumFacts) -> Quorum {
 #[derive(Serialize)]
 struct RollbackDocument {
     release: &'static str,
+    /// Why the rollback is impossible; `None` if it is possible.
     barred_by: Option<String>,
 }
 
@@ -251,23 +254,23 @@ fn rollback(rollback: &Rollback) -> RollbackDocument {
 }
 
 #[derive(Serialize)]
-struct FoundFiles {
+struct InputFiles {
     config: String,
     files: Vec<File>,
     notes: Vec<String>,
 }
 
-fn found(subject: &Subject) -> (NodeId, FoundFiles) {
-    let files = FoundFiles {
-        config: subject.config_path.clone(),
-        files: subject
+fn input_files(source: &Subject) -> (NodeId, InputFiles) {
+    let files = InputFiles {
+        config: source.config_path.clone(),
+        files: source
             .found
             .iter()
             .map(|entry| file(&entry.name, entry.content.len() as u64, entry.text()))
             .collect(),
-        notes: subject.loaded.notes.clone(),
+        notes: source.loaded.notes.clone(),
     };
-    (subject.node(), files)
+    (source.node(), files)
 }
 
 #[derive(Serialize)]
@@ -285,7 +288,7 @@ struct Phase {
     files: ByNode<Vec<File>>,
 }
 
-fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
+fn phase(node_sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
     Phase {
         release: release(phase),
         outcome: phase.verdict.name(),
@@ -297,21 +300,21 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase 
         simulated_us: phase.took.as_micros(),
         hash: format!("{:016x}", phase.hash),
         reasons: strings(deduplicate(&phase.findings)),
-        nodes: by_node(subjects, phase, |_, node| node_summary(node)),
-        log: by_node(subjects, phase, |subject, node| {
-            let log = indexed_log(&node.disk, subject.server());
+        nodes: by_node(node_sources, phase, |_, node| node_summary(node)),
+        log: by_node(node_sources, phase, |source, node| {
+            let log = indexed_log(&node.disk, source.server());
             shown_batches(&log, 0)
                 .into_iter()
                 .map(|batch| json::batch(batch, secrets))
                 .collect()
         }),
-        log_omitted_batches: by_node(subjects, phase, |subject, node| {
-            let log = indexed_log(&node.disk, subject.server());
+        log_omitted_batches: by_node(node_sources, phase, |source, node| {
+            let log = indexed_log(&node.disk, source.server());
             log.len() - shown_batches(&log, 0).len()
         }),
-        files: by_node(subjects, phase, |subject, node| {
+        files: by_node(node_sources, phase, |source, node| {
             let mut disk = node.disk.clone();
-            let files = list(&mut disk, subject.server(), &subject.config_path);
+            let files = list(&mut disk, source.server(), &source.config_path);
             files
                 .iter()
                 .map(|entry| file(&entry.name, entry.size, entry.text(&mut disk).as_deref()))
@@ -322,13 +325,13 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase 
 
 /// A value for each node that has started in this phase.
 fn by_node<T>(
-    subjects: &[Subject],
+    node_sources: &[Subject],
     phase: &PhaseOutcome,
     value: impl Fn(&Subject, &NodeOutcome) -> T,
 ) -> ByNode<T> {
-    let entries = subjects.iter().filter_map(|subject| {
-        let id = subject.node();
-        Some((id, value(subject, phase.nodes.get(&id)?)))
+    let entries = node_sources.iter().filter_map(|source| {
+        let id = source.node();
+        Some((id, value(source, phase.nodes.get(&id)?)))
     });
     ByNode(entries.collect())
 }

@@ -1,4 +1,4 @@
-//! Writes one run per outcome to the real file system: as a scenario, or as the directories that it leaves.
+//! Exports one run per outcome of a rehearsal: as a scenario, as an HTML report, or as the nodes' final directories.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -31,7 +31,7 @@ pub(super) struct Page<'a> {
     pub(super) verdict: &'a viewer::Verdict,
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
-    pub(super) typed: &'a [String],
+    pub(super) command_line: &'a [String],
     /// The releases that run real jars.
     pub(super) jars: &'a [releases::Release],
 }
@@ -41,14 +41,14 @@ impl Page<'_> {
         PageOptions {
             verdict: Some(verdict.clone()),
             grids: &[],
-            typed: Some(self.typed),
+            command_line: Some(self.command_line),
             secrets: self.secrets,
         }
     }
 }
 
 /// Makes a folder for copies of the nodes' files, which hold all their secrets.
-fn private_folder(
+fn create_private_folder(
     dir: &Path,
     option: &str,
     console: &mut Console,
@@ -59,7 +59,7 @@ fn private_folder(
     Ok(())
 }
 
-/// Refuses a target inside a directory that is read. Nothing may change there.
+/// Rejects an output path inside a node's data directory, which must stay unmodified.
 pub(super) fn check_outside_data(
     option: &str,
     target: &Path,
@@ -74,14 +74,14 @@ pub(super) fn check_outside_data(
     let configured = plans.iter().flat_map(|plan| &plan.nodes);
     let configured = configured.flat_map(|node| node.config.server().all_directories());
     let data_dirs = data_dirs.iter().map(|data| data.path.clone());
-    for place in configured.chain(data_dirs) {
-        let inside = Path::new(&place).canonicalize();
-        if inside.is_ok_and(|place| place.is_dir() && existing.starts_with(place)) {
+    for location in configured.chain(data_dirs) {
+        let canonical = Path::new(&location).canonicalize();
+        if canonical.is_ok_and(|location| location.is_dir() && existing.starts_with(location)) {
             return Err(Diagnosis::new(format!(
                 "{option} would write into a directory that is only read"
             ))
             .at(target.display().to_string())
-            .found(format!("it is inside {place}"))
+            .found(format!("it is inside {location}"))
             .advice("name a folder outside of the nodes' directories"));
         }
     }
@@ -108,7 +108,7 @@ pub(super) fn keep(
     dir: &Path,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    private_folder(dir, "--keep", console, |folder| {
+    create_private_folder(dir, "--keep", console, |folder| {
         keep_in(folder, plans, runs)
     })
 }
@@ -147,33 +147,33 @@ pub(super) fn write(
     page: &Page<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let failed = |error: WriteError| error.of_option("--write");
+    let write_error = |error: WriteError| error.of_option("--write");
     let (reports, verdict) = replays(plans, runs, page, console);
-    private_folder(dir, "--write", console, |folder| {
+    create_private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
             let mut disk = node.disk.clone();
             // The directories of an unformatted node need not exist.
-            let copied = if disk.list(&directory).is_ok() {
+            let result = if disk.list(&directory).is_ok() {
                 folder.copy(&mut disk, &directory, &name)
             } else {
                 folder.folder(&name)
             };
-            copied.map_err(failed)?;
+            result.map_err(write_error)?;
         }
         for report in &reports {
             let text = report.file_text();
             folder
                 .file(&report.source.name, text.as_bytes())
-                .map_err(failed)?;
+                .map_err(write_error)?;
         }
         // The scenarios beside the page repeat its runs.
         let options = PageOptions {
-            typed: None,
+            command_line: None,
             ..page.options(&verdict)
         };
         folder
             .file(PAGE_NAME, &options.render(&reports))
-            .map_err(failed)
+            .map_err(write_error)
     })
 }
 
@@ -213,14 +213,14 @@ fn replays(
     console: &mut Console,
 ) -> (Vec<RunReport>, viewer::Verdict) {
     let mut shared = SharedFiles::default();
-    let (mut loads, mut found) = (Vec::new(), BTreeMap::new());
+    let (mut loads, mut input_files) = (Vec::new(), BTreeMap::new());
     for (node, name, directory) in directories(&plans[0]) {
         let files = node.disk.files_in(&directory);
         let files = files
             .map(|file| (file.name.to_owned(), file.content()))
             .collect();
         loads.push(load(node.config.node_id(), &name, &directory));
-        found.insert(name, files);
+        input_files.insert(name, files);
         shared.extend(&node.disk.shared_files());
     }
     let (mut reports, mut verdict) = (Vec::new(), page.verdict.clone());
@@ -231,9 +231,9 @@ fn replays(
             name,
             text: as_scenario(plan, &group.example, &loads),
         };
-        let mut loader = Loader::of_files(&source.path, found.clone());
+        let mut loader = Loader::of_files(&source.path, input_files.clone());
         loader.shared = shared.clone();
-        let why = match run::report_on(source, page.jars, &viewer::options(), loader) {
+        let reason = match run::report_on(source, page.jars, &viewer::options(), loader) {
             Ok(report) if report.outcome.hash == group.example.hash => {
                 reports.push(report);
                 continue;
@@ -243,7 +243,7 @@ fn replays(
                 .to_owned(),
             Err(problem) => problem.rendered(terminal::Style::Plain),
         };
-        let note = format!("outcome {number} cannot be shown as a scenario: {why}");
+        let note = format!("outcome {number} cannot be shown as a scenario: {reason}");
         // A closed standard error must not keep the result from being printed.
         let _ = writeln!(console.err, "warning: {note}");
         verdict = verdict.details([note]);

@@ -6,22 +6,22 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::args::RehearseArgs;
-use super::typed_step::TypedStep;
+use super::step_arg::StepArg;
 use crate::builds::Builds;
 
 /// Collects the builds in `args`, and rewrites `args` so that each class path has one release name.
 pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
-    let initial = args.copies.on.iter_mut().map(|named| &mut named.release);
+    let initial = args.copies.on.iter_mut().map(|entry| &mut entry.release);
     Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases)))
 }
 
 /// The releases of a step that may be jars. The remaining steps come only from path files, which cannot name jars.
-fn releases(step: &mut TypedStep) -> Vec<&mut Release> {
+fn releases(step: &mut StepArg) -> Vec<&mut Release> {
     match step {
-        TypedStep::Then(list) | TypedStep::Roll(list) => {
-            list.0.iter_mut().map(|named| &mut named.release).collect()
+        StepArg::Then(list) | StepArg::Roll(list) => {
+            list.0.iter_mut().map(|entry| &mut entry.release).collect()
         }
-        TypedStep::RollBrokers(release) | TypedStep::Start(_, Some(release)) => vec![release],
+        StepArg::RollBrokers(release) | StepArg::Start(_, Some(release)) => vec![release],
         _ => Vec::new(),
     }
 }
@@ -32,11 +32,11 @@ pub(super) fn check_roles(builds: &Builds, plan: &Plan) -> Result<(), Diagnosis>
     let mut servers = plan.all_configs().map(node::NodeConfig::server);
     match servers.find(|server| roles.iter().all(|role| server.has_role(*role))) {
         Some(server) if !builds.is_empty() => {
-            let what = format!(
+            let message = format!(
                 "node {} is a combined node, and jars can run only separate controllers",
                 server.node_id
             );
-            Err(Diagnosis::new(what)
+            Err(Diagnosis::new(message)
                 .found("process.roles=broker,controller")
                 .advice("name a modelled release"))
         }

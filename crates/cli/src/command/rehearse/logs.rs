@@ -1,4 +1,4 @@
-//! The logs of a phase: one in full, the others by how they differ from it.
+//! Prints the metadata logs after a rehearsal phase: one node's log in detail, and how the other logs differ from it.
 
 use std::io;
 
@@ -11,37 +11,37 @@ use terminal::Console;
 
 /// A node's log at the end of a phase, and what it was before.
 struct Log<'a> {
-    subject: &'a Subject,
+    source: &'a Subject,
     batches: LogBatches,
     before: LogBatches,
 }
 
 fn logs<'a>(
-    subjects: &'a [Subject],
+    node_sources: &'a [Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> Vec<Log<'a>> {
-    let log_of = |subject: &'a Subject| {
-        let id = subject.node();
+    let log_of = |source: &'a Subject| {
+        let id = source.node();
         let earlier = before.and_then(|before| before.nodes.get(&id));
-        let old_disk = earlier.map_or(&subject.loaded.disk, |node| &node.disk);
+        let old_disk = earlier.map_or(&source.loaded.disk, |node| &node.disk);
         Some(Log {
-            subject,
-            batches: indexed_log(&phase.nodes.get(&id)?.disk, subject.server()),
-            before: indexed_log(old_disk, subject.server()),
+            source,
+            batches: indexed_log(&phase.nodes.get(&id)?.disk, source.server()),
+            before: indexed_log(old_disk, source.server()),
         })
     };
-    subjects.iter().filter_map(log_of).collect()
+    node_sources.iter().filter_map(log_of).collect()
 }
 
 /// Prints the leader's log, or the longest, from the first batch that changed in this phase.
 pub(super) fn print(
     console: &mut Console,
-    subjects: &[Subject],
+    node_sources: &[Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
-    let logs = logs(subjects, before, phase);
+    let logs = logs(node_sources, before, phase);
     let leader_log = logs
         .iter()
         .find(|log| phase.leader == Some(log.subject.node()));

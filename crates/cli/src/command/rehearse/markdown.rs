@@ -1,4 +1,4 @@
-//! The summary for a pull request.
+//! Prints the summary of a rehearsal as Markdown.
 
 use std::io;
 
@@ -6,42 +6,42 @@ use terminal::Console;
 
 use super::summary::Summary;
 
-/// Prints a heading, a table of phases, and what follows from them.
+/// Prints the verdict, a table of the phases, the outcomes and the advice.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
     let out = &mut console.out;
-    writeln!(out, "### {}\n", escaped(&summary.headline.text))?;
+    writeln!(out, "### {}\n", escape(&summary.headline.text))?;
     for detail in &summary.details {
-        writeln!(out, "* {}", escaped(&detail.text))?;
+        writeln!(out, "* {}", escape(&detail.text))?;
     }
-    for what in &summary.not_checked {
-        writeln!(out, "* not checked: {}", escaped(what))?;
+    for gap in &summary.not_checked {
+        writeln!(out, "* not checked: {}", escape(gap))?;
     }
     writeln!(out, "\n| | step | controller | |\n|--:|---|---|---|")?;
     for (at, phase) in summary.phases.iter().enumerate() {
-        let lines = phase.lines.iter().map(|line| escaped(&line.text));
+        let lines = phase.lines.iter().map(|line| escape(&line.text));
         let lines = lines.collect::<Vec<_>>().join("<br>");
-        let mark = if phase.failure.is_some() {
+        let prefix = if phase.failure.is_some() {
             "**failed**: "
         } else {
             ""
         };
         writeln!(
             out,
-            "| {} | {} | {mark}{} | {lines} |",
+            "| {} | {} | {prefix}{} | {lines} |",
             at + 1,
-            escaped(&phase.full_title()),
-            escaped(&phase.active)
+            escape(&phase.full_title()),
+            escape(&phase.active)
         )?;
     }
     writeln!(out)?;
     for line in summary.outcomes.iter().chain(&summary.advice) {
-        writeln!(out, "* {}", escaped(line.trim_start()))?;
+        writeln!(out, "* {}", escape(line.trim_start()))?;
     }
     Ok(())
 }
 
 /// Escapes the characters that are special in Markdown.
-fn escaped(text: &str) -> String {
+fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         if r"|*_`<>[]\#&~".contains(c) {

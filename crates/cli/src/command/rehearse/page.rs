@@ -1,4 +1,4 @@
-//! The text that `rehearse --verbose` adds.
+//! Prints the details of `rehearse --verbose`: the input files, each phase, and the files that changed.
 
 use std::io;
 
@@ -17,41 +17,41 @@ use super::{logs, tool_outputs};
 /// Prints the files that were found, and then the result of each phase.
 pub(super) fn print(
     console: &mut Console,
-    subjects: &[Subject],
+    node_sources: &[Subject],
     rehearsal: &Rehearsal,
 ) -> io::Result<()> {
     let phases = &rehearsal.phases;
-    for subject in subjects {
-        print_inputs(console, subject)?;
+    for source in node_sources {
+        print_inputs(console, source)?;
     }
     for (at, outcome) in phases.iter().enumerate() {
         writeln!(console.out)?;
         let before = at.checked_sub(1).map(|before| &phases[before]);
-        print_phase(console, subjects, before, outcome)?;
+        print_phase(console, node_sources, before, outcome)?;
     }
     for violation in &rehearsal.violations {
         let violation = console.paint(Tone::Bad, &visible(&violation.to_string()));
         writeln!(console.out, "  {violation}")?;
     }
-    for subject in subjects {
+    for source in node_sources {
         let last = phases.last();
-        if let Some(node) = last.and_then(|last| last.nodes.get(&subject.node())) {
-            print_changed_files(console, subject, node)?;
+        if let Some(node) = last.and_then(|last| last.nodes.get(&source.node())) {
+            print_changed_files(console, source, node)?;
         }
     }
     Ok(())
 }
 
-fn print_inputs(console: &mut Console, subject: &Subject) -> io::Result<()> {
-    let title = console.paint(Tone::Strong, &format!("node {}", subject.node()));
-    writeln!(console.out, "{title}: {}", visible(&subject.config_path))?;
-    if subject.found.is_empty() {
+fn print_inputs(console: &mut Console, source: &Subject) -> io::Result<()> {
+    let title = console.paint(Tone::Strong, &format!("node {}", source.node()));
+    writeln!(console.out, "{title}: {}", visible(&source.config_path))?;
+    if source.found.is_empty() {
         writeln!(console.out, "  no file")?;
     }
-    print_files(console, &subject.found.iter().collect::<Vec<_>>())?;
-    for note in &subject.loaded.notes {
-        let mark = console.paint(Tone::Warning, "note");
-        writeln!(console.out, "  {mark}: {}", visible(note))?;
+    print_files(console, &source.found.iter().collect::<Vec<_>>())?;
+    for note in &source.loaded.notes {
+        let label = console.paint(Tone::Warning, "note");
+        writeln!(console.out, "  {label}: {}", visible(note))?;
     }
     Ok(())
 }
@@ -83,16 +83,16 @@ fn folder(name: &str) -> &str {
 
 fn print_phase(
     console: &mut Console,
-    subjects: &[Subject],
+    node_sources: &[Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
-    let what = if before.is_none() {
+    let action = if before.is_none() {
         "start"
     } else {
         "clean stop, then start"
     };
-    let title = console.paint(Tone::Strong, &format!("{what} on {}", releases(phase)));
+    let title = console.paint(Tone::Strong, &format!("{action} on {}", releases(phase)));
     let verdict = match (phase.verdict, phase.leader) {
         (PhaseVerdict::Active, Some(leader)) => console.paint(
             Tone::Good,
@@ -103,15 +103,15 @@ fn print_phase(
         (PhaseVerdict::Exited, _) => console.paint(Tone::Bad, "every process exited"),
     };
     writeln!(console.out, "{title}: {verdict}{}", timeout_note(phase))?;
-    for subject in subjects {
-        if let Some(outcome) = phase.nodes.get(&subject.node()) {
-            print_node(console, subject, phase, outcome)?;
+    for source in node_sources {
+        if let Some(outcome) = phase.nodes.get(&source.node()) {
+            print_node(console, source, phase, outcome)?;
         }
     }
     for finding in deduplicate(&phase.findings) {
         writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
     }
-    logs::print(console, subjects, before, phase)?;
+    logs::print(console, node_sources, before, phase)?;
     tool_outputs::print(console, &phase.tools)
 }
 
@@ -142,17 +142,17 @@ fn timeout_note(phase: &PhaseOutcome) -> String {
 
 fn print_node(
     console: &mut Console,
-    subject: &Subject,
+    source: &Subject,
     phase: &PhaseOutcome,
     node: &NodeOutcome,
 ) -> io::Result<()> {
-    let name = console.paint(Tone::Strong, &format!("node {}", subject.node()));
+    let name = console.paint(Tone::Strong, &format!("node {}", source.node()));
     for activation in &node.activations {
         writeln!(
             console.out,
             "  {name} became active in epoch {}: {}",
             activation.epoch,
-            source(activation)
+            describe_bootstrap(activation)
         )?;
         for record in &activation.records {
             writeln!(console.out, "      {}", describe::record(record))?;
@@ -161,15 +161,15 @@ fn print_node(
         writeln!(console.out, "      {text}")?;
     }
     for warning in &node.warnings {
-        let mark = console.paint(Tone::Warning, "warns");
-        writeln!(console.out, "  {name} {mark}: {}", visible(warning))?;
+        let label = console.paint(Tone::Warning, "warns");
+        writeln!(console.out, "  {name} {label}: {}", visible(warning))?;
     }
     if let Some(reason) = &node.hangs {
         let description = console.paint(Tone::Bad, reason);
         return writeln!(console.out, "  {name} hangs: {description}");
     }
     match &node.refusal {
-        None if phase.audit.stopped.contains(&subject.node()) => {
+        None if phase.audit.stopped.contains(&source.node()) => {
             writeln!(console.out, "  {name} is stopped")
         }
         Some(refusal) => {
@@ -194,7 +194,7 @@ fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
     }
 }
 
-fn source(activation: &ActivationOutcome) -> String {
+fn describe_bootstrap(activation: &ActivationOutcome) -> String {
     let count = describe::counted(activation.records.len() as u64, "bootstrap record");
     let origin = match activation.source {
         SourceKind::None => return "no bootstrap records written".to_owned(),
@@ -209,16 +209,16 @@ fn source(activation: &ActivationOutcome) -> String {
 /// Prints the files that the rehearsal created or changed.
 fn print_changed_files(
     console: &mut Console,
-    subject: &Subject,
+    source: &Subject,
     node: &NodeOutcome,
 ) -> io::Result<()> {
     let mut disk = node.disk.clone();
-    let now = files(&mut disk, subject.server(), &subject.config_path);
-    let changed: Vec<&NodeFile> = now
+    let final_files = files(&mut disk, source.server(), &source.config_path);
+    let changed: Vec<&NodeFile> = final_files
         .iter()
-        .filter(|file| !subject.found.contains(file))
+        .filter(|file| !source.found.contains(file))
         .collect();
-    let name = console.paint(Tone::Strong, &format!("node {}", subject.node()));
+    let name = console.paint(Tone::Strong, &format!("node {}", source.node()));
     if changed.is_empty() {
         return writeln!(console.out, "\n{name}: no file would have changed");
     }

@@ -14,14 +14,14 @@ use terminal::Diagnosis;
 
 use super::args::{CopiesArgs, RehearseArgs};
 use super::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
-use super::steps::{SCENARIO_STEP, STEP_PLACE, is_step};
+use super::steps::{SCENARIO_STEP, STEP_LOCATION, is_step};
 
 /// Options whose values name files: in a path file they are relative to that file.
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
 
 /// Replaces each `--path FILE` of `rehearse` or `diagnose` by the options in that file, and a seed range by `--seed` and a
 /// count. Options that `diagnose` ignores are added to `unused`.
-pub(crate) fn expanded(
+pub(crate) fn expand(
     args: Vec<OsString>,
     unused: &mut Vec<String>,
 ) -> Result<Vec<OsString>, Diagnosis> {
@@ -61,16 +61,16 @@ fn with_seed_counts(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis>
         };
         value.contains("..").then_some((value, at..end))
     });
-    let Some((value, words)) = range else {
+    let Some((value, span)) = range else {
         return Ok(args);
     };
-    let refused = |why: String| Diagnosis::new(why).at(format!("--seeds {value}"));
+    let invalid_range = |reason: String| Diagnosis::new(reason).at(format!("--seeds {value}"));
     let seeds = value
         .parse::<Seeds>()
-        .map_err(|error| refused(error.to_string()))?;
+        .map_err(|error| invalid_range(error.to_string()))?;
     if (0..args.len()).any(|at| text(at).split('=').next() == Some("--seed")) {
         return Err(
-            refused("a range of seeds names the first seed already".to_owned())
+            invalid_range("a range of seeds names the first seed already".to_owned())
                 .advice("leave out --seed"),
         );
     }
@@ -78,7 +78,7 @@ fn with_seed_counts(mut args: Vec<OsString>) -> Result<Vec<OsString>, Diagnosis>
         format!("--seed={}", seeds.from),
         format!("--seeds={}", seeds.count()),
     ];
-    args.splice(words, options.map(OsString::from));
+    args.splice(span, options.map(OsString::from));
     Ok(args)
 }
 
@@ -88,7 +88,7 @@ fn long_names(command: &Command) -> Vec<&str> {
         .filter_map(Arg::get_long_and_visible_aliases);
     names
         .flatten()
-        .filter(|name| !["path", SCENARIO_STEP, STEP_PLACE].contains(name))
+        .filter(|name| !["path", SCENARIO_STEP, STEP_LOCATION].contains(name))
         .collect()
 }
 
@@ -97,14 +97,15 @@ fn options_in(
     mut unused: Option<&mut Vec<String>>,
 ) -> Result<Vec<OsString>, Diagnosis> {
     let file_name = file.display().to_string();
-    let read_error =
-        |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&file_name);
+    let read_error = |reason: String| {
+        Diagnosis::new(format!("the path cannot be read: {reason}")).at(&file_name)
+    };
     let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(read_error)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
     let node_options = CopiesArgs::augment_args(Command::new("diagnose"));
-    let (known, node_options) = (long_names(&command), long_names(&node_options));
+    let (option_names, node_options) = (long_names(&command), long_names(&node_options));
     let folder = file.parent().unwrap_or(Path::new(""));
     let (mut options, mut has_steps) = (Vec::new(), false);
     for (at, line) in lines {
@@ -114,12 +115,13 @@ fn options_in(
         }
         let (name, value) = name_and_value(line, has_steps);
         has_steps |= is_step(name) || SCENARIO_VERBS.contains(&name);
-        if !known.contains(&name) && !SCENARIO_VERBS.contains(&name) {
-            let place = format!("{file_name}:{}", at + 1);
-            let error = Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(place);
-            let near = nearest(name, known.iter().copied().chain(SCENARIO_VERBS));
-            return Err(match near {
-                Some(near) => error.advice(format!("did you mean `{near}`?")),
+        if !option_names.contains(&name) && !SCENARIO_VERBS.contains(&name) {
+            let location = format!("{file_name}:{}", at + 1);
+            let error =
+                Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(location);
+            let suggestion = nearest(name, option_names.iter().copied().chain(SCENARIO_VERBS));
+            return Err(match suggestion {
+                Some(suggestion) => error.advice(format!("did you mean `{suggestion}`?")),
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });
         }
@@ -128,13 +130,13 @@ fn options_in(
             continue;
         }
         if has_steps && unused.is_none() {
-            options.push(format!("--{STEP_PLACE}={file_name}:{}", at + 1).into());
+            options.push(format!("--{STEP_LOCATION}={file_name}:{}", at + 1).into());
         }
-        let words = arguments(&command, name, value, folder);
-        options.extend(words.map_err(|error| error.at(format!("{file_name}:{}", at + 1)))?);
+        let argv = arguments(&command, name, value, folder);
+        options.extend(argv.map_err(|error| error.at(format!("{file_name}:{}", at + 1)))?);
     }
     if has_steps && unused.is_none() {
-        options.push(format!("--{STEP_PLACE}=").into());
+        options.push(format!("--{STEP_LOCATION}=").into());
     }
     Ok(options)
 }
@@ -142,7 +144,7 @@ fn options_in(
 /// Splits a line. A step can end in a comment, unless it names a file, whose name may contain `#`.
 fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
     let (mut name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
-    // This is how `kafka-features` takes the step, and how `explore` prints it.
+    // Accept `upgrade --release-version`, the syntax that `kafka-features` uses and `explore` prints.
     if let Some(version) = value
         .trim_start()
         .strip_prefix("--release-version")
@@ -175,7 +177,7 @@ fn arguments(
             Diagnosis::new("a file cannot name jars, because it must not choose code to execute");
         return Err(error.advice(format!("give --{name} on the command line")));
     }
-    let words = [
+    let argv = [
         vec![format!("--{name}").into()],
         values(name, value, folder),
     ]
@@ -185,20 +187,24 @@ fn arguments(
     // `--roll` takes its two values in any order, but its nodes must follow the release.
     let is_scenario =
         SCENARIO_VERBS.contains(&name) || name == "roll" && begins_with_ids && !rest.is_empty();
-    let refused = option_error(command, &words).filter(|_| !is_scenario);
-    if refused.is_none() && !is_scenario {
-        return Ok(words);
+    let option_failure = option_error(command, &argv).filter(|_| !is_scenario);
+    if option_failure.is_none() && !is_scenario {
+        return Ok(argv);
     }
     let is_release = first.contains('.') && name == "roll";
     let resembles_option =
         rest.is_empty() || first.contains('=') || is_release || !SHARED_VERBS.contains(&name);
-    match (scenario_line(format!("{name} {value}"), folder), refused) {
+    match (
+        scenario_line(format!("{name} {value}"), folder),
+        option_failure,
+    ) {
         (Ok(line), _) => Ok(vec![format!("--{SCENARIO_STEP}={line}").into()]),
-        (Err(_), Some(why)) if resembles_option => {
-            Err(Diagnosis::new(why).advice(format!("`kraftsim help rehearse` describes --{name}")))
+        (Err(_), Some(reason)) if resembles_option => {
+            Err(Diagnosis::new(reason)
+                .advice(format!("`kraftsim help rehearse` describes --{name}")))
         }
-        (Err(why), _) => {
-            Err(Diagnosis::new(why).advice("docs/upgrades.md lists the steps of a path"))
+        (Err(reason), _) => {
+            Err(Diagnosis::new(reason).advice("docs/upgrades.md lists the steps of a path"))
         }
     }
 }
@@ -215,14 +221,14 @@ fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
 }
 
 /// Why a single option is invalid. Missing and conflicting options are detected later, on the whole command line.
-fn option_error(command: &Command, words: &[OsString]) -> Option<String> {
-    let words = with_seed_counts(words.to_vec()).ok()?;
+fn option_error(command: &Command, argv: &[OsString]) -> Option<String> {
+    let argv = with_seed_counts(argv.to_vec()).ok()?;
     let error = command
         .clone()
         // A surplus word of a line must not be taken for an archive.
         .mut_arg("archives", |archives| archives.long("archives"))
         .no_binary_name(true)
-        .try_get_matches_from(words)
+        .try_get_matches_from(argv)
         .err()?;
     if !matches!(
         error.kind(),
@@ -239,7 +245,7 @@ fn option_error(command: &Command, words: &[OsString]) -> Option<String> {
     )
 }
 
-/// `[ID=]RELEASE,…` with each rule-set file in the folder of the path.
+/// Resolves each rule-set file in `[ID=]RELEASE,…` relative to `folder`.
 fn resolve_rule_files(releases: &str, folder: &Path) -> String {
     let resolved = releases.split(',').map(|assignment| {
         let (node, file) = assignment.split_at(assignment.find('=').map_or(0, |at| at + 1));

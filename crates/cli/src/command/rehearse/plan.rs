@@ -16,7 +16,7 @@ use terminal::Diagnosis;
 
 use super::args::CopiesArgs;
 use super::assignment::assign;
-use super::typed_step::{TypedRollOrder, TypedStep};
+use super::step_arg::{RollOrderArg, StepArg};
 
 /// The largest number of nodes for which every roll order is tried.
 const MAX_PERMUTED: usize = 5;
@@ -24,23 +24,23 @@ const MAX_PERMUTED: usize = 5;
 /// Makes the plans that the arguments ask for: one, or one for each order of a roll.
 pub(super) fn plans(
     args: &CopiesArgs,
-    typed: &[TypedStep],
-    subjects: &mut [Subject],
+    step_args: &[StepArg],
+    node_sources: &mut [Subject],
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
-    let nodes = distinct_ids(subjects)?;
-    let controllers: Vec<NodeId> = subjects
+    let nodes = distinct_ids(node_sources)?;
+    let controllers: Vec<NodeId> = node_sources
         .iter()
-        .filter(|subject| subject.server().has_role(ProcessRole::Controller))
+        .filter(|source| source.server().has_role(ProcessRole::Controller))
         .map(Subject::node)
         .collect();
     if controllers.is_empty() {
         return Err(Diagnosis::new("no node is a controller")
-            .at(subjects[0].config_path.as_str())
+            .at(node_sources[0].config_path.as_str())
             .expected("process.roles with controller")
             .advice("add the configurations of the controllers with -c"));
     }
-    let mut plan = Plan::new(planned_nodes(args, subjects, &nodes)?);
+    let mut plan = Plan::new(planned_nodes(args, node_sources, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.quirks()?;
@@ -49,7 +49,7 @@ pub(super) fn plans(
         releases_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
-        subjects,
+        node_sources,
         image: args.nodes.image,
         rules,
         node_releases: plan
@@ -62,7 +62,7 @@ pub(super) fn plans(
         first_order: StartOrder::default(),
         permuted_roll: None,
     };
-    builder.push_all(typed)?;
+    builder.push_all(step_args)?;
     builder.restart_for_configs();
     let permuted_roll = builder.permuted_roll;
     (plan.order, plan.steps) = (builder.first_order, builder.steps);
@@ -70,37 +70,37 @@ pub(super) fn plans(
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED {
-        let what = format!(
+        let message = format!(
             "every order of {} nodes, and at most {MAX_PERMUTED} are permuted",
             controllers.len()
         );
         return Err(
-            Diagnosis::new(what).advice("name some orders, one run each: --roll RELEASE 2,3,1")
+            Diagnosis::new(message).advice("name some orders, one run each: --roll RELEASE 2,3,1")
         );
     }
-    let ordered = |order: Vec<NodeId>| {
+    let plan_with_order = |order: Vec<NodeId>| {
         let mut plan = plan.clone();
-        if let Some(Step::Roll(_, given)) = plan.steps.get_mut(at) {
-            *given = RollOrder::Given(order);
+        if let Some(Step::Roll(_, roll_order)) = plan.steps.get_mut(at) {
+            *roll_order = RollOrder::Given(order);
         }
         plan
     };
     Ok(permutations(&controllers)
         .into_iter()
-        .map(ordered)
+        .map(plan_with_order)
         .collect())
 }
 
 /// The node ids. Fails if two configurations have the same id.
-fn distinct_ids(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
-    let nodes: Vec<NodeId> = subjects.iter().map(Subject::node).collect();
+fn distinct_ids(node_sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
+    let nodes: Vec<NodeId> = node_sources.iter().map(Subject::node).collect();
     for (at, node) in nodes.iter().enumerate() {
         if let Some(first) = nodes[..at].iter().position(|other| other == node) {
             return Err(
                 Diagnosis::new(format!("two configurations are of node {node}"))
                     .at(format!(
                         "{} and {}",
-                        subjects[first].config_path, subjects[at].config_path
+                        node_sources[first].config_path, node_sources[at].config_path
                     ))
                     .expected("one server.properties for each node"),
             );
@@ -112,7 +112,7 @@ fn distinct_ids(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
 /// The nodes with their initial releases.
 fn planned_nodes(
     args: &CopiesArgs,
-    subjects: &[Subject],
+    node_sources: &[Subject],
     nodes: &[NodeId],
 ) -> Result<Vec<PlannedNode>, Diagnosis> {
     let releases = assign(nodes, &BTreeMap::new(), &args.on)?;
@@ -123,10 +123,10 @@ fn planned_nodes(
             )),
         );
     }
-    let planned = subjects.iter().map(|subject| PlannedNode {
-        config: subject.loaded.config.clone(),
-        disk: subject.loaded.disk.clone(),
-        release: releases[&subject.node()],
+    let planned = node_sources.iter().map(|source| PlannedNode {
+        config: source.loaded.config.clone(),
+        disk: source.loaded.disk.clone(),
+        release: releases[&source.node()],
     });
     Ok(planned.collect())
 }
@@ -137,7 +137,7 @@ struct StepBuilder<'a> {
     first_start: &'a Plan,
     nodes: &'a [NodeId],
     controllers: &'a [NodeId],
-    subjects: &'a mut [Subject],
+    node_sources: &'a mut [Subject],
     image: Option<Image>,
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
@@ -154,66 +154,66 @@ struct StepBuilder<'a> {
 }
 
 impl StepBuilder<'_> {
-    fn push_all(&mut self, typed: &[TypedStep]) -> Result<(), Diagnosis> {
-        let mut place = "";
-        for step in typed {
+    fn push_all(&mut self, step_args: &[StepArg]) -> Result<(), Diagnosis> {
+        let mut location = "";
+        for step in step_args {
             match step {
-                TypedStep::Place(next) => place = next,
-                // The error of a configuration names that file.
-                _ if place.is_empty() || matches!(step, TypedStep::Config(..)) => {
+                StepArg::Location(next) => location = next,
+                // A configuration error already has a location: the configuration file.
+                _ if location.is_empty() || matches!(step, StepArg::Config(..)) => {
                     self.push(step)?;
                 }
-                _ => self.push(step).map_err(|error| error.at(place))?,
+                _ => self.push(step).map_err(|error| error.at(location))?,
             }
         }
         Ok(())
     }
 
-    fn push(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+    fn push(&mut self, step: &StepArg) -> Result<(), Diagnosis> {
         match step {
-            TypedStep::Roll(_) => self.releases_before_roll = Some(self.node_releases.clone()),
-            TypedStep::RollOrder(_) | TypedStep::Config(..) => {}
+            StepArg::Roll(_) => self.releases_before_roll = Some(self.node_releases.clone()),
+            StepArg::RollOrder(_) | StepArg::Config(..) => {}
             _ => self.releases_before_roll = None,
         }
-        if let TypedStep::RollBrokers(release) = step {
+        if let StepArg::RollBrokers(release) = step {
             self.roll_configured_brokers(*release);
         }
         let keeps_configs_pending = matches!(
             step,
-            TypedStep::Then(_)
-                | TypedStep::Roll(_)
-                | TypedStep::Config(..)
-                | TypedStep::StartOrder(_)
-                | TypedStep::Stop(_)
-                | TypedStep::Start(..)
-                | TypedStep::RollGroup(..)
-                | TypedStep::RestartGroup(..)
+            StepArg::Then(_)
+                | StepArg::Roll(_)
+                | StepArg::Config(..)
+                | StepArg::StartOrder(_)
+                | StepArg::Stop(_)
+                | StepArg::Start(..)
+                | StepArg::RollGroup(..)
+                | StepArg::RestartGroup(..)
         );
-        if !keeps_configs_pending && !matches!(step, TypedStep::RollOrder(_) | TypedStep::Unsafe) {
+        if !keeps_configs_pending && !matches!(step, StepArg::RollOrder(_) | StepArg::Unsafe) {
             self.restart_for_configs();
         }
         self.translate(step)
     }
 
-    fn translate(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+    fn translate(&mut self, step: &StepArg) -> Result<(), Diagnosis> {
         let next = match step {
-            TypedStep::Then(releases) => Step::Restart(
+            StepArg::Then(releases) => Step::Restart(
                 self.node_changes(&releases.0, self.nodes)?,
                 StartOrder::default(),
             ),
-            TypedStep::Roll(releases) => Step::Roll(
+            StepArg::Roll(releases) => Step::Roll(
                 self.node_changes(&releases.0, self.controllers)?,
                 RollOrder::default(),
             ),
-            TypedStep::RollBrokers(release) => Step::RollBrokers(*release),
-            TypedStep::RollOrder(order) => return self.roll_order(order),
-            TypedStep::Config(id, file) => {
-                let subject = self
-                    .subjects
+            StepArg::RollBrokers(release) => Step::RollBrokers(*release),
+            StepArg::RollOrder(order) => return self.roll_order(order),
+            StepArg::Config(id, file) => {
+                let source = self
+                    .node_sources
                     .iter_mut()
-                    .find(|subject| subject.node() == *id);
-                let subject = subject.ok_or_else(|| no_such_node(self.nodes, *id))?;
-                let config = subject.next_configuration(file, self.image, self.rules)?;
+                    .find(|source| source.node() == *id);
+                let source = source.ok_or_else(|| no_such_node(self.nodes, *id))?;
+                let config = source.next_configuration(file, self.image, self.rules)?;
                 if config.node_id != *id {
                     return Err(Diagnosis::new(format!(
                         "this is not a configuration of node {id}"
@@ -226,24 +226,22 @@ impl StepBuilder<'_> {
                 self.pending_configs.insert(*id, config);
                 return Ok(());
             }
-            TypedStep::Upgrade(feature, level) => feature_step(feature, level, Change::Upgrade)?,
-            TypedStep::Downgrade(feature, level) => {
-                feature_step(feature, level, Change::Downgrade)?
-            }
-            TypedStep::Place(_) => return Ok(()),
-            TypedStep::Unsafe => return self.unsafe_downgrade(),
-            TypedStep::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
-            TypedStep::RemoveVoter(id) => Step::RemoveVoter(*id),
-            TypedStep::UnregisterController(id) => Step::UnregisterController(*id),
-            TypedStep::UnregisterBroker(id) => Step::UnregisterBroker(*id),
-            TypedStep::Stop(group) => return self.stop(group),
-            TypedStep::Start(group, release) => return self.start(group, *release),
-            TypedStep::RollGroup(group, release) => return self.roll_group(group, *release),
-            TypedStep::RestartGroup(group, release) => return self.restart_group(group, *release),
-            TypedStep::Format(id, release) => return self.format(*id, *release),
-            TypedStep::Kill(id) => Step::Kill(self.check_running(self.check_known(*id)?)?),
-            TypedStep::Reformat(id) => Step::Reformat(self.check_known(*id)?),
-            TypedStep::StartOrder(entries) => return self.start_order(entries),
+            StepArg::Upgrade(feature, level) => feature_step(feature, level, Change::Upgrade)?,
+            StepArg::Downgrade(feature, level) => feature_step(feature, level, Change::Downgrade)?,
+            StepArg::Location(_) => return Ok(()),
+            StepArg::Unsafe => return self.unsafe_downgrade(),
+            StepArg::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
+            StepArg::RemoveVoter(id) => Step::RemoveVoter(*id),
+            StepArg::UnregisterController(id) => Step::UnregisterController(*id),
+            StepArg::UnregisterBroker(id) => Step::UnregisterBroker(*id),
+            StepArg::Stop(group) => return self.stop(group),
+            StepArg::Start(group, release) => return self.start(group, *release),
+            StepArg::RollGroup(group, release) => return self.roll_group(group, *release),
+            StepArg::RestartGroup(group, release) => return self.restart_group(group, *release),
+            StepArg::Format(id, release) => return self.format(*id, *release),
+            StepArg::Kill(id) => Step::Kill(self.check_running(self.check_known(*id)?)?),
+            StepArg::Reformat(id) => Step::Reformat(self.check_known(*id)?),
+            StepArg::StartOrder(entries) => return self.start_order(entries),
         };
         self.steps.push(next);
         Ok(())
@@ -257,8 +255,8 @@ impl StepBuilder<'_> {
         default_nodes: &[NodeId],
     ) -> Result<NodeChanges, Diagnosis> {
         let is_named = |id: &NodeId| {
-            releases.iter().any(|named| {
-                named
+            releases.iter().any(|entry| {
+                entry
                     .node
                     .map_or(default_nodes.contains(id), |node| node == *id)
             })
@@ -272,7 +270,7 @@ impl StepBuilder<'_> {
         })
     }
 
-    /// A broker gets its new configuration together with its new release.
+    /// Adds a roll that applies the brokers' pending configurations together with `release`.
     fn roll_configured_brokers(&mut self, release: Release) {
         let brokers = self
             .nodes
@@ -311,7 +309,7 @@ impl StepBuilder<'_> {
         }
     }
 
-    fn roll_order(&mut self, order: &TypedRollOrder) -> Result<(), Diagnosis> {
+    fn roll_order(&mut self, order: &RollOrderArg) -> Result<(), Diagnosis> {
         let at = self.steps.len().checked_sub(1);
         let (Some(Step::Roll(changes, roll_order)), Some(before)) =
             (self.steps.last_mut(), &self.releases_before_roll)
@@ -319,26 +317,28 @@ impl StepBuilder<'_> {
             return Err(Diagnosis::new("this order of nodes must follow a release")
                 .expected("--roll RELEASE ORDER"));
         };
-        let named: Vec<NodeId> = changes
+        let changed_nodes: Vec<NodeId> = changes
             .releases
             .keys()
             .chain(changes.configs.keys())
             .copied()
             .collect();
         match order {
-            TypedRollOrder::Every if self.permuted_roll.is_some() => {
+            RollOrderArg::Every if self.permuted_roll.is_some() => {
                 return Err(Diagnosis::new("two rolls are to be tried in every order")
                     .advice("try them one after the other"));
             }
-            TypedRollOrder::Every => self.permuted_roll = at,
-            TypedRollOrder::Given(ids) => {
-                TypedRollOrder::check_distinct(ids)?;
+            RollOrderArg::Every => self.permuted_roll = at,
+            RollOrderArg::Explicit(ids) => {
+                RollOrderArg::check_distinct(ids)?;
                 // The nodes that the order leaves out keep their releases.
                 self.node_releases
                     .extend(before.iter().filter(|(id, _)| !ids.contains(id)));
                 *roll_order = RollOrder::Given(ids.clone());
                 for id in ids {
-                    if !self.controllers.contains(&self.check_known(*id)?) && !named.contains(id) {
+                    if !self.controllers.contains(&self.check_known(*id)?)
+                        && !changed_nodes.contains(id)
+                    {
                         return Err(Diagnosis::new(format!(
                             "node {id} is only a broker, and this roll gives it no release"
                         ))
@@ -386,12 +386,13 @@ impl StepBuilder<'_> {
 }
 
 fn feature_step(feature: &str, level: &str, change: Change) -> Result<Step, Diagnosis> {
-    let known = match feature {
+    let name_check = match feature {
         RELEASE_VERSION => Ok(()),
         _ => known_feature(feature, &(0..0)),
     };
-    let read = known.and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
-    let level = read.map_err(|problem| {
+    let parsed_level =
+        name_check.and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
+    let level = parsed_level.map_err(|problem| {
         let error = Diagnosis::new(problem.message);
         match problem.suggestion {
             Some(advice) => error.advice(advice),

@@ -49,7 +49,7 @@ impl Runs {
                     ..plan.clone()
                 })
             });
-        let observe = |plan: &Plan| {
+        let fingerprint = |plan: &Plan| {
             let run = rehearse_against(plan, inputs.inventory());
             let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
             let file_counts = nodes.map(|node| node.disk.files_in("").count());
@@ -57,9 +57,9 @@ impl Runs {
         };
         crate::command::outcomes::unused_rules(changes, |id| {
             runs.clone().any(|mut plan| {
-                let original = observe(&plan);
+                let original = fingerprint(&plan);
                 plan.quirks.without.push(id.to_owned());
-                observe(&plan) != original
+                fingerprint(&plan) != original
             })
         })
     }
@@ -106,7 +106,7 @@ impl<'a> Runner<'a> {
 
     /// Runs each plan with the seeds of `args`. With `leader`, uses the first seeds in which that node wins the first election,
     /// if there are any. `None` if Ctrl-C interrupted the first run.
-    pub(in crate::command) fn seeds(
+    pub(in crate::command) fn run_seeds(
         &self,
         plans: &[Plan],
         args: &CopiesArgs,
@@ -120,7 +120,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs the plan once as it is, and once for each moment at which a process can be killed.
-    pub(in crate::command) fn crashes(&self, plan: &Plan) -> Option<Runs> {
+    pub(in crate::command) fn run_crashes(&self, plan: &Plan) -> Option<Runs> {
         let points = until_interrupted(|| crash_points(plan))?
             .into_iter()
             .map(Some);
@@ -131,7 +131,8 @@ impl<'a> Runner<'a> {
         self.run(&[(plan, keys.collect())], None)
     }
 
-    /// The very first run happens on this thread, where `--log` is in effect. Only this run tries the rollbacks.
+    /// Runs each plan with its keys. The first run uses the calling thread, where `--log` applies, and is the only one that tests
+    /// rollbacks. Returns `None` if Ctrl-C interrupts the first run.
     fn run(&self, groups: &[(&Plan, Vec<RunKey>)], max_records: Option<u64>) -> Option<Runs> {
         self.bar
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
@@ -185,7 +186,7 @@ impl<'a> Runner<'a> {
         if leader.is_none() || plan.nodes.len() == 1 {
             return first_seeds(plan, count);
         }
-        let wins = |key: RunKey| {
+        let key_if_elected = |key: RunKey| {
             (first_leader(&Plan {
                 seed: key.seed,
                 ..plan.clone()
@@ -194,12 +195,16 @@ impl<'a> Runner<'a> {
         };
         let candidates = first_seeds(plan, count + ELECTIONS_TRIED);
         let chunks = candidates.chunks(self.jobs.count());
-        let won = chunks.flat_map(|keys| self.jobs.map(keys.to_vec(), wins));
-        let won: Vec<RunKey> = won.flatten().flatten().take(count as usize).collect();
-        if won.is_empty() {
+        let matching_keys = chunks.flat_map(|keys| self.jobs.map(keys.to_vec(), key_if_elected));
+        let matching_keys: Vec<RunKey> = matching_keys
+            .flatten()
+            .flatten()
+            .take(count as usize)
+            .collect();
+        if matching_keys.is_empty() {
             first_seeds(plan, count)
         } else {
-            won
+            matching_keys
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Translates a command of a scenario to the steps of a path.
+//! Translates a command in scenario syntax to rehearsal steps.
 
 use protocol::controller::Execution;
 use records::NodeId;
@@ -9,12 +9,12 @@ use scenario::action::{
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Spanned, parse_command};
 
-use super::typed_step::{Group, TypedStep};
+use super::step_arg::{Group, StepArg};
 
-/// The verbs of scenarios that are steps, and have no option of the same name.
+/// The scenario commands that are valid steps but have no `rehearse` option of the same name.
 pub(super) const SCENARIO_VERBS: [&str; 5] = ["restart", "upgrade", "crash", "format", "wipe"];
 
-/// The verbs of scenarios that are options too.
+/// The scenario commands that are also options of `rehearse`.
 pub(super) const SHARED_VERBS: [&str; 10] = [
     "roll",
     "stop",
@@ -32,27 +32,27 @@ const ONLY_IN_SCENARIOS: &str =
     "only a scenario takes this form of the command; `rehearse --write` saves a run as one";
 
 /// Parses one line.
-pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
+pub(super) fn parse(line: &str) -> Result<Vec<StepArg>, String> {
     let command = parse_command(line).map_err(|problem| match problem.suggestion {
         Some(advice) => format!("{}; {advice}", problem.message),
         None => problem.message,
     })?;
     let steps = match command {
         Command::Timing(Timing::Roll(nodes, release)) => {
-            Ok(vec![TypedStep::RollGroup(group(&nodes)?, release)])
+            Ok(vec![StepArg::RollGroup(group(&nodes)?, release)])
         }
         Command::Timing(Timing::Restart(nodes, release)) => {
-            Ok(vec![TypedStep::RestartGroup(group(&nodes)?, release)])
+            Ok(vec![StepArg::RestartGroup(group(&nodes)?, release)])
         }
         Command::Timing(Timing::Upgrade(nodes, release)) => {
-            Ok(vec![TypedStep::RestartGroup(group(&nodes)?, Some(release))])
+            Ok(vec![StepArg::RestartGroup(group(&nodes)?, Some(release))])
         }
         Command::Action(Action::Process(action)) => process_steps(&action),
         Command::Action(Action::Disk(action)) => disk_step(&action).map(|step| vec![step]),
         Command::Action(Action::Client(request)) => request_steps(request),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }?;
-    let mut releases = steps.iter().filter_map(TypedStep::release);
+    let mut releases = steps.iter().filter_map(StepArg::release);
     if releases.any(releases::Release::is_jars) {
         let error = "a file cannot name jars; give this step as an option, such as --roll jars:DIR";
         return Err(error.to_owned());
@@ -60,18 +60,18 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
     Ok(steps)
 }
 
-fn process_steps(action: &ProcessAction) -> Result<Vec<TypedStep>, String> {
+fn process_steps(action: &ProcessAction) -> Result<Vec<StepArg>, String> {
     Ok(match action {
-        ProcessAction::Crash(nodes) => vec![TypedStep::Kill(single_node(nodes)?)],
-        ProcessAction::Stop(nodes, None) => vec![TypedStep::Stop(group(nodes)?)],
-        ProcessAction::Start(nodes, release) => vec![TypedStep::Start(group(nodes)?, *release)],
+        ProcessAction::Crash(nodes) => vec![StepArg::Kill(single_node(nodes)?)],
+        ProcessAction::Stop(nodes, None) => vec![StepArg::Stop(group(nodes)?)],
+        ProcessAction::Start(nodes, release) => vec![StepArg::Start(group(nodes)?, *release)],
         _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
     })
 }
 
-fn disk_step(action: &DiskAction) -> Result<TypedStep, String> {
+fn disk_step(action: &DiskAction) -> Result<StepArg, String> {
     let format = match action {
-        DiskAction::Wipe(nodes) => return single_node(nodes).map(TypedStep::Reformat),
+        DiskAction::Wipe(nodes) => return single_node(nodes).map(StepArg::Reformat),
         DiskAction::Format(format) => format,
         _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
     };
@@ -85,24 +85,24 @@ fn disk_step(action: &DiskAction) -> Result<TypedStep, String> {
         ..Format::plain([], format.release, voters)
     };
     match (*format == plain, format.formatted, format.release) {
-        (true, Some(Formatted::Again), None) => Ok(TypedStep::Reformat(id)),
-        (true, None, release) => Ok(TypedStep::Format(id, release)),
+        (true, Some(Formatted::Again), None) => Ok(StepArg::Reformat(id)),
+        (true, None, release) => Ok(StepArg::Format(id, release)),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }
 }
 
-fn request_steps(request: ClientAction) -> Result<Vec<TypedStep>, String> {
+fn request_steps(request: ClientAction) -> Result<Vec<StepArg>, String> {
     Ok(match request {
-        ClientAction::AddVoter(node) => vec![TypedStep::AddVoter(id(&node)?)],
+        ClientAction::AddVoter(node) => vec![StepArg::AddVoter(id(&node)?)],
         ClientAction::RemoveVoter {
             node,
             directory: None,
-        } => vec![TypedStep::RemoveVoter(id(&node)?)],
+        } => vec![StepArg::RemoveVoter(id(&node)?)],
         ClientAction::UnregisterController(node) => {
-            vec![TypedStep::UnregisterController(id(&node)?)]
+            vec![StepArg::UnregisterController(id(&node)?)]
         }
         ClientAction::Metadata(MetadataRequest::UnregisterBroker(id)) => {
-            vec![TypedStep::UnregisterBroker(id)]
+            vec![StepArg::UnregisterBroker(id)]
         }
         ClientAction::UpdateFeature {
             feature,
@@ -110,11 +110,11 @@ fn request_steps(request: ClientAction) -> Result<Vec<TypedStep>, String> {
             change,
             execution: Execution::Apply,
         } => match change {
-            Change::Upgrade => vec![TypedStep::Upgrade(feature.value, level.value)],
-            Change::Downgrade => vec![TypedStep::Downgrade(feature.value, level.value)],
+            Change::Upgrade => vec![StepArg::Upgrade(feature.value, level.value)],
+            Change::Downgrade => vec![StepArg::Downgrade(feature.value, level.value)],
             Change::UnsafeDowngrade => vec![
-                TypedStep::Downgrade(feature.value, level.value),
-                TypedStep::Unsafe,
+                StepArg::Downgrade(feature.value, level.value),
+                StepArg::Unsafe,
             ],
         },
         _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
@@ -126,7 +126,7 @@ fn group(nodes: &Nodes) -> Result<Group, String> {
         [node] if node.value == NodeSelector::All => Ok(Group::All),
         [node] if node.value == NodeSelector::Controllers => Ok(Group::Controllers),
         [node] if node.value == NodeSelector::Brokers => Ok(Group::Brokers),
-        listed => listed
+        selectors => selectors
             .iter()
             .map(id)
             .collect::<Result<_, _>>()

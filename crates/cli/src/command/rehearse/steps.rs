@@ -1,4 +1,4 @@
-//! The steps of a path as they are typed: options whose order matters.
+//! Parses the options of `rehearse` that are upgrade steps, and preserves their order.
 
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use records::NodeId;
@@ -7,20 +7,20 @@ use scenario::action::RELEASE_VERSION;
 use scenario::duration;
 
 use super::scenario_steps;
-use super::typed_step::{Group, TypedRollOrder, TypedStep};
+use super::step_arg::{Group, RollOrderArg, StepArg};
 
 /// The hidden option through which a path file passes a line in scenario syntax.
 pub(super) const SCENARIO_STEP: &str = "scenario-step";
 /// The hidden option that carries the file and line of the following steps, for error messages.
-pub(super) const STEP_PLACE: &str = "step-place";
+pub(super) const STEP_LOCATION: &str = "step-place";
 
-/// The steps of a path, in the order in which they were typed.
+/// The steps of an upgrade path, in command-line order.
 #[derive(Clone, Debug, Default)]
 pub struct PathArgs {
-    pub steps: Vec<TypedStep>,
+    pub steps: Vec<StepArg>,
 }
 
-type StepParser = fn(&str) -> Result<TypedStep, String>;
+type StepParser = fn(&str) -> Result<StepArg, String>;
 
 /// The name, value name, help text and parser of each option.
 const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
@@ -28,33 +28,33 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "then",
         "[ID=]RELEASE,…",
         "Stop all nodes cleanly, and start them on these releases; a node that is not named keeps its own",
-        |text| text.parse().map(TypedStep::Then),
+        |text| text.parse().map(StepArg::Then),
     ),
     (
         "roll",
         "[ID=]RELEASE,… [ORDER|every-order]",
         "Restart the controllers and combined nodes one by one on these releases: in this order of ids, in every order, or the leader last",
-        roll,
+        parse_roll,
     ),
     (
         "roll-brokers",
         "RELEASE",
         "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
-        |text| crate::builds::parse_release(text).map(TypedStep::RollBrokers),
+        |text| crate::builds::parse_release(text).map(StepArg::RollBrokers),
     ),
     (
         "then-config",
         "ID=FILE",
         "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
          restarted for it",
-        |text| node_and_value(text).map(|(id, file)| TypedStep::Config(id, file.to_owned())),
+        |text| node_and_value(text).map(|(id, file)| StepArg::Config(id, file.to_owned())),
     ),
     (
         "release-version",
         "VERSION",
         "Raise all features to the levels of a release, as kafka-features upgrade --release-version does",
         |text| {
-            Ok(TypedStep::Upgrade(
+            Ok(StepArg::Upgrade(
                 RELEASE_VERSION.to_owned(),
                 text.to_owned(),
             ))
@@ -64,73 +64,73 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "upgrade-feature",
         "FEATURE=LEVEL",
         "Request a higher feature level, such as metadata.version=4.0-IV3",
-        |text| level(text).map(|(feature, level)| TypedStep::Upgrade(feature, level)),
+        |text| level(text).map(|(feature, level)| StepArg::Upgrade(feature, level)),
     ),
     (
         "downgrade-feature",
         "FEATURE=LEVEL",
         "Request a lower feature level; with --unsafe after it, even if metadata is lost",
-        |text| level(text).map(|(feature, level)| TypedStep::Downgrade(feature, level)),
+        |text| level(text).map(|(feature, level)| StepArg::Downgrade(feature, level)),
     ),
     (
         "unsafe",
         "",
         "The downgrade before this may lose metadata",
-        |_| Ok(TypedStep::Unsafe),
+        |_| Ok(StepArg::Unsafe),
     ),
     (
         "add-voter",
         "ID",
         "Add a running controller to the voters",
-        |text| node(text).map(TypedStep::AddVoter),
+        |text| parse_node(text).map(StepArg::AddVoter),
     ),
     (
         "remove-voter",
         "ID",
         "Remove a controller from the voters",
-        |text| node(text).map(TypedStep::RemoveVoter),
+        |text| parse_node(text).map(StepArg::RemoveVoter),
     ),
     (
         "unregister-controller",
         "ID",
         "Remove the registration of a retired controller",
-        |text| node(text).map(TypedStep::UnregisterController),
+        |text| parse_node(text).map(StepArg::UnregisterController),
     ),
     (
         "unregister-broker",
         "ID",
         "Remove the registration of a retired broker",
-        |text| node(text).map(TypedStep::UnregisterBroker),
+        |text| parse_node(text).map(StepArg::UnregisterBroker),
     ),
     (
         "stop",
         "ID",
         "Stop a node cleanly, and keep it down until --start",
-        |text| node(text).map(|id| TypedStep::Stop(Group::Ids(vec![id]))),
+        |text| parse_node(text).map(|id| StepArg::Stop(Group::Ids(vec![id]))),
     ),
     (
         "start",
         "ID[=RELEASE]",
         "Start a stopped node, or a new one, which is down until then; a node without files is formatted first",
-        start,
+        parse_start,
     ),
     (
         "kill",
         "ID",
         "Kill a node's process, as by kill -9, and start it again once the others have an active controller",
-        |text| node(text).map(TypedStep::Kill),
+        |text| parse_node(text).map(StepArg::Kill),
     ),
     (
         "reformat",
         "ID",
         "Stop a node, empty its directories, format them again, and start it",
-        |text| node(text).map(TypedStep::Reformat),
+        |text| parse_node(text).map(StepArg::Reformat),
     ),
     (
         "start-order",
         "ID,+TIME,…",
         "The order and delays in which the nodes start, such as 2,3,+10s,1; it belongs to the --on or --then before it",
-        |text| start_order(text).map(TypedStep::StartOrder),
+        |text| parse_start_order(text).map(StepArg::StartOrder),
     ),
 ];
 
@@ -143,10 +143,10 @@ impl Args for PathArgs {
     fn augment_args(command: Command) -> Command {
         let option = |name: &'static str| Arg::new(name).long(name).action(ArgAction::Append);
         let hidden_option = |name| option(name).hide(true);
-        let location = |text: &str| Ok::<_, String>(TypedStep::Place(text.to_owned()));
+        let location = |text: &str| Ok::<_, String>(StepArg::Location(text.to_owned()));
         let command = command
             .arg(hidden_option(SCENARIO_STEP).value_parser(scenario_steps::parse))
-            .arg(hidden_option(STEP_PLACE).value_parser(location));
+            .arg(hidden_option(STEP_LOCATION).value_parser(location));
         OPTIONS
             .iter()
             .fold(command, |command, (name, value, help, parser)| {
@@ -168,13 +168,17 @@ impl Args for PathArgs {
 impl FromArgMatches for PathArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let mut steps = Vec::new();
-        for name in OPTIONS.iter().map(|(name, ..)| *name).chain([STEP_PLACE]) {
-            let values = matches.get_many::<TypedStep>(name).into_iter().flatten();
+        for name in OPTIONS
+            .iter()
+            .map(|(name, ..)| *name)
+            .chain([STEP_LOCATION])
+        {
+            let values = matches.get_many::<StepArg>(name).into_iter().flatten();
             let indices = matches.indices_of(name).into_iter().flatten();
             steps.extend(indices.zip(values.cloned()));
         }
         let lines = matches
-            .get_many::<Vec<TypedStep>>(SCENARIO_STEP)
+            .get_many::<Vec<StepArg>>(SCENARIO_STEP)
             .into_iter()
             .flatten();
         let indices = matches.indices_of(SCENARIO_STEP).into_iter().flatten();
@@ -192,42 +196,42 @@ impl FromArgMatches for PathArgs {
     }
 }
 
-fn roll(text: &str) -> Result<TypedStep, String> {
+fn parse_roll(text: &str) -> Result<StepArg, String> {
     if text == "every-order" {
-        return Ok(TypedStep::RollOrder(TypedRollOrder::Every));
+        return Ok(StepArg::RollOrder(RollOrderArg::Every));
     }
-    let ids: Result<Vec<NodeId>, _> = text.split(',').map(node).collect();
+    let ids: Result<Vec<NodeId>, _> = text.split(',').map(parse_node).collect();
     match ids {
-        Ok(ids) => Ok(TypedStep::RollOrder(TypedRollOrder::Given(ids))),
-        Err(_) => text.parse().map(TypedStep::Roll),
+        Ok(ids) => Ok(StepArg::RollOrder(RollOrderArg::Explicit(ids))),
+        Err(_) => text.parse().map(StepArg::Roll),
     }
 }
 
-/// `ID[=RELEASE]`
-fn start(text: &str) -> Result<TypedStep, String> {
+/// Parses `ID[=RELEASE]`.
+fn parse_start(text: &str) -> Result<StepArg, String> {
     let (id, release) = match text.split_once('=') {
         Some((id, release)) => (id, Some(crate::builds::parse_release(release)?)),
         None => (text, None),
     };
-    Ok(TypedStep::Start(Group::Ids(vec![node(id)?]), release))
+    Ok(StepArg::Start(Group::Ids(vec![parse_node(id)?]), release))
 }
 
-fn node(text: &str) -> Result<NodeId, String> {
+fn parse_node(text: &str) -> Result<NodeId, String> {
     let id = text
         .parse()
         .map_err(|_| format!("`{text}` is not a node id"))?;
     Ok(NodeId(id))
 }
 
-/// `ID=…`
+/// Parses `ID=…`.
 fn node_and_value(text: &str) -> Result<(NodeId, &str), String> {
     let (id, rest) = text
         .split_once('=')
         .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;
-    Ok((node(id)?, rest))
+    Ok((parse_node(id)?, rest))
 }
 
-/// `FEATURE=LEVEL`
+/// Parses `FEATURE=LEVEL`.
 fn level(text: &str) -> Result<(String, String), String> {
     let (feature, level) = text
         .split_once('=')
@@ -235,12 +239,12 @@ fn level(text: &str) -> Result<(String, String), String> {
     Ok((feature.to_owned(), level.to_owned()))
 }
 
-fn start_order(text: &str) -> Result<Vec<StartEvent>, String> {
+fn parse_start_order(text: &str) -> Result<Vec<StartEvent>, String> {
     let parse_entry = |word: &str| match word.strip_prefix('+') {
         Some(time) => duration::parse(time)
             .map(StartEvent::Wait)
             .map_err(|problem| problem.to_string()),
-        None => node(word).map(StartEvent::Start),
+        None => parse_node(word).map(StartEvent::Start),
     };
     text.split(',').map(parse_entry).collect()
 }

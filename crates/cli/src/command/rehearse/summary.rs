@@ -1,4 +1,4 @@
-//! The result of a rehearsal, as lines that every form of output shows.
+//! Summarizes a rehearsal as lines that the text, Markdown, XML and HTML outputs share.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use super::cluster::LoadedCluster;
 use super::descriptions;
 use super::runner::Runs;
 
-/// Printed once below all counts.
+/// A caveat that is printed once, below the run counts.
 pub(in crate::command) const COUNTS_NOTE: &str =
     "counts are possibilities, not probabilities: real timing differs";
 
@@ -77,15 +77,17 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 
 impl Summary {
     /// Renders the verdict of a plan.
-    pub(super) fn of(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
+    pub(super) fn new(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
         let results = verdict.timings;
-        let phases = (0..results.active.len()).map(|index| PhaseSummary::of(verdict, runs, index));
+        let phases = (0..results.active.len()).map(|index| PhaseSummary::new(verdict, runs, index));
         let mut details = details(verdict);
-        let found = cluster.inputs.inventory().differences().into_iter();
-        let found = found.filter(|_| !cluster.is_live || !verdict.is_lossless());
-        details.extend(found.map(|text| line(Tone::Warning, format!("before the start, {text}"))));
+        let differences = cluster.inputs.inventory().differences().into_iter();
+        let differences = differences.filter(|_| !cluster.is_live || !verdict.is_lossless());
+        details.extend(
+            differences.map(|text| line(Tone::Warning, format!("before the start, {text}"))),
+        );
         if verdict.is_lossless() {
-            details.extend(unused_bootstrap_files(&cluster.subjects, results));
+            details.extend(unused_bootstrap_files(&cluster.node_sources, results));
         }
         details.extend(notes(verdict));
         drop_repeated(&mut details, &[]);
@@ -164,12 +166,12 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
                 lines.push(line(Tone::Bad, visible(&violation.message())));
             }
             // The headline already names the requirement.
-            ProblemKind::Unmet(_, why)
+            ProblemKind::Unmet(_, reason)
                 if verdict
                     .worst()
                     .is_some_and(|worst| worst.kind == problem.kind) =>
             {
-                lines.push(line(Tone::Bad, format!("why: {}", visible(why))));
+                lines.push(line(Tone::Bad, format!("why: {}", visible(reason))));
             }
             ProblemKind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
             kind if is_fault(kind) => lines.extend(
@@ -200,8 +202,8 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
         .collect()
 }
 
-/// Bootstrap files beside a non-empty log: no activation reads them any more.
-fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<SummaryLine> {
+/// A note about `bootstrap.checkpoint` files that no activation has used, because the log was not empty.
+fn unused_bootstrap_files(node_sources: &[Subject], results: &Timings) -> Option<SummaryLine> {
     let examples = results.endings.iter().map(|group| &group.example);
     let nodes = examples
         .flat_map(|run| &run.phases)
@@ -211,8 +213,8 @@ fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<Sum
     if activations.any(|activation| !activation.records.is_empty()) {
         return None;
     }
-    let has_file = |subject: &&Subject| subject.found.iter().any(NodeFile::is_legacy_file);
-    let nodes: Vec<NodeId> = subjects
+    let has_file = |source: &&Subject| source.found.iter().any(NodeFile::is_legacy_file);
+    let nodes: Vec<NodeId> = node_sources
         .iter()
         .filter(has_file)
         .map(Subject::node)
@@ -233,7 +235,7 @@ impl PhaseSummary {
         )
     }
 
-    fn of(verdict: &Verdict, runs: &Runs, index: usize) -> Self {
+    fn new(verdict: &Verdict, runs: &Runs, index: usize) -> Self {
         let (plan, results) = (verdict.plan, verdict.timings);
         let step = index.checked_sub(1).map(|step| &plan.steps[step]);
         let example_phases = results.endings.first().map(|group| &group.example.phases);
@@ -293,21 +295,21 @@ fn faults(results: &Timings, index: usize) -> Vec<SummaryLine> {
     let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
     for group in &results.endings {
         for new in phase_problems(&group.example.phases[index]) {
-            let known = counts.iter_mut().find(|(line, _)| line.text == new.text);
-            match known {
+            let existing = counts.iter_mut().find(|(line, _)| line.text == new.text);
+            match existing {
                 Some((_, count)) => *count += group.runs.len(),
                 None => counts.push((new, group.runs.len())),
             }
         }
     }
     let total = results.count();
-    let shown = counts.into_iter().map(|(mut line, count)| {
+    let lines = counts.into_iter().map(|(mut line, count)| {
         if count < total {
             line.text = format!("{} ({count} of {total})", line.text);
         }
         line
     });
-    shown.collect()
+    lines.collect()
 }
 
 fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
@@ -354,15 +356,19 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Faint, text));
     }
     for rollback in &phase.way_back {
-        if let Some(why) = &rollback.barred_by {
-            let text = format!("cannot roll back to {}: {}", rollback.release, visible(why));
+        if let Some(reason) = &rollback.barred_by {
+            let text = format!(
+                "cannot roll back to {}: {}",
+                rollback.release,
+                visible(reason)
+            );
             lines.push(line(Tone::Warning, text));
         }
     }
     lines
 }
 
-/// `node 2 is active`, or who is active how often, the most frequent first.
+/// Describes which controller is active, with the number of runs for each if the runs differ.
 fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) -> String {
     let (total, unit) = (results.count(), unit(results));
     let name = |id: Option<NodeId>| match id {
@@ -391,23 +397,23 @@ fn outcomes(results: &Timings) -> Vec<String> {
     let mut kinds: Vec<(&str, usize, &RunGroup)> = Vec::new();
     for group in &results.endings {
         let (text, count) = (describe_outcome(&group.example), group.runs.len());
-        match kinds.iter_mut().find(|(known, ..)| *known == text) {
-            Some((_, known, _)) => *known += count,
+        match kinds.iter_mut().find(|(existing, ..)| *existing == text) {
+            Some((_, existing, _)) => *existing += count,
             None => kinds.push((text, count, group)),
         }
     }
     if kinds.len() < 2 {
         return Vec::new();
     }
-    let shown = kinds.into_iter().map(|(text, count, group)| {
+    let lines = kinds.into_iter().map(|(text, count, group)| {
         let run = &group.example;
-        let place = match run.crash {
+        let location = match run.crash {
             None => format!("--seed {} --seeds 1", run.seed),
             Some(point) => format!("killed {}", descriptions::crash(point)),
         };
-        format!("{count:>5} × {text}, such as {place}")
+        format!("{count:>5} × {text}, such as {location}")
     });
-    shown.collect()
+    lines.collect()
 }
 
 /// A short description of a run's outcome.

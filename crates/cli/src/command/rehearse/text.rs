@@ -14,8 +14,8 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
         print_indented(console, "  ", detail)?;
     }
     for gap in &summary.not_checked {
-        let mark = console.paint(Tone::Warning, "not checked");
-        writeln!(console.out, "  {mark}: {gap}")?;
+        let label = console.paint(Tone::Warning, "not checked");
+        writeln!(console.out, "  {label}: {gap}")?;
     }
     for (number, phase) in (1..).zip(&summary.phases) {
         let title = console.paint(Tone::Strong, &phase.title);
@@ -39,8 +39,8 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
         writeln!(console.out, "{outcome}")?;
     }
     for advice in &summary.advice {
-        let mark = console.paint(Tone::Strong, "what to do");
-        writeln!(console.out, "{mark}: {advice}")?;
+        let label = console.paint(Tone::Strong, "what to do");
+        writeln!(console.out, "{label}: {advice}")?;
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ use terminal::Diagnosis;
 use super::report::{Change, RunReport};
 use super::schedules::rerun;
 
-/// A way in which a scenario fails. Commands are named by their position in the text.
+/// A failure of a scenario. Commands are identified by their byte offset in the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Failure {
     /// A violation, identified by its signature.
@@ -49,7 +49,7 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
 pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
     let jars = Jars::of(baseline).expect("the option's parser has opened them");
     let bindings: Vec<Release> = report.jars.iter().map(|name| jars.bind(*name)).collect();
-    let on_baseline = parse(&report.source.text)
+    let baseline_scenario = parse(&report.source.text)
         .expect("this text has just been run")
         .with_jars(&bindings);
     let rebind = |release: Release| {
@@ -68,19 +68,20 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     };
     // Transcripts vary with the schedule, so they are not compared. A schedule that cannot run counts as passing.
     let run_schedule = |scenario: &Scenario, options: &Options, schedule| {
-        let mut found = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
-        found.retain(|failure| !matches!(failure, Failure::Output(..)));
-        found
+        let mut seed_failures = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
+        seed_failures.retain(|failure| !matches!(failure, Failure::Output(..)));
+        seed_failures
     };
-    let baseline_failures = rerun(report, &on_baseline, &baseline_options).map(|mut outcome| {
-        if report.inserted.is_some() || !report.scenario.has_transcript() {
-            outcome.ignore_transcript();
-        }
-        outcome.excuse_timing(&on_baseline, &mut |path| {
-            report.loaded.get(path).cloned().ok_or_else(String::new)
+    let baseline_failures =
+        rerun(report, &baseline_scenario, &baseline_options).map(|mut outcome| {
+            if report.inserted.is_some() || !report.scenario.has_transcript() {
+                outcome.ignore_transcript();
+            }
+            outcome.excuse_timing(&baseline_scenario, &mut |path| {
+                report.loaded.get(path).cloned().ok_or_else(String::new)
+            });
+            failures(&outcome)
         });
-        failures(&outcome)
-    });
     crate::jars_args::check_drivers([baseline])?;
     let baseline_failures = baseline_failures.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
@@ -89,21 +90,21 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
             .advice("run it with the baseline's directory in --jars, to see the place")
     })?;
     let patched_failures = failures(&report.outcome);
-    let mut compared = Comparison::of(
+    let mut comparison = Comparison::of(
         (patched_failures.clone(), |schedule| {
             run_schedule(&report.scenario, &report.options, schedule)
         }),
         (baseline_failures, |schedule| {
-            run_schedule(&on_baseline, &baseline_options, schedule)
+            run_schedule(&baseline_scenario, &baseline_options, schedule)
         }),
     );
-    compared
+    comparison
         .shared
         .retain(|failure| !matches!(failure, Failure::Exits(_)));
     let occurs_on_patch = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
-    Ok(match compared {
-        _ if occurs_on_patch(&compared.introduced) => Some(Change::Introduced),
-        _ if occurs_on_patch(&compared.shared) => Some(Change::Shared),
-        _ => (!compared.fixed.is_empty()).then_some(Change::Fixed),
+    Ok(match comparison {
+        _ if occurs_on_patch(&comparison.introduced) => Some(Change::Introduced),
+        _ if occurs_on_patch(&comparison.shared) => Some(Change::Shared),
+        _ => (!comparison.fixed.is_empty()).then_some(Change::Fixed),
     })
 }

@@ -1,4 +1,4 @@
-//! The results as JSON.
+//! Serializes the results of `kraftsim run` as JSON. `held` and `schedules` are older names of `passed_count` and `seeds`.
 
 use engine::judge::{JudgedViolation, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
@@ -50,7 +50,7 @@ pub(crate) fn document(
         failed: RunStatus::Failed.count(reports),
         warnings: reports.iter().map(RunReport::warnings).sum(),
         rules_not_consulted,
-        jars: has_real_node.then(|| JarsCaveats::of(reports[0].all_jars())),
+        jars: has_real_node.then(|| JarsCaveats::new(reports[0].all_jars())),
         unreadable,
         hash: format!("{:016x}", super::report::hash(reports)),
     }
@@ -90,8 +90,8 @@ struct ScenarioResult<'a> {
     verdict: &'static str,
     passed: bool,
     only_output_differs: bool,
-    schedules: Option<OtherSeeds<'a>>,
-    seeds: Option<OtherSeeds<'a>>,
+    schedules: Option<SeedRunsDocument<'a>>,
+    seeds: Option<SeedRunsDocument<'a>>,
     hash: String,
     events: u64,
     simulated_us: u64,
@@ -99,15 +99,15 @@ struct ScenarioResult<'a> {
     #[serde(serialize_with = "outcomes::serialize")]
     outcome: &'a BootstrapOutcome,
     cause: Vec<String>,
-    failures: Vec<Located>,
-    warnings: Vec<Located>,
-    ineffective: Vec<Located>,
+    failures: Vec<ProblemDocument>,
+    warnings: Vec<ProblemDocument>,
+    ineffective: Vec<ProblemDocument>,
     violations: Vec<Violation>,
     exit_warnings: Vec<Violation>,
     checks: checks::Document,
     mismatches: Vec<Mismatch<'a>>,
     #[serde(flatten)]
-    jars: Option<OnJars<'a>>,
+    jars: Option<RealNodeResult<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     transcript: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -115,7 +115,7 @@ struct ScenarioResult<'a> {
 }
 
 #[derive(Serialize)]
-struct OnJars<'a> {
+struct RealNodeResult<'a> {
     timing_lines: &'a [usize],
     real_nodes: bool,
     change: Option<&'static str>,
@@ -128,10 +128,10 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         located.collect()
     };
     let judgement = &outcome.judgement;
-    let violation = |judged: &JudgedViolation| Violation {
-        details: json::violation(&judged.violation),
-        expected: judgement.status(judged) == Status::Expected,
-        known_bugs: judged.causes.clone(),
+    let violation = |entry: &JudgedViolation| Violation {
+        details: json::violation(&entry.violation),
+        expected: judgement.status(entry) == Status::Expected,
+        known_bugs: entry.causes.clone(),
     };
     let activations = outcome
         .activations
@@ -167,8 +167,8 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         },
         passed: report.status() == RunStatus::Passed,
         only_output_differs: report.only_output_differs(),
-        schedules: other_seeds(report),
-        seeds: other_seeds(report),
+        schedules: seed_runs(report),
+        seeds: seed_runs(report),
         hash: format!("{:016x}", outcome.hash),
         events: outcome.events,
         simulated_us: outcome.simulated.as_micros(),
@@ -185,7 +185,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
             .collect(),
         checks: checks::document(&judgement.checks()),
         mismatches: mismatches.collect(),
-        jars: has_jars.then(|| OnJars {
+        jars: has_jars.then(|| RealNodeResult {
             timing_lines: &report.timing_lines,
             real_nodes: report.has_real_node(),
             change: report.change.map(super::report::Change::name),
@@ -204,7 +204,7 @@ struct TraceEvent {
     what: String,
 }
 
-/// A journal, which can be long, and so is converted entry by entry during printing.
+/// Serializes an event journal entry by entry, to avoid a copy of a long trace.
 pub(crate) struct Trace<'a>(pub(crate) &'a [JournalEntry]);
 
 impl Serialize for Trace<'_> {
@@ -224,7 +224,7 @@ impl Serialize for Trace<'_> {
 
 /// A problem with its position. Only a command without effect has `refused`.
 #[derive(Serialize)]
-struct Located {
+struct ProblemDocument {
     line: usize,
     column: usize,
     message: String,
@@ -233,9 +233,9 @@ struct Located {
     refused: Option<bool>,
 }
 
-fn locate(problem: &Problem, text: &str, refused: Option<bool>) -> Located {
+fn locate(problem: &Problem, text: &str, refused: Option<bool>) -> ProblemDocument {
     let Place { line, column } = problem.place(text);
-    Located {
+    ProblemDocument {
         line,
         column,
         message: problem.message.clone(),
@@ -252,7 +252,7 @@ struct FailedSeed<'a> {
 }
 
 #[derive(Serialize)]
-struct OtherSeeds<'a> {
+struct SeedRunsDocument<'a> {
     ran: u64,
     checks: checks::Document,
     outcomes: Vec<outcomes::Row>,
@@ -260,18 +260,18 @@ struct OtherSeeds<'a> {
     failed: Vec<FailedSeed<'a>>,
 }
 
-fn other_seeds(report: &RunReport) -> Option<OtherSeeds<'_>> {
-    let others = report.schedules.as_ref()?;
-    let failed = others.failed.iter().map(|(seed, failure)| FailedSeed {
+fn seed_runs(report: &RunReport) -> Option<SeedRunsDocument<'_>> {
+    let runs = report.schedules.as_ref()?;
+    let failed = runs.failed.iter().map(|(seed, failure)| FailedSeed {
         seed: *seed,
         failure: &failure.what,
         known_bugs: &failure.causes,
     });
-    Some(OtherSeeds {
-        ran: others.ran,
-        checks: checks::document(&others.outcomes.checks),
+    Some(SeedRunsDocument {
+        ran: runs.ran,
+        checks: checks::document(&runs.outcomes.checks),
         outcomes: report.outcomes(),
-        warnings: others.warnings,
+        warnings: runs.warnings,
         failed: failed.collect(),
     })
 }

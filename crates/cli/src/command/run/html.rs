@@ -28,17 +28,17 @@ pub(crate) struct PageOptions<'a> {
     pub(crate) verdict: Option<Verdict>,
     pub(crate) grids: &'a [Grid],
     /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
-    pub(crate) typed: Option<&'a [String]>,
+    pub(crate) command_line: Option<&'a [String]>,
     pub(crate) secrets: Secrets,
 }
 
 impl PageOptions<'_> {
-    /// Every page begins with the result of its command, so that none looks better than the exit status.
+    /// Creates the default options, with a banner that shows `details` unless `exit` is a success.
     pub(crate) fn new(exit: Exit, details: Vec<String>) -> Self {
         PageOptions {
             verdict: verdict(exit, details),
             grids: &[],
-            typed: None,
+            command_line: None,
             secrets: Secrets::Redacted,
         }
     }
@@ -50,8 +50,8 @@ impl PageOptions<'_> {
             Secrets::Redacted => Access::Umask,
         };
         let mut out = BufWriter::new(access.new_file(path, "--report")?);
-        let written = write(&mut out, reports, self).and_then(|()| out.flush());
-        written.map_err(|error| not_completed(path, &error))?;
+        let result = write(&mut out, reports, self).and_then(|()| out.flush());
+        result.map_err(|error| not_completed(path, &error))?;
         Ok(access)
     }
 
@@ -71,21 +71,21 @@ const NOT_REPEATED: [(&str, bool); 5] = [
     ("--resume", false),
 ];
 
-/// The command that makes the same runs again, and no files.
-fn repeat_command(typed: &[String]) -> String {
-    let mut words = vec!["kraftsim"];
-    let mut arguments = typed.iter().skip(1).map(String::as_str);
+/// The command line without the options in [`NOT_REPEATED`].
+fn repeat_command(command_line: &[String]) -> String {
+    let mut argv = vec!["kraftsim"];
+    let mut arguments = command_line.iter().skip(1).map(String::as_str);
     while let Some(argument) = arguments.next() {
         let name = argument.split('=').next().unwrap_or(argument);
         match NOT_REPEATED.iter().find(|(option, _)| *option == name) {
-            None => words.push(argument),
+            None => argv.push(argument),
             Some((_, true)) if !argument.contains('=') => {
                 arguments.next();
             }
             Some(_) => {}
         }
     }
-    shlex::try_join(words).expect("an argument has no NUL byte")
+    shlex::try_join(argv).expect("an argument has no NUL byte")
 }
 
 fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
@@ -103,11 +103,11 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>)
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
-    let made_by = options.typed.map(repeat_command);
+    let command = options.command_line.map(repeat_command);
     let mut report = Report::default();
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
-    report.made_by = made_by.as_deref();
+    report.made_by = command.as_deref();
     if options.secrets == Secrets::Shown {
         report.embedding = Embedding::Verbatim;
     }

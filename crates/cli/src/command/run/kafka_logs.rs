@@ -9,7 +9,7 @@ use terminal::Diagnosis;
 use super::report::RunReport;
 use super::schedules::rerun;
 
-/// What the real Kafka nodes have logged, in simulated time. It is empty for a scenario without jars.
+/// The log output of the real Kafka nodes, with simulated timestamps. Empty for a scenario without jars.
 #[derive(Default)]
 pub(crate) struct KafkaLogs {
     logs: Logs,
@@ -27,7 +27,7 @@ fn lines(prefix: &str, entry: &LogEntry) -> String {
 
 impl KafkaLogs {
     /// Runs the scenario of a report once more, with logging.
-    pub(crate) fn of(report: &RunReport) -> Result<Self, Diagnosis> {
+    pub(crate) fn capture(report: &RunReport) -> Result<Self, Diagnosis> {
         if report.all_jars().is_empty() {
             return Ok(KafkaLogs::default());
         }

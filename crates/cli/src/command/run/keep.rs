@@ -66,8 +66,8 @@ fn already_exists(path: &Path) -> Diagnosis {
 
 /// The path of the folder in a form that configurations can contain.
 fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
-    let invalid = |why: String| {
-        Diagnosis::new(format!("nothing can be kept here: {why}")).at(dir.display().to_string())
+    let invalid = |reason: String| {
+        Diagnosis::new(format!("nothing can be kept here: {reason}")).at(dir.display().to_string())
     };
     let absolute = absolute(dir).map_err(|error| invalid(error.to_string()))?;
     match absolute.to_str() {
@@ -79,8 +79,8 @@ fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
 
 /// The name of a scenario's folder, which is the file name without its suffix.
 fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
-    let invalid = |why: String| {
-        Diagnosis::new(format!("nothing can be kept of this scenario: {why}"))
+    let invalid = |reason: String| {
+        Diagnosis::new(format!("nothing can be kept of this scenario: {reason}"))
             .at(source.name.as_str())
             .advice("give it another name")
     };
@@ -89,7 +89,7 @@ fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
         .to_str()
         .ok_or_else(|| invalid("its name is not UTF-8".to_owned()))?;
     disk::path::below(name)
-        .map_err(|misplaced| invalid(format!("its folder would have {misplaced}")))?;
+        .map_err(|problem| invalid(format!("its folder would have {problem}")))?;
     if name.contains(',') {
         return Err(invalid(format!("its folder would have {COMMA_PROBLEM}")));
     }
@@ -108,7 +108,7 @@ fn write_scenario(report: &RunReport, dir: &str) -> Result<(), Diagnosis> {
     for state in &report.outcome.left {
         write_node(state, &folder, &format!("node-{}", state.node)).map_err(write_error)?;
     }
-    for (name, text) in super::kafka_logs::KafkaLogs::of(report)?.files() {
+    for (name, text) in super::kafka_logs::KafkaLogs::capture(report)?.files() {
         folder.file(&name, text.as_bytes()).map_err(write_error)?;
     }
     Ok(())
@@ -130,17 +130,17 @@ pub(crate) fn write_node(
             folder.folder(&target)?;
         }
     }
-    let moved = |dir: &str| match names.get(dir) {
+    let relocate = |dir: &str| match names.get(dir) {
         Some(name) => format!("{}/{node}/{name}", folder.path().display()),
         None => dir.to_owned(),
     };
     let mut properties = Properties::default();
     for (key, value) in &state.properties {
         let value = if LOG_DIR_KEYS.contains(&key.as_str()) {
-            let moved: Vec<String> = value.split(',').map(|dir| moved(dir.trim())).collect();
-            moved.join(",")
+            let dirs: Vec<String> = value.split(',').map(|dir| relocate(dir.trim())).collect();
+            dirs.join(",")
         } else if key == METADATA_DIR_KEY {
-            moved(value.trim())
+            relocate(value.trim())
         } else {
             value.clone()
         };
@@ -154,18 +154,18 @@ pub(crate) fn write_node(
 fn names(directories: &[String]) -> BTreeMap<String, String> {
     let mut names: BTreeMap<String, String> = BTreeMap::new();
     for directory in directories {
-        let plain = disk::path::clean(directory)
+        let flat_name = disk::path::clean(directory)
             .trim_matches('/')
             .replace('/', "-");
-        let usable = |name: &str| {
+        let is_usable = |name: &str| {
             disk::path::below(name).is_ok_and(|path| path == name)
                 && name != CONFIG_FILE
                 && !name.contains(',')
                 && !names.values().any(|taken| taken == name)
         };
         let numbered = (1..).map(|number| format!("directory-{number}"));
-        let mut candidates = std::iter::once(plain).chain(numbered);
-        let name = candidates.find(|name| usable(name));
+        let mut candidates = std::iter::once(flat_name).chain(numbered);
+        let name = candidates.find(|name| is_usable(name));
         names.insert(directory.clone(), name.expect("some number is unused"));
     }
     names

@@ -131,13 +131,13 @@ fn print_summary(
 ) -> Result<(), CommandError> {
     let passed = RunStatus::Passed.count(reports);
     let failed = RunStatus::Failed.count(reports);
-    let others = [
+    let labels = [
         (RunStatus::Shared, "shared with the baseline"),
         (RunStatus::Interrupted, "interrupted"),
     ];
-    let undecided = others.map(|(status, words)| match status.count(reports) {
+    let undecided = labels.map(|(status, label)| match status.count(reports) {
         0 => String::new(),
-        count => format!(", {count} {words}"),
+        count => format!(", {count} {label}"),
     });
     let undecided = undecided.concat();
     let has_jars = reports.iter().any(|report| !report.all_jars().is_empty());
@@ -155,12 +155,12 @@ fn print_summary(
         0 => String::new(),
         count => format!(" ({count} only in the output)"),
     };
-    let others = reports
+    let seed_runs = reports
         .iter()
         .flat_map(|report| &report.schedules)
-        .map(|others| others.ran)
+        .map(|seed_runs| seed_runs.ran)
         .min();
-    let others = others.map_or(String::new(), |count| {
+    let seed_runs = seed_runs.map_or(String::new(), |count| {
         format!(", each also with {count} other seeds")
     });
     let warnings = match reports.iter().map(RunReport::warnings).sum::<usize>() {
@@ -169,10 +169,10 @@ fn print_summary(
     };
     let hash = super::report::hash(reports);
     let line = format!(
-        "{passed} passed, {failed} failed{only_output}{undecided}{others}{unread}{warnings}, {events} events, hash {hash:016x}"
+        "{passed} passed, {failed} failed{only_output}{undecided}{seed_runs}{unread}{warnings}, {events} events, hash {hash:016x}"
     );
-    let good = passed == reports.len() && unreadable == 0;
-    let tone = if good { Tone::Good } else { Tone::Bad };
+    let is_success = passed == reports.len() && unreadable == 0;
+    let tone = if is_success { Tone::Good } else { Tone::Bad };
     let mut checks = Checks::default();
     for report in reports {
         checks.merge(report.checks());
@@ -190,19 +190,19 @@ fn print_summary(
 }
 
 fn print_real_node_notes(console: &mut Console, reports: &[RunReport]) -> std::io::Result<()> {
-    let real = reports
+    let real_count = reports
         .iter()
         .filter(|report| report.has_real_node())
         .count();
     let limits = crate::jars_args::limitations().join(" ");
     writeln!(
         console.out,
-        "real nodes ran in {real} of {}. {limits}",
+        "real nodes ran in {real_count} of {}. {limits}",
         counted(reports.len() as u64, "scenario")
     )?;
-    let excused: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
-    if excused > 0 {
-        let commands = counted(excused as u64, "command");
+    let timing_count: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
+    if timing_count > 0 {
+        let commands = counted(timing_count as u64, "command");
         writeln!(
             console.out,
             "timing: the output of {commands} differs, but only as it does between schedules of the model"
@@ -265,7 +265,11 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     print_violations(console, report)?;
     print_cause(console, report)?;
     if report.status() == RunStatus::Failed && !report.only_output_differs() {
-        write!(console.out, "{}", KafkaLogs::of(report)?.stack_traces())?;
+        write!(
+            console.out,
+            "{}",
+            KafkaLogs::capture(report)?.stack_traces()
+        )?;
     }
     if report.change == Some(super::report::Change::Introduced)
         && !report.outcome.bootstrap.exited.is_empty()
@@ -305,15 +309,15 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
     let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
     let mut failures: Vec<_> = judgement.failures().collect();
     while !failures.is_empty() {
-        let judged = failures.remove(0);
-        let violation = &judged.violation;
+        let failure = failures.remove(0);
+        let violation = &failure.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
         print_line(console, Tone::Bad, &visible(&line))?;
         writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
-        if let Some(causes) = &judged.causes {
+        if let Some(causes) = &failure.causes {
             writeln!(console.out, "  {}", describe_causes(causes))?;
             for later in failures.extract_if(.., |later| {
-                !causes.is_empty() && later.causes == judged.causes
+                !causes.is_empty() && later.causes == failure.causes
             }) {
                 let line = format!(
                     "  it also causes: {} (after {})",
@@ -323,11 +327,11 @@ fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Resul
             }
         }
     }
-    for judged in judgement.with_status(Status::Warning) {
+    for failure in judgement.with_status(Status::Warning) {
         if let (Some(node), Some(causes @ [_, ..])) =
-            (judged.violation.node, judged.causes.as_deref())
+            (failure.violation.node, failure.causes.as_deref())
         {
-            let (at, causes) = (judged.violation.at, describe_causes(causes));
+            let (at, causes) = (failure.violation.at, describe_causes(causes));
             writeln!(
                 console.out,
                 "{name}: node {node} exits after {at}: {causes}"
@@ -354,9 +358,9 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
             .0 += 1;
     }
     let (name, ran) = (&report.source.name, seeds.ran);
-    for (causes, (count, seed, what)) in by_causes {
+    for (causes, (count, seed, message)) in by_causes {
         let line =
-            format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {what}");
+            format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {message}");
         print_line(console, Tone::Bad, &visible(&line))?;
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;
@@ -368,15 +372,19 @@ fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Res
 
 /// Prints the lines that have warnings only with other seeds.
 fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    let warned = report.schedules.iter().flat_map(|others| &others.warned);
+    let warnings_by_offset = report
+        .schedules
+        .iter()
+        .flat_map(|seed_runs| &seed_runs.warnings_by_offset);
     let printed = &report.outcome.warnings;
-    let new = warned.filter(|(start, _)| printed.iter().all(|old| old.span.start != **start));
+    let new =
+        warnings_by_offset.filter(|(start, _)| printed.iter().all(|old| old.span.start != **start));
     let new = new.map(|(_, (seed, warning, count))| {
-        let what = format!(
+        let message = format!(
             "{} (in {count} of the seeds, first with --seed {seed})",
             warning.message
         );
-        Problem::new(warning.span.clone(), what)
+        Problem::new(warning.span.clone(), message)
     });
     print_warnings(console, &report.source, &new.collect::<Vec<_>>())?;
     if report.fails_by_warnings() {
@@ -408,11 +416,11 @@ fn print_cause(console: &mut Console, report: &RunReport) -> Result<(), CommandE
     for at in commands.iter().rev() {
         writeln!(console.out, "  {}", visible(&lines[*at]))?;
     }
-    let others = earlier - commands.len();
-    if others > 0 {
+    let omitted = earlier - commands.len();
+    if omitted > 0 {
         writeln!(
             console.out,
-            "                ({others} earlier ones; --json has all)"
+            "                ({omitted} earlier ones; --json has all)"
         )?;
     }
     for line in &lines[earlier..] {
@@ -430,12 +438,12 @@ fn print_diff(
 ) -> Result<(), CommandError> {
     let Place { line, .. } = Place::of(text, mismatch.span.start);
     let command = visible(&text[mismatch.span.clone()]);
-    let what = if mismatch.expected.is_empty() {
+    let message = if mismatch.expected.is_empty() {
         "printed lines that are not in the scenario"
     } else {
         "did not print the lines that are in the scenario"
     };
-    writeln!(console.out, "{name}:{line}: `{command}` {what}")?;
+    writeln!(console.out, "{name}:{line}: `{command}` {message}")?;
     let escape = |lines: &[String]| strings(lines.iter().map(|line| visible(line)));
     let (expected, printed) = (&escape(&mismatch.expected), &escape(&mismatch.printed));
     let head = expected

@@ -1,4 +1,4 @@
-//! A scenario with its result.
+//! Defines [`RunReport`], which holds a scenario and the results of running it.
 
 use std::collections::BTreeMap;
 
@@ -27,7 +27,7 @@ pub(crate) struct RunReport {
     /// The events that led to the first violation that the scenario does not expect.
     pub(crate) cause: Vec<JournalEntry>,
     /// The result of `--seeds`.
-    pub(crate) schedules: Option<Schedules>,
+    pub(crate) schedules: Option<SeedRuns>,
     /// The lines whose transcript differs on real nodes, but only in ways that timing explains.
     pub(crate) timing_lines: Vec<usize>,
     /// The value of `--insert`.
@@ -38,7 +38,7 @@ pub(crate) struct RunReport {
 
 /// The runs of a scenario with other seeds.
 #[derive(Debug, Default)]
-pub(crate) struct Schedules {
+pub(crate) struct SeedRuns {
     pub(crate) ran: u64,
     /// The distinct outcomes, each with its first seed.
     pub(crate) outcomes: Tally<u64>,
@@ -48,8 +48,8 @@ pub(crate) struct Schedules {
     pub(crate) failed: Vec<(u64, SeedFailure)>,
     /// The total number of warnings over all seeds.
     pub(crate) warnings: usize,
-    /// By the position of each line with warnings: the first seed, its warning, and the number of seeds that have one.
-    pub(crate) warned: BTreeMap<usize, (u64, Problem, u64)>,
+    /// Maps the byte offset of a command to the first seed with a warning, that warning, and the number of occurrences.
+    pub(crate) warnings_by_offset: BTreeMap<usize, (u64, Problem, u64)>,
 }
 
 #[derive(Debug)]
@@ -96,7 +96,7 @@ impl Change {
 }
 
 impl RunReport {
-    /// The text of the scenario with the printed output.
+    /// The scenario text with its expected output replaced by the actual output.
     pub(crate) fn blessed(&self) -> String {
         self.scenario
             .bless(&self.source.text, &self.outcome.printed)
@@ -123,10 +123,11 @@ impl RunReport {
     pub(crate) fn repeat_command(&self, seed: u64) -> String {
         let file = engine::describe::shell::path(&self.source.path);
         let inserted = self.inserted.as_ref().map(|commands| {
-            let shown: Vec<String> = commands.split(';').map(scenario::without_secrets).collect();
+            let redacted: Vec<String> =
+                commands.split(';').map(scenario::without_secrets).collect();
             format!(
                 " --insert {}",
-                engine::describe::shell::path(shown.join(";"))
+                engine::describe::shell::path(redacted.join(";"))
             )
         });
         format!(
@@ -191,8 +192,8 @@ impl RunReport {
 
     /// The jars of `--jars` and of `--kafka`.
     pub(crate) fn all_jars(&self) -> Vec<releases::Release> {
-        let forced = self.options.release.filter(|release| release.is_jars());
-        self.jars.iter().copied().chain(forced).collect()
+        let override_release = self.options.release.filter(|release| release.is_jars());
+        self.jars.iter().copied().chain(override_release).collect()
     }
 
     /// Whether any node ran from real Kafka jars.
@@ -235,7 +236,7 @@ impl RunReport {
     }
 }
 
-/// A scenario in the current version; `None` if one of its commands is impossible.
+/// Converts a scenario to the current language version; `None` if a command cannot be executed.
 fn to_current_version(
     text: &str,
     options: &Options,
@@ -276,7 +277,7 @@ pub(crate) fn reproducer(
     to_current_version(text, options, loaded, refusals).unwrap_or_else(|| versioned(text))
 }
 
-/// Another text under the name and the path of `source`.
+/// A copy of `source` with its text replaced.
 pub(crate) fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
     ScenarioText {
         path: source.path.clone(),

@@ -1,4 +1,4 @@
-//! `run --seeds`: whether the expectations of a scenario depend on its seed.
+//! Implements `run --seeds`, which reruns a scenario with random delays to check that its expectations do not depend on timing.
 
 use std::ops::ControlFlow;
 
@@ -9,13 +9,13 @@ use scenario::{Problem, Scenario};
 use search::Repeatable;
 use terminal::Diagnosis;
 
-use super::report::{RunReport, Schedules, SeedFailure};
+use super::report::{RunReport, SeedFailure, SeedRuns};
 use crate::command::outcomes;
 
 const MAX_SEEDS: u64 = 1_000_000;
 
-/// Reads a count or a range.
-pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
+/// Parses a number of seeds, or a range of seeds.
+pub(super) fn parse_seeds(text: &str) -> Result<Seeds, String> {
     let range = if text.contains("..") {
         text.to_owned()
     } else {
@@ -38,7 +38,7 @@ pub(super) fn check(
 ) -> Result<bool, Diagnosis> {
     let jobs = Jobs::new(jobs)?;
     for report in reports {
-        let mut schedules = Schedules::default();
+        let mut schedules = SeedRuns::default();
         let run = |seed| (seed, run_seed(report, seed));
         schedules.ran = jobs.stream(
             seeds.from..seeds.to,
@@ -55,7 +55,7 @@ pub(super) fn check(
                 schedules.warnings += outcome.warnings.len();
                 for warning in outcome.warnings {
                     schedules
-                        .warned
+                        .warnings_by_offset
                         .entry(warning.span.start)
                         .or_insert((seed, warning, 0))
                         .2 += 1;
@@ -71,7 +71,8 @@ pub(super) fn check(
 
 /// The changed rules without which every run is the same.
 pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
-    let changes = |report: &RunReport| outcomes::changed_by(&report.source.text, &report.options);
+    let changes =
+        |report: &RunReport| outcomes::scenario_rule_changes(&report.source.text, &report.options);
     outcomes::unused_rules(reports.iter().flat_map(changes).collect(), |id| {
         let mut affected = reports
             .iter()
@@ -89,7 +90,7 @@ pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<S
             let mut scenarios = std::iter::once(report.scenario.clone()).chain(reseeded);
             scenarios.any(|scenario| {
                 hash(&scenario, &report.options)
-                    != hash(&scenario, &outcomes::without(&report.options, id))
+                    != hash(&scenario, &outcomes::revert_rule(&report.options, id))
             })
         })
     })
@@ -118,12 +119,12 @@ pub(super) fn rerun(
 
 /// Runs one seed. Returns its failure, if any, and its outcome, which is `None` if a command cannot be executed.
 fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<ScenarioOutcome>) {
-    let located = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
+    let describe = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
     let scenario = report.scenario.with_schedule(seed);
     let mut outcome = match rerun(report, &scenario, &report.options) {
         Ok(outcome) => outcome,
         Err(problem) => {
-            let (what, causes) = (located(&problem), Vec::new());
+            let (what, causes) = (describe(&problem), Vec::new());
             return (Some(SeedFailure { what, causes }), None);
         }
     };
@@ -134,20 +135,20 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
         .attribute(judgement, outcome.events);
     let violation = judgement
         .first_failure()
-        .map(|judged| judged.violation.to_string());
-    let what = violation.or_else(|| judgement.failed_lines().next().map(located));
+        .map(|failure| failure.violation.to_string());
+    let what = violation.or_else(|| judgement.failed_lines().next().map(describe));
     let causes = Vec::from_iter(judgement.causes());
     (what.map(|what| SeedFailure { what, causes }), Some(outcome))
 }
 
 /// Ignores differences in the transcript that only timing explains, because real nodes are scheduled differently from the model.
-pub(super) fn excuse_timing(report: &mut RunReport) {
+pub(super) fn ignore_timing_mismatches(report: &mut RunReport) {
     if report.outcome.mismatches.is_empty() || !report.has_real_node() {
         return;
     }
     let mut load = |path: &str| report.loaded.get(path).cloned().ok_or_else(String::new);
-    let excused = report.outcome.excuse_timing(&report.scenario, &mut load);
-    let lines = excused
+    let mismatches = report.outcome.excuse_timing(&report.scenario, &mut load);
+    let lines = mismatches
         .iter()
         .map(|mismatch| scenario::Place::of(&report.source.text, mismatch.span.start).line);
     report.timing_lines = lines.collect();

@@ -1,4 +1,4 @@
-//! The results of a sweep, as text or as a document.
+//! Prints the results of a sweep (one run per injected fault) as text or JSON.
 
 use std::io;
 
@@ -33,8 +33,8 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
         print_line(console, Tone::Bad, &line)?;
     }
     if results.planned == 0 {
-        let why = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
-        print_line(console, Tone::Bad, why)?;
+        let reason = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
+        print_line(console, Tone::Bad, reason)?;
     } else if let Some(id) = results.sweep.unreached() {
         let note = &format!(
             "the cluster does not recover even without a fault ({id}), so that is not checked"
@@ -71,6 +71,8 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     Ok(())
 }
 
+/// The runs with one result. `ending` is the raw text of `outcome`, `held` is the older name of `passed`, and `again` is the
+/// command that repeats the first run.
 #[derive(Serialize)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a JSON key")]
 struct GroupDocument<'a> {

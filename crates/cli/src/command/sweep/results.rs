@@ -1,4 +1,4 @@
-//! Runs the points of a sweep, and groups their results.
+//! Runs a scenario once for each fault injection point, and groups the results.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +32,7 @@ impl Group<'_> {
         self.trial.run.ending.is_failure()
     }
 
-    /// The result in human output. The JSON key `ending` has the unchanged text of the run.
+    /// The failure message, or "passed".
     pub(super) fn description(&self) -> &str {
         if self.has_failed() {
             &self.trial.run.text
@@ -42,7 +42,7 @@ impl Group<'_> {
     }
 }
 
-/// What all runs of a sweep have shown.
+/// The results of all runs of a sweep.
 pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
@@ -60,7 +60,7 @@ pub(super) struct Results<'a> {
 
 impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
-    pub(super) fn of(
+    pub(super) fn compute(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
         jars: &'a [Release],
         sweep: &'a Sweep<'a>,
@@ -154,10 +154,10 @@ impl<'a> Results<'a> {
     }
 
     pub(super) fn failure_without_fault(&self) -> Option<String> {
-        let without = &self.sweep.without;
-        without
+        let baseline = &self.sweep.without;
+        baseline
             .ending
             .is_failure()
-            .then(|| format!("without a fault: {}", visible(&without.text)))
+            .then(|| format!("without a fault: {}", visible(&baseline.text)))
     }
 }

@@ -1,4 +1,4 @@
-//! The coverage of upgrade paths, as two small tables instead of one with thousands of cells.
+//! Prints the coverage of upgrade paths as two tables: by pair of releases, and by fault and step.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -20,12 +20,12 @@ pub(super) fn print(console: &mut Console, coverage: &Counts<Transition>) -> io:
 
 /// Prints how many combinations of a step and a fault were reached for each pair of releases.
 fn print_by_release(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
-    let mut reached: BTreeMap<(&str, &str), u64> = BTreeMap::new();
+    let mut counts: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let mut releases = BTreeSet::new();
     for (transition, _) in coverage.iter() {
         releases.extend([&*transition.from, &*transition.to]);
         if STEPS[..RELEASE_CHANGING_STEPS].contains(&&*transition.step) {
-            *reached
+            *counts
                 .entry((&*transition.from, &*transition.to))
                 .or_default() += 1;
         }
@@ -40,7 +40,7 @@ fn print_by_release(console: &mut Console, coverage: &Counts<Transition>) -> io:
     let names = names.collect::<Vec<_>>().concat();
     writeln!(console.out, "{:8}{names}", "")?;
     for from in &releases {
-        let cells = releases.iter().map(|to| match reached.get(&(*from, *to)) {
+        let cells = releases.iter().map(|to| match counts.get(&(*from, *to)) {
             Some(count) => format!("{count:>6}"),
             None => format!("{:>6}", "."),
         });
@@ -53,8 +53,8 @@ fn print_by_release(console: &mut Console, coverage: &Counts<Transition>) -> io:
 fn print_by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut counts: BTreeMap<(Option<&str>, &str), u64> = BTreeMap::new();
     for (transition, count) in coverage.iter() {
-        let cell = (transition.fault.as_deref(), &*transition.step);
-        *counts.entry(cell).or_default() += count.times;
+        let key = (transition.fault.as_deref(), &*transition.step);
+        *counts.entry(key).or_default() += count.times;
     }
     let names = STEPS.join("  ");
     let heading = format!("{:44}{names}", "fault during the step");

@@ -8,7 +8,7 @@ use releases::Release;
 use terminal::Diagnosis;
 
 use super::StepBuilder;
-use crate::command::rehearse::typed_step::{Group, TypedRollOrder, TypedStep};
+use crate::command::rehearse::step_arg::{Group, RollOrderArg, StepArg};
 
 impl StepBuilder<'_> {
     /// The members of a group among the nodes that have a configuration.
@@ -18,9 +18,9 @@ impl StepBuilder<'_> {
             Group::Controllers => Ok(self.controllers.to_vec()),
             Group::Brokers => {
                 let brokers = self
-                    .subjects
+                    .node_sources
                     .iter()
-                    .filter(|subject| subject.server().has_role(ProcessRole::Broker));
+                    .filter(|source| source.server().has_role(ProcessRole::Broker));
                 Ok(brokers.map(Subject::node).collect())
             }
             Group::Ids(ids) => ids.iter().map(|id| self.check_known(*id)).collect(),
@@ -57,13 +57,13 @@ impl StepBuilder<'_> {
         if ids.is_empty() {
             return Ok(());
         }
-        TypedRollOrder::check_distinct(&ids)?;
+        RollOrderArg::check_distinct(&ids)?;
         let changes = self.changes_for(&ids, release);
         self.steps.push(Step::Roll(changes, RollOrder::Given(ids)));
         Ok(())
     }
 
-    /// As in a scenario, the controllers come before the brokers.
+    /// Adds a rolling restart of a group. Unless the group lists ids, the controllers restart before the brokers.
     pub(super) fn roll_group(
         &mut self,
         group: &Group,
@@ -91,7 +91,7 @@ impl StepBuilder<'_> {
                 if *group != Group::Controllers
                     && (!brokers.is_empty() || has_unconfigured_brokers()) =>
             {
-                self.push(&TypedStep::RollBrokers(release))
+                self.push(&StepArg::RollBrokers(release))
             }
             _ if self.steps.len() == steps_before => {
                 self.roll_in_order(self.nonempty_members(group)?, release)
@@ -119,7 +119,8 @@ impl StepBuilder<'_> {
         }
     }
 
-    /// The ids are validated later, because they may belong to brokers that appear only in the metadata log.
+    /// Adds a stop for each node. Ids are validated later, because they may belong to brokers that appear only in the metadata
+    /// log.
     pub(super) fn stop(&mut self, group: &Group) -> Result<(), Diagnosis> {
         let ids = match group {
             Group::Ids(ids) => ids.clone(),

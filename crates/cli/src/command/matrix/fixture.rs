@@ -46,7 +46,7 @@ fn config_of(rules: &Rules, quorum: QuorumKind) -> Result<ServerConfig, config::
     ServerConfig::parse(rules, lines)
 }
 
-/// The metadata.version in the legacy file and in the zero checkpoint of a state. The server knows both.
+/// Two metadata.versions that `server` supports: one for the legacy file, and one for the zero checkpoint.
 pub(super) fn versions(server: Release) -> [&'static str; 2] {
     if server >= Release::V3_9_0 {
         ["3.8-IV0", "3.9-IV0"]
@@ -55,7 +55,7 @@ pub(super) fn versions(server: Release) -> [&'static str; 2] {
     }
 }
 
-/// The states of KIP-1170: which of the two files exist, and what they contain.
+/// The directory states of KIP-1170: the combinations of `bootstrap.checkpoint` and the snapshot at offset 0 (zero checkpoint).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DirectoryState {
     Neither,
@@ -70,7 +70,7 @@ pub(super) enum DirectoryState {
 }
 
 impl DirectoryState {
-    /// All, by number.
+    /// All states, in the order of their numbers.
     pub(super) const ALL: [DirectoryState; 5] = [
         DirectoryState::Neither,
         DirectoryState::LegacyOnly,
@@ -101,7 +101,7 @@ impl DirectoryState {
     }
 
     /// The file that is meant to supply the bootstrap records. The zero checkpoint wins if both have some.
-    fn formatted(self) -> Option<SourceKind> {
+    fn expected_source(self) -> Option<SourceKind> {
         match self {
             DirectoryState::Neither => None,
             DirectoryState::LegacyOnly | DirectoryState::LegacyAndControl => {
@@ -118,43 +118,44 @@ impl DirectoryState {
 
 /// A controller before its first start.
 #[derive(Clone, Debug)]
-pub(super) struct Prepared {
+pub(super) struct Fixture {
     pub config: NodeConfig,
     pub disk: SimDisk,
-    /// The file with the records that were formatted last.
-    pub formatted: Option<SourceKind>,
+    /// The file that should supply the bootstrap records; `None` if neither file exists.
+    pub expected_source: Option<SourceKind>,
 }
 
-impl Prepared {
+impl Fixture {
     /// The disk after formatting with a release's kafka-storage.
-    pub(super) fn formatted(
+    pub(super) fn format(
         formatter: Release,
         quorum: QuorumKind,
         metadata_version: Option<&str>,
     ) -> Result<Self, String> {
         let rules = formatter.rules();
-        let refused = |why: String| {
+        let format_error = |reason: String| {
             format!(
-                "{formatter} cannot format a controller of a {} quorum: {why}",
+                "{formatter} cannot format a controller of a {} quorum: {reason}",
                 quorum.name()
             )
         };
-        let config = config_of(&rules, quorum).map_err(|error| refused(error.to_string()))?;
+        let config = config_of(&rules, quorum).map_err(|error| format_error(error.to_string()))?;
         let request = FormatRequest {
             quorum: quorum_flag(quorum),
             release_version: metadata_version.map(str::to_owned),
             ..FormatRequest::new(CLUSTER)
         };
         // All disks have the same directory id, so that a zero checkpoint can be copied to another disk.
-        let mut draws = SeededDraws::new(Rng::from_seed(1), NOW_MS);
+        let mut id_source = SeededDraws::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
         if let Some(driver) = Runner::of(formatter) {
-            let directory_id = draws.directory_id(DIRECTORY);
-            format_with(driver, &config, &request, directory_id, &mut disk).map_err(refused)?;
+            let directory_id = id_source.directory_id(DIRECTORY);
+            format_with(driver, &config, &request, directory_id, &mut disk)
+                .map_err(format_error)?;
         } else {
-            let plan = plan(&rules, &config, &request, &mut disk, &mut draws)
-                .map_err(|error| refused(error.to_string()))?;
-            plan.write(&mut disk, &mut draws)
+            let plan = plan(&rules, &config, &request, &mut disk, &mut id_source)
+                .map_err(|error| format_error(error.to_string()))?;
+            plan.write(&mut disk, &mut id_source)
                 .expect("a disk without faults can be formatted");
         }
         disk.settle();
@@ -163,15 +164,15 @@ impl Prepared {
         } else {
             SourceKind::ZeroCheckpoint
         };
-        Ok(Prepared {
+        Ok(Fixture {
             config: NodeConfig::new(config),
             disk,
-            formatted: Some(source),
+            expected_source: Some(source),
         })
     }
 
     fn must_format(formatter: Release, quorum: QuorumKind, metadata_version: Option<&str>) -> Self {
-        Self::formatted(formatter, quorum, metadata_version)
+        Self::format(formatter, quorum, metadata_version)
             .expect("every release formats the matrix's configuration")
     }
 
@@ -182,12 +183,12 @@ impl Prepared {
 
     /// Formats with the release of the server, and then creates the state with the legacy file of 3.9.2 and the zero checkpoint of 4.4.0.
     pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
-        let mut prepared = Self::must_format(server.base(), quorum, None);
-        prepared.formatted = state.formatted();
-        let written = prepared.write_state(state, quorum, versions(server));
-        written.expect("a write to a disk without faults succeeds");
-        prepared.disk.settle();
-        prepared
+        let mut fixture = Self::must_format(server.base(), quorum, None);
+        fixture.expected_source = state.expected_source();
+        let result = fixture.write_state(state, quorum, versions(server));
+        result.expect("a write to a disk without faults succeeds");
+        fixture.disk.settle();
+        fixture
     }
 
     fn write_state(

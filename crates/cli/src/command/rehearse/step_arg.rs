@@ -9,12 +9,12 @@ use super::assignment::Assignments;
 
 /// A step before validation, or a modifier of the previous step.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TypedStep {
+pub enum StepArg {
     /// `--then`: restarts all nodes together.
     Then(Assignments),
     Roll(Assignments),
-    /// Follows `--roll RELEASE`.
-    RollOrder(TypedRollOrder),
+    /// The order of the preceding `--roll RELEASE`.
+    RollOrder(RollOrderArg),
     RollBrokers(Release),
     /// `--then-config ID=FILE`
     Config(NodeId, String),
@@ -27,7 +27,7 @@ pub enum TypedStep {
     RemoveVoter(NodeId),
     Kill(NodeId),
     Reformat(NodeId),
-    /// Follows `--on` or `--then`.
+    /// The start order for the preceding `--on` or `--then`.
     StartOrder(Vec<StartEvent>),
     Stop(Group),
     Start(Group, Option<Release>),
@@ -40,18 +40,18 @@ pub enum TypedStep {
     /// `format` of a scenario, for a node without files.
     Format(NodeId, Option<Release>),
     /// The file and line of the steps that follow. It is empty for the command line.
-    Place(String),
+    Location(String),
 }
 
-impl TypedStep {
+impl StepArg {
     /// The release of a step that names one for all its nodes.
     pub(super) fn release(&self) -> Option<Release> {
         match self {
-            TypedStep::RollBrokers(release) => Some(*release),
-            TypedStep::Start(_, release)
-            | TypedStep::RollGroup(_, release)
-            | TypedStep::RestartGroup(_, release)
-            | TypedStep::Format(_, release) => *release,
+            StepArg::RollBrokers(release) => Some(*release),
+            StepArg::Start(_, release)
+            | StepArg::RollGroup(_, release)
+            | StepArg::RestartGroup(_, release)
+            | StepArg::Format(_, release) => *release,
             _ => None,
         }
     }
@@ -59,13 +59,13 @@ impl TypedStep {
 
 /// In which order nodes are rolled.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TypedRollOrder {
-    Given(Vec<NodeId>),
-    /// Each order is a run of its own.
+pub enum RollOrderArg {
+    Explicit(Vec<NodeId>),
+    /// Every permutation, each in a separate run.
     Every,
 }
 
-impl TypedRollOrder {
+impl RollOrderArg {
     /// Refuses an order that has a node twice.
     pub(super) fn check_distinct(ids: &[NodeId]) -> Result<(), Diagnosis> {
         match (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at])) {

@@ -9,52 +9,56 @@ use scenario::{Problem, Scenario};
 use search::{FirstOf, Given, Repeatable, Shrunk, one_by_one, shrink_until};
 use terminal::progress_bar;
 
-/// A search for a shorter scenario. It stops after `effort` simulated events, at Ctrl-C, or at `until`.
-pub(crate) struct Shrinking<'a> {
+/// A search for a shorter scenario. It stops after `max_events` simulated events, at Ctrl-C, or at `deadline`.
+pub(crate) struct Shrinker<'a> {
     pub(crate) jobs: &'a Jobs,
-    pub(crate) effort: u64,
-    pub(crate) until: Option<Instant>,
+    pub(crate) max_events: u64,
+    pub(crate) deadline: Option<Instant>,
     /// The progress message, shown if standard error is a terminal.
-    pub(crate) what: String,
+    pub(crate) message: String,
 }
 
-impl Shrinking<'_> {
-    pub(crate) fn is_over(&self) -> bool {
-        self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
+impl Shrinker<'_> {
+    pub(crate) fn should_stop(&self) -> bool {
+        self.jobs.interrupted()
+            || self
+                .deadline
+                .is_some_and(|deadline| Instant::now() >= deadline)
     }
 
     /// Runs `search` with a progress bar, and gives it a function that tests candidates in parallel.
     pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FirstOf<'_>) -> T) -> T {
         let progress = progress_bar(0, "{msg}, {elapsed}");
-        progress.set_message(self.what.clone());
+        progress.set_message(self.message.clone());
         let result = search(&|count, fails| {
             progress.tick();
             self.jobs
-                .first_of(count, &|at| !self.is_over() && fails(at))
+                .first_of(count, &|at| !self.should_stop() && fails(at))
         });
         progress.finish_and_clear();
         result
     }
 
-    /// Shrinks the violation `end`, which `bugs` cause. Returns the original scenario if the shrunk one has different causes.
+    /// Shrinks the violation `target`, which `bugs` cause. Returns the original scenario if the shrunk one has different causes.
     pub(crate) fn run(
         &self,
         scenario: &Scenario,
         loaded: &Given,
-        (end, bugs): (TrialEnd, &[&str]),
+        (target, bugs): (TrialEnd, &[&str]),
     ) -> Result<Option<Shrunk>, Problem> {
-        let shrunk = self
-            .with_progress(|first_of| shrink_until(scenario, end, loaded, first_of, self.effort));
+        let shrunk = self.with_progress(|first_of| {
+            shrink_until(scenario, target, loaded, first_of, self.max_events)
+        });
         let has_same_cause = |shrunk: &Shrunk| {
-            let found =
-                Repeatable::new(&shrunk.scenario, &Options::default(), loaded).causes_of(end);
-            found.is_some_and(|found| {
-                found.len() == bugs.len() && found.iter().all(|bug| bugs.contains(bug))
+            let causes =
+                Repeatable::new(&shrunk.scenario, &Options::default(), loaded).causes_of(target);
+            causes.is_some_and(|causes| {
+                causes.len() == bugs.len() && causes.iter().all(|bug| bugs.contains(bug))
             })
         };
         match shrunk? {
             Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_until(scenario, end, loaded, &one_by_one, 0)
+                shrink_until(scenario, target, loaded, &one_by_one, 0)
             }
             shrunk => Ok(shrunk),
         }
