@@ -1,4 +1,4 @@
-//! The violations of a run with real nodes, in the form in which two builds are compared.
+//! Reduces a run of real Kafka jars to its distinct violations, so that two builds can be compared.
 
 use std::collections::BTreeSet;
 
@@ -8,12 +8,12 @@ use invariants::inspection::PERIOD;
 use invariants::{Symptom, Violation, can_follow, signature};
 use releases::Release;
 
-use crate::result::{BuildRun, SeedResult, ViolationRecord, owned};
+use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
 
 impl SeedResult {
-    /// Records the violations of a run with real nodes. Only the model can prove a cause, so each violation gets a signature and
-    /// likely causes instead.
-    pub(crate) fn judge_on_jars(
+    /// Records the violations of a run with real nodes. Known bugs cannot be disabled in jars to prove a cause, so each
+    /// violation gets a signature and likely causes instead.
+    pub(crate) fn record_jar_violations(
         &mut self,
         judgement: &Judgement,
         releases: &[Release],
@@ -32,7 +32,7 @@ impl SeedResult {
             }
             ViolationRecord {
                 signature: signature(violation),
-                probably: owned(causes),
+                probably: to_strings(causes),
                 ..ViolationRecord::of(violation, Vec::new())
             }
         });
@@ -62,13 +62,14 @@ impl BuildRun {
         self.violations.retain(|record| {
             removed
                 .iter()
-                .all(|other| (other.at_us, other.node) != (record.at_us, record.node))
+                .violations(|other| (other.at_us, other.node) != (record.at_us, record.node))
         });
         removed.into_iter().map(|record| record.signature).collect()
     }
 }
 
-/// The earliest time at which a violation can have begun. DUR-3 is checked periodically, so its effects can be detected before it.
+/// The earliest time at which a violation can have begun. The invariant DUR-3 (memory matches the log) is checked only once per
+/// `PERIOD`, so its violation can be reported after the violations that it caused.
 fn earliest_onset(violation: &Violation) -> Time {
     match violation.breach.symptom() {
         Symptom::VotersNotStored | Symptom::EpochsIncomplete => violation.at - PERIOD,
@@ -78,23 +79,23 @@ fn earliest_onset(violation: &Violation) -> Time {
 
 /// The first violation with each signature, in time order. Violations with the same exit reason count as one.
 pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
-    let mut all: Vec<&Violation> = judgement
+    let mut violations: Vec<&Violation> = judgement
         .violations()
-        .map(|judged| &judged.violation)
+        .map(|entry| &entry.violation)
         .collect();
-    all.sort_by_key(|violation| (earliest_onset(violation), violation.node.is_none()));
-    let mut kept: Vec<&Violation> = Vec::new();
-    for violation in all {
+    violations.sort_by_key(|violation| (earliest_onset(violation), violation.node.is_none()));
+    let mut unique: Vec<&Violation> = Vec::new();
+    for violation in violations {
         let exit = violation.breach.exit_reason();
-        let repeats = |earlier: &&Violation| {
+        let is_duplicate = |earlier: &&Violation| {
             signature(earlier) == signature(violation)
                 || exit.is_some() && earlier.breach.exit_reason() == exit
         };
-        if !kept.iter().any(repeats) {
-            kept.push(violation);
+        if !unique.iter().any(is_duplicate) {
+            unique.push(violation);
         }
     }
-    kept
+    unique
 }
 
 #[test]

@@ -12,11 +12,11 @@ use search::explore::{Exploration, Reached, SeedOutcome};
 use search::upgrade::{Checker, Generator};
 
 use crate::profile_paths::ProfilePaths;
-use crate::result::{Point, Replay, SeedResult, ViolationRecord, owned};
+use crate::result::{Point, Replay, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
 use crate::upgrades::Upgrades;
 
-/// What each seed runs.
+/// A family of randomized runs: maps each seed to a fault-injection run or to an upgrade path.
 #[derive(Clone, Debug)]
 pub struct Campaign {
     kind: Kind,
@@ -27,13 +27,14 @@ pub struct Campaign {
 enum Kind {
     /// A round-robin of profiles. The seed selects one slot.
     Faults(Vec<Slot>),
+    /// The upgrade paths of the `upgrade` profile.
     Paths(ProfilePaths),
     Upgrades(Upgrades),
 }
 
 #[derive(Clone, Debug)]
 struct Slot {
-    /// The prefix of the description of its seeds.
+    /// The profile name, as a prefix for the description of each seed.
     label: String,
     exploration: Arc<Exploration>,
 }
@@ -54,7 +55,7 @@ impl Campaign {
             label: String::new(),
             exploration: Arc::new(exploration),
         };
-        Campaign::of_slots(vec![slot], new_only)
+        Campaign::from_slots(vec![slot], new_only)
     }
 
     /// A campaign over several profiles, each with its name and its number of slots in the round-robin. A seed produces
@@ -63,23 +64,27 @@ impl Campaign {
     /// # Panics
     ///
     /// Panics if no profile has a slot.
+    #[deprecated = "RENAME from_profiles"]
     pub fn of_several(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
-        let mut placed = Vec::new();
+        let mut positioned_slots = Vec::new();
         for (name, exploration, count) in profiles {
             let slot = Slot {
                 label: format!("profile {name}: "),
                 exploration: Arc::new(exploration),
             };
             // Spread the slots of each profile over the round, so that even a few seeds are a fair sample.
-            placed
+            positioned_slots
                 .extend((0..count).map(|number| ((2 * number + 1) * 1_000 / count, slot.clone())));
         }
-        assert!(!placed.is_empty(), "some profile has a slot");
-        placed.sort_by_key(|(place, _)| *place);
-        Campaign::of_slots(placed.into_iter().map(|(_, slot)| slot).collect(), new_only)
+        assert!(!positioned_slots.is_empty(), "some profile has a slot");
+        positioned_slots.sort_by_key(|(position, _)| *position);
+        Campaign::from_slots(
+            positioned_slots.into_iter().map(|(_, slot)| slot).collect(),
+            new_only,
+        )
     }
 
-    fn of_slots(slots: Vec<Slot>, new_only: bool) -> Self {
+    fn from_slots(slots: Vec<Slot>, new_only: bool) -> Self {
         let accepted = if new_only {
             Accepted::All
         } else {
@@ -88,7 +93,7 @@ impl Campaign {
         Campaign::new(Kind::Faults(slots), accepted)
     }
 
-    /// The same campaign, but only failures with these causes are excused.
+    /// Sets the known causes whose failures do not fail the campaign.
     #[must_use]
     pub fn accepting(self, accepted: Accepted) -> Self {
         Campaign::new(self.kind, accepted)
@@ -128,7 +133,7 @@ impl Campaign {
             .any(|driver| driver.failure().is_some())
     }
 
-    /// Upgrade paths through these releases.
+    /// A campaign that runs one random upgrade path through `releases` per seed.
     pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: BugOverrides) -> Self {
         let paths = ProfilePaths {
             releases,
@@ -139,7 +144,7 @@ impl Campaign {
         Campaign::new(Kind::Paths(paths), Accepted::Usual)
     }
 
-    /// The upgrade paths of a generator.
+    /// A campaign that runs the upgrade paths of `generator`. Fails if its releases or the bug overrides are invalid.
     pub fn of_upgrades(
         generator: Generator,
         quirks: BugOverrides,
@@ -168,6 +173,7 @@ impl Campaign {
     }
 
     /// The coverage points that a sufficiently long campaign must reach.
+    #[deprecated = "RENAME coverage_targets"]
     pub fn to_reach(&self) -> BTreeSet<Point> {
         match &self.kind {
             Kind::Faults(slots) => slots[0]
@@ -189,6 +195,7 @@ impl Campaign {
     }
 
     /// Runs a seed and attributes its failures to known causes. The seed is rerun once for each of `rules`.
+    #[deprecated = "RENAME run_seed"]
     pub fn seed(&self, seed: u64, rules: &[RuleInForce]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
@@ -213,19 +220,21 @@ impl Campaign {
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[RuleInForce]) -> SeedResult {
         let Slot { label, exploration } = slot;
         let mut outcome = exploration.seed(seed);
-        let taken = outcome.rules_taken(rules);
-        outcome.reached.extend(taken.into_iter().map(Reached::from));
+        let covered_rules = outcome.rules_taken(rules);
+        outcome
+            .reached
+            .extend(covered_rules.into_iter().map(Reached::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
         let judgement = self.judge(exploration, &outcome);
         // The summary counts one seed per record, so the same failure on two nodes is recorded once.
-        let mut listed = BTreeSet::new();
-        for judged in judgement.violations() {
-            let (violation, causes) = (&judged.violation, judged.causes.iter().flatten().copied());
-            if judgement.status(judged) == Status::Accepted {
-                has_hidden |= judged.is_hashed();
+        let mut seen_failures = BTreeSet::new();
+        for entry in judgement.violations() {
+            let (violation, causes) = (&entry.violation, entry.causes.iter().flatten().copied());
+            if judgement.status(entry) == Status::Accepted {
+                has_hidden |= entry.is_hashed();
                 excused.extend(causes);
-            } else if listed.insert((Failure::of(violation), &judged.causes)) {
-                violations.push(ViolationRecord::of(violation, owned(causes)));
+            } else if seen_failures.insert((Failure::of(violation), &entry.causes)) {
+                violations.push(ViolationRecord::of(violation, to_strings(causes)));
             }
         }
         let mut result = SeedResult {
@@ -234,8 +243,8 @@ impl Campaign {
             violations,
             drawn: format!("{label}{}", outcome.drawn),
             has_hidden,
-            excused: owned(excused),
-            skipped: owned(outcome.remarks.skipped.iter().map(|skip| skip.name())),
+            excused: to_strings(excused),
+            skipped: to_strings(outcome.remarks.skipped.iter().map(|skip| skip.name())),
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome.reached.into_iter().map(Point::from).collect(),
             events: outcome.events,
@@ -247,7 +256,7 @@ impl Campaign {
         };
         if exploration.releases().any(Release::is_jars) {
             let releases: Vec<_> = exploration.releases().collect();
-            result.judge_on_jars(&judgement, &releases, self.accepted());
+            result.record_jar_violations(&judgement, &releases, self.accepted());
         }
         result
     }
@@ -261,21 +270,25 @@ impl Campaign {
         }
     }
 
-    /// Shrinks the upgrade path of a seed for about `effort` events, or until `is_over`. Fault campaigns are only replayed. With
-    /// real nodes, `signature` selects the failure to preserve.
+    /// Shrinks the upgrade path of a seed for about `event_budget` events, or until `should_stop` returns true. Fault campaigns are only
+    /// replayed. With real nodes, `signature` selects the failure to preserve.
     #[doc(hidden)]
+    #[deprecated = "RENAME shrink_path"]
     pub fn shrunk_path(
         &self,
         (seed, signature): (u64, Option<&str>),
-        effort: u64,
-        is_over: &dyn Fn() -> bool,
+        event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
     ) -> Replay {
         match &self.kind {
             Kind::Faults(_) => self.replay(seed),
-            Kind::Paths(paths) => paths.shrunk(seed, effort, is_over),
-            Kind::Upgrades(paths) => {
-                paths.shrunk((seed, signature), &self.policy.accepted, effort, is_over)
-            }
+            Kind::Paths(paths) => paths.shrink(seed, event_budget, should_stop),
+            Kind::Upgrades(paths) => paths.shrink(
+                (seed, signature),
+                &self.policy.accepted,
+                event_budget,
+                should_stop,
+            ),
         }
     }
 
@@ -286,24 +299,20 @@ impl Campaign {
         };
         let Slot { label, exploration } = slot_of(slots, seed);
         let outcome = exploration.seed(seed);
-        let drawn = crate::standard_description(&outcome.drawn);
-        let mut description = format!("seed {seed}: {label}{drawn}\n");
+        let summary = crate::standard_description(&outcome.drawn);
+        let mut description = format!("seed {seed}: {label}{summary}\n");
         let recovery = outcome
             .recovered_in
             .map(|took| format!("recovered {took} after the last fault"));
-        for line in outcome
-            .script
-            .iter()
-            .map(ToString::to_string)
-            .chain(recovery)
-        {
+        let steps = outcome.script.iter().map(ToString::to_string);
+        for line in steps.chain(recovery) {
             writeln!(description, "  {line}").expect("writing to a string cannot fail");
         }
         let has_unhashed_failure = !outcome.remarks.exits.is_empty()
             && self
                 .judge(exploration, &outcome)
                 .failures()
-                .any(|judged| !judged.is_hashed());
+                .any(|entry| !entry.is_hashed());
         let (hash, scenario, violations) = if has_unhashed_failure {
             let scenario = outcome.scenario_with_all_violations();
             let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));

@@ -1,9 +1,8 @@
-//! Texts that are frozen because stored files contain them, and older names.
+//! Handles the strings that cannot change because stored files contain them.
 
 use search::explore::{FaultContract, Recipe};
 
 use crate::profile::SeedKind;
-use crate::seeds::Seeds;
 
 /// Phrases of the frozen descriptions, each with its replacement.
 const PHRASES: [(&str, &str); 6] = [
@@ -15,12 +14,12 @@ const PHRASES: [(&str, &str); 6] = [
     ("safety is judged", "safety is checked"),
 ];
 
-/// Returns [`SeedResult::drawn`](crate::SeedResult::drawn) in standard terms.
+/// Replaces the legacy phrases in the description of a seed with standard terms.
 ///
-/// Generated scenarios and stored results contain the original text, so that cannot change. Use this function for all other output.
-pub fn standard_description(drawn: &str) -> String {
+/// Generated scenarios and stored results contain the original text, which therefore cannot change. Use this function for all other output.
+pub fn standard_description(description: &str) -> String {
     let replace = |text: String, (frozen, standard): &(&str, &str)| text.replace(frozen, standard);
-    PHRASES.iter().fold(drawn.to_owned(), replace)
+    PHRASES.iter().fold(description.to_owned(), replace)
 }
 
 impl SeedKind {
@@ -67,14 +66,6 @@ impl SeedKind {
              longest_pause_ms: {longest_pause_ms}, at_activations: {at_activations}, changes: {changes}, clients: {clients}, \
              contract: {contract}, faults: {{{faults}}} }} }}"
         )
-    }
-}
-
-impl Seeds {
-    /// The older name of [`Self::is_unbounded`].
-    #[doc(hidden)]
-    pub fn are_without_end(self) -> bool {
-        self.is_unbounded()
     }
 }
 

@@ -18,7 +18,7 @@ pub struct FailureGroup<'a> {
     pub failures: Vec<&'a DistinctFailure>,
     /// The most severe of `failures`.
     pub worst: &'a DistinctFailure,
-    /// The number of seeds with these known causes, or else with the first failure.
+    /// The number of seeds that failed with the group's known causes or, for a new failure, with its initial failure.
     pub seeds: u64,
 }
 
@@ -28,13 +28,10 @@ impl Summary {
         let mut groups: BTreeMap<_, Vec<&DistinctFailure>> = BTreeMap::new();
         for failure in &self.distinct {
             let causes = &failure.violation.known_bugs;
-            let first = causes.is_empty().then(|| {
-                failure
-                    .follows
-                    .clone()
-                    .unwrap_or_else(|| failure.violation.key())
-            });
-            groups.entry((causes, first)).or_default().push(failure);
+            let root = failure.follows.clone();
+            let root = root.unwrap_or_else(|| failure.violation.key());
+            let root = causes.is_empty().then_some(root);
+            groups.entry((causes, root)).or_default().push(failure);
         }
         let rank = |failure: &&DistinctFailure| {
             WORST_FIRST

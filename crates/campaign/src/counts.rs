@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[non_exhaustive]
 pub struct Count {
     pub times: u64,
-    /// The lowest seed in which it happened.
+    /// The lowest seed in which the event occurred.
     pub first_seed: u64,
 }
 
@@ -30,10 +30,13 @@ impl<K: Ord + Clone> Counts<K> {
         counts
     }
 
-    fn add(&mut self, key: K, more: Count) {
-        let count = self.0.entry(key).or_insert(Count { times: 0, ..more });
-        count.times += more.times;
-        count.first_seed = count.first_seed.min(more.first_seed);
+    fn add(&mut self, key: K, increment: Count) {
+        let count = self.0.entry(key).or_insert(Count {
+            times: 0,
+            ..increment
+        });
+        count.times += increment.times;
+        count.first_seed = count.first_seed.min(increment.first_seed);
     }
 
     pub(crate) fn merge(&mut self, other: Self) {

@@ -26,7 +26,7 @@ impl Summary {
             .iter()
             .map(|(_, count)| count.first_seed)
             .max();
-        last.map_or(0, |seed| self.ran_up_to(seed))
+        last.map_or(0, |seed| self.seed_count_up_to(seed))
     }
 
     /// Whether the second half of the seeds reached nothing new.
@@ -36,9 +36,9 @@ impl Summary {
 }
 
 /// Reads a file that earlier runs wrote. A missing file reads as empty. `option` is the flag that selects the file.
-pub(super) fn text_of_earlier_runs(path: &Path, option: &str) -> Result<String, Diagnosis> {
-    let unreadable = |why: String| {
-        Diagnosis::new(format!("the file of earlier runs cannot be read: {why}"))
+pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagnosis> {
+    let unreadable = |reason: String| {
+        Diagnosis::new(format!("the file of earlier runs cannot be read: {reason}"))
             .at(path.display().to_string())
             .advice(format!("name a file that you can read with {option}"))
     };
@@ -63,19 +63,20 @@ impl CoverageFile {
                 .found(found)
                 .advice("name another file, or remove this one to begin again")
         };
-        let text = text_of_earlier_runs(path, "--coverage")?;
+        let text = read_state_file(path, "--coverage")?;
         let lines = format_version::lines_of(&text).map_err(|newer| newer.at(path))?;
-        let line = |line: &str| {
+        let parse_line = |line: &str| {
             let mut fields = line.split('\t');
-            let (seeds, kind, what) = (fields.next()?, fields.next()?, fields.next()?);
+            let (seeds, kind, name) = (fields.next()?, fields.next()?, fields.next()?);
             let key = Point {
                 kind: kind.to_owned(),
-                what: what.to_owned(),
+                what: name.to_owned(),
             };
             Some((key, seeds.parse().ok().filter(|_| fields.next().is_none())?))
         };
-        let lines = lines.map(|(at, text)| {
-            line(text).ok_or_else(|| unreadable(format!("line {}: {}", at + 1, visible(text))))
+        let lines = lines.map(|(index, text)| {
+            parse_line(text)
+                .ok_or_else(|| unreadable(format!("line {}: {}", index + 1, visible(text))))
         });
         lines.collect::<Result<_, _>>().map(CoverageFile)
     }
@@ -91,12 +92,12 @@ impl CoverageFile {
         &mut self,
         path: &Path,
         run: &Counts<Point>,
-        to_reach: &BTreeSet<Point>,
+        targets: &BTreeSet<Point>,
     ) -> Result<(), Diagnosis> {
         *self = CoverageFile::read(path)?;
-        let wanted = to_reach.iter().map(|point| (point, 0));
+        let zero_counts = targets.iter().map(|point| (point, 0));
         let reached = run.iter().map(|(point, count)| (point, count.times));
-        for (point, seeds) in wanted.chain(reached) {
+        for (point, seeds) in zero_counts.chain(reached) {
             let total = self.0.entry(point.clone()).or_default();
             *total = total.saturating_add(seeds);
         }

@@ -33,6 +33,7 @@ impl Jobs {
     }
 
     /// Like [`Self::new`], for work that has no partial result. Ctrl-C still terminates the program.
+    #[deprecated = "RENAME without_interrupt_handler"]
     pub fn uninterrupted(count: Option<u16>) -> Result<Self, Diagnosis> {
         let mut pool = rayon::ThreadPoolBuilder::new();
         if let Some(count) = count {
@@ -67,24 +68,30 @@ impl Jobs {
         self.install(|| items.into_par_iter().map(run).collect())
     }
 
-    /// Calls `run` for each number while `may_begin` returns true, and passes each result to `on_result` on this thread, in
+    /// Calls `run` for each number while `should_start` returns true, and passes each result to `on_result` on this thread, in
     /// order and as soon as possible. The first number always runs. Returns the number of results delivered, which stops
     /// after Ctrl-C or a break.
     pub fn stream<R: Send>(
         &self,
         numbers: Range<u64>,
-        may_begin: impl Fn() -> bool + Sync,
+        should_start: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
         on_result: impl FnMut(R) -> ControlFlow<()>,
     ) -> u64 {
-        self.stream_watched(numbers, may_begin, run, on_result, (Duration::MAX, |_| ()))
+        self.stream_watched(
+            numbers,
+            should_start,
+            run,
+            on_result,
+            (Duration::MAX, |_| ()),
+        )
     }
 
     /// Like [`Self::stream`], but calls `on_slow` once for each number whose result takes longer than `timeout`.
     pub(crate) fn stream_watched<R: Send>(
         &self,
         numbers: Range<u64>,
-        may_begin: impl Fn() -> bool + Sync,
+        should_start: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
         mut on_result: impl FnMut(R) -> ControlFlow<()>,
         (timeout, mut on_slow): (Duration, impl FnMut(u64)),
@@ -96,7 +103,7 @@ impl Jobs {
                 .lock()
                 .ok()?
                 .next()
-                .filter(|number| *number == first || may_begin())
+                .filter(|number| *number == first || should_start())
         };
         let (sender, results) = mpsc::sync_channel(self.count());
         std::thread::scope(|scope| {
@@ -146,7 +153,7 @@ impl Jobs {
 
     /// Runs `work`, whose parallel iterators use these threads.
     ///
-    /// While a worker of another pool waits for this one, it takes up its own pool's next job on the same stack. A caller that
+    /// While a worker of another pool waits for this pool, rayon runs that worker's next job on the same stack. A caller that
     /// runs hundreds of commands in parallel would overflow that stack, so a plain thread waits instead.
     pub fn install<R: Send>(&self, work: impl FnOnce() -> R + Send) -> R {
         if rayon::current_thread_index().is_none() || self.pool.current_thread_index().is_some() {
@@ -156,20 +163,21 @@ impl Jobs {
         result.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     }
 
-    /// The index of the first of `count` candidates that satisfies `is_wanted`. It does not depend on the number of
+    /// The index of the first of `count` candidates that satisfies `predicate`. It does not depend on the number of
     /// jobs.
+    #[deprecated = "RENAME find_first"]
     pub fn first_of(
         &self,
         count: usize,
-        is_wanted: &(dyn Fn(usize) -> bool + Sync),
+        predicate: &(dyn Fn(usize) -> bool + Sync),
     ) -> Option<usize> {
         let batch_size = CANDIDATES_PER_JOB * self.count();
         (0..count).step_by(batch_size).find_map(|from| {
             let batch = from..count.min(from + batch_size);
-            let is_wanted = |at: &usize| {
-                !self.interrupted() && until_interrupted(|| is_wanted(*at)) == Some(true)
+            let predicate = |index: &usize| {
+                !self.interrupted() && until_interrupted(|| predicate(*index)) == Some(true)
             };
-            self.install(|| batch.into_par_iter().find_first(is_wanted))
+            self.install(|| batch.into_par_iter().find_first(predicate))
         })
     }
 }
@@ -215,8 +223,11 @@ mod tests {
     fn the_first_match_does_not_depend_on_the_number_of_jobs() {
         for count in [1, 4] {
             let jobs = Jobs::new(Some(count)).unwrap();
-            assert_eq!(jobs.first_of(100, &|at| at % 7 == 6 && at > 20), Some(27));
-            assert_eq!(jobs.first_of(100, &|at| at > 100), None);
+            assert_eq!(
+                jobs.first_of(100, &|index| index % 7 == 6 && index > 20),
+                Some(27)
+            );
+            assert_eq!(jobs.first_of(100, &|index| index > 100), None);
             assert_eq!(jobs.first_of(0, &|_| true), None);
         }
     }

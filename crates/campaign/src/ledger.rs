@@ -25,7 +25,7 @@ pub struct LedgerFiles {
     /// The directory of the resume file, and the key of this campaign in that file.
     pub resume: Option<(PathBuf, String)>,
     pub coverage: Option<PathBuf>,
-    /// Whether a failing seed counts only after its failure was written.
+    /// Whether failures are saved as files. If so, a failing seed is recorded as completed only after its failure is saved.
     pub writes_failures: bool,
 }
 
@@ -33,7 +33,7 @@ pub struct LedgerFiles {
 pub struct Ledger {
     resume_file: Option<ResumeFile>,
     coverage: Option<(PathBuf, CoverageFile)>,
-    to_reach: BTreeSet<Point>,
+    coverage_targets: BTreeSet<Point>,
     pending: Updates,
     /// The seeds that failed. A later run must run them again if their failures are not written.
     failed: Updates,
@@ -51,7 +51,8 @@ struct Updates {
 
 impl Ledger {
     /// Reads the files and rewrites them, so that an unusable path is reported immediately.
-    pub fn begin(files: LedgerFiles, to_reach: BTreeSet<Point>) -> Result<Self, Diagnosis> {
+    #[deprecated = "RENAME open"]
+    pub fn begin(files: LedgerFiles, coverage_targets: BTreeSet<Point>) -> Result<Self, Diagnosis> {
         let withholds_failed = files.resume.is_some() && files.writes_failures;
         let resume_file = files
             .resume
@@ -63,7 +64,7 @@ impl Ledger {
             withholds_failed,
             resume_file: resume_file.transpose()?,
             coverage: coverage.transpose()?,
-            to_reach,
+            coverage_targets,
             pending: Updates::default(),
             failed: Updates::default(),
             last_write: Instant::now(),
@@ -81,6 +82,7 @@ impl Ledger {
     }
 
     /// The seeds that failed in an earlier run with `--resume`.
+    #[deprecated = "RENAME previously_failed"]
     pub fn failed_before(&self, seeds: Seeds) -> Vec<Seeds> {
         let resume_file = self.resume_file.as_ref();
         resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
@@ -132,7 +134,7 @@ impl Ledger {
         self.pending.seeds.clear();
         self.pending.failing.clear();
         if let Some((path, file)) = &mut self.coverage {
-            file.add(path, &self.pending.reached, &self.to_reach)?;
+            file.add(path, &self.pending.reached, &self.coverage_targets)?;
         }
         self.pending.reached = Counts::default();
         Ok(())
@@ -144,7 +146,8 @@ impl Ledger {
     }
 
     /// The coverage points that the campaign is expected to reach.
+    #[deprecated = "RENAME coverage_targets"]
     pub fn to_reach(&self) -> &BTreeSet<Point> {
-        &self.to_reach
+        &self.coverage_targets
     }
 }

@@ -19,7 +19,7 @@
 
 mod build_run;
 mod campaign;
-mod compared;
+mod compared_failure;
 mod compat;
 mod consequences;
 mod counts;
@@ -42,7 +42,7 @@ mod summary;
 mod tests;
 mod upgrades;
 
-pub use compared::{Attempts, Change, ComparedFailure};
+pub use compared_failure::{Attempts, Change, ComparedFailure};
 pub use compat::standard_description;
 pub use consequences::FailureGroup;
 pub use counts::{Count, Counts};

@@ -19,7 +19,7 @@ const FILES: [(&str, &str); 6] = [
     ("calm", include_str!("../profiles/calm.toml")),
 ];
 
-/// Profiles with cheap seeds get more slots, so that each gets a fair share of the time.
+/// The profiles of `all`, with their round-robin slots. Profiles with cheap seeds get more slots, for a fair share of the time.
 const MIX: [(&str, usize); 16] = [
     ("setup", 24),
     ("admin", 24),
@@ -70,6 +70,7 @@ impl SeedKind {
     }
 
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
+    #[deprecated = "RENAME exceeds_fault_tolerance"]
     pub fn leaves_contract(&self) -> bool {
         matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
     }
@@ -105,19 +106,20 @@ impl SeedKind {
             path.extension()
                 .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
         });
-        let shipped = FILES.iter().find(|(known, _)| *known == name);
-        let text = match (shipped, toml_path) {
+        let bundled_file = FILES.iter().find(|(known, _)| *known == name);
+        let text = match (bundled_file, toml_path) {
             (Some((_, text)), _) => (*text).to_owned(),
             (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
-                .map_err(|why| format!("it cannot be read: {why}"))?,
+                .map_err(|reason| format!("it cannot be read: {reason}"))?,
             (None, None) => {
-                let near = nearest(name, SeedKind::names());
-                let near = near.map(|near| format!("; did you mean `{near}`?"));
+                let suggestion = nearest(name, SeedKind::names());
+                let suggestion =
+                    suggestion.map(|suggestion| format!("; did you mean `{suggestion}`?"));
                 let all: Vec<&str> = SeedKind::names().collect();
                 return Err(format!(
                     "expected a .toml file, or one of {}{}",
                     all.join(", "),
-                    near.unwrap_or_default()
+                    suggestion.unwrap_or_default()
                 ));
             }
         };
@@ -157,6 +159,7 @@ impl fmt::Display for SeedKind {
 /// # Panics
 ///
 /// Panics if there is no such file.
+#[deprecated = "RENAME bundled_recipe"]
 pub fn shipped(name: &str) -> Recipe {
     match SeedKind::named(name) {
         Ok(SeedKind::Recipe { recipe, .. }) => recipe,

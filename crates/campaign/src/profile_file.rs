@@ -162,7 +162,7 @@ impl ProfileFile<'_> {
             return Ok(());
         };
         let advice = match nearest(key, KEYS) {
-            Some(near) => format!("did you mean `{near}`?"),
+            Some(suggestion) => format!("did you mean `{suggestion}`?"),
             None => format!("there are {}", KEYS.join(", ")),
         };
         let message = format!("there is no key `{}`; {advice}", visible(key));
@@ -175,8 +175,8 @@ impl ProfileFile<'_> {
         expected: &str,
         read: impl Fn(&Value) -> Option<T>,
     ) -> Result<T, String> {
-        let found = self.optional(key, expected, read)?;
-        found.ok_or_else(|| format!("the key `{key}` is missing; it is {expected}"))
+        self.optional(key, expected, read)?
+            .ok_or_else(|| format!("the key `{key}` is missing; it is {expected}"))
     }
 
     fn optional<T>(
@@ -188,18 +188,19 @@ impl ProfileFile<'_> {
         let Some(value) = self.entries.get(key) else {
             return Ok(None);
         };
-        let found = read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))?;
-        Ok(Some(found))
+        let parsed_value =
+            read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))?;
+        Ok(Some(parsed_value))
     }
 
     fn number(&self, key: &str) -> Result<u64, String> {
-        let found = self.optional(key, "a whole number, such as 20", number)?;
-        Ok(found.unwrap_or_default())
+        let parsed_value = self.optional(key, "a whole number, such as 20", number)?;
+        Ok(parsed_value.unwrap_or_default())
     }
 
     fn flag(&self, key: &str) -> Result<bool, String> {
-        let found = self.optional(key, "true or false", Value::as_bool)?;
-        Ok(found.unwrap_or_default())
+        let parsed_value = self.optional(key, "true or false", Value::as_bool)?;
+        Ok(parsed_value.unwrap_or_default())
     }
 
     fn weights(&self) -> Result<BTreeMap<String, u32>, String> {
@@ -220,16 +221,16 @@ impl ProfileFile<'_> {
     }
 
     fn value_error(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {
-        let found = self.text.get(value.span()).unwrap_or_default();
-        let mut found: String = found.lines().next().unwrap_or_default().to_owned();
-        if let Some((end, _)) = found.char_indices().nth(MAX_SHOWN_CHARS) {
-            found.truncate(end);
-            found.push('…');
+        let source = self.text.get(value.span()).unwrap_or_default();
+        let mut excerpt = source.lines().next().unwrap_or_default().to_owned();
+        if let Some((end, _)) = excerpt.char_indices().nth(MAX_SHOWN_CHARS) {
+            excerpt.truncate(end);
+            excerpt.push('…');
         }
         let message = format!(
             "`{}` is {}, and must be {expected}",
             visible(key),
-            visible(&found)
+            visible(&excerpt)
         );
         self.error_at(value, &message)
     }
@@ -252,11 +253,8 @@ impl ProfileFile<'_> {
 }
 
 fn line_of(text: &str, byte: usize) -> usize {
-    text.bytes()
-        .take(byte)
-        .filter(|byte| *byte == b'\n')
-        .count()
-        + 1
+    let prefix = text.bytes().take(byte);
+    prefix.filter(|byte| *byte == b'\n').count() + 1
 }
 
 #[cfg(test)]
@@ -290,8 +288,8 @@ mod tests {
         );
         assert!(recipe(&format!("longest-pause = \"1s\"\n{text}")).is_err());
         let line = |key: &str| {
-            let at = text.lines().position(|line| line.starts_with(key));
-            at.unwrap_or_else(|| panic!("{key}")) + 1
+            let index = text.lines().position(|line| line.starts_with(key));
+            index.unwrap_or_else(|| panic!("{key}")) + 1
         };
         for (key, bad_line, message) in [
             ("crash =", "crahs = 1", "unknown fault `crahs`"),
@@ -342,20 +340,18 @@ mod tests {
                 "`max-pause` is \"500\", and must be a time",
             ),
         ] {
-            let lines = text.lines().map(|line| {
-                if line.starts_with(key) {
-                    bad_line
-                } else {
-                    line
-                }
-            });
-            let error = recipe(&lines.collect::<Vec<_>>().join("\n")).unwrap_err();
-            let place = if message.is_empty() {
+            let mut lines: Vec<_> = text.lines().collect();
+            lines[line(key) - 1] = bad_line;
+            let error = recipe(&lines.join("\n")).unwrap_err();
+            let prefix = if message.is_empty() {
                 "line ".to_owned()
             } else {
                 format!("line {}: ", line(key))
             };
-            assert!(error.starts_with(&(place + message)), "{bad_line}: {error}");
+            assert!(
+                error.starts_with(&(prefix + message)),
+                "{bad_line}: {error}"
+            );
         }
     }
 

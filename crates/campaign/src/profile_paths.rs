@@ -1,4 +1,6 @@
-//! The seeds of the profile `upgrade`.
+//! Runs and shrinks the upgrade paths of the `upgrade` profile.
+//!
+//! A path may be run a second time with an audit, which sends random admin requests to check the upgraded cluster.
 
 use std::collections::BTreeSet;
 
@@ -10,11 +12,11 @@ use releases::Release;
 use search::upgrade::Checker;
 
 use crate::result::{
-    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, Transition, owned,
+    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, Transition, to_strings,
 };
 use crate::stored_checks::StoredChecks;
 
-/// The estimated events of one audited path. Rehearsals do not count theirs.
+/// The estimated number of events in one audited run, charged to the shrinking budget because path runs report no event count.
 const EVENTS_PER_PATH: u64 = 20_000;
 const SEEDS_PER_CANDIDATE: u64 = 4;
 
@@ -50,24 +52,30 @@ impl ProfilePaths {
         self.run(&self.path(seed), seed).rehearsal.hash
     }
 
-    pub(crate) fn shrunk(&self, seed: u64, mut effort: u64, is_over: &dyn Fn() -> bool) -> Replay {
-        let signature = |judged: &JudgedOutcome| {
+    pub(crate) fn shrink(
+        &self,
+        seed: u64,
+        mut event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Replay {
+        let signature = |checked_run: &JudgedOutcome| {
             (
-                judged.judgement.passed(),
-                judged.causes.clone(),
-                PathFailure::of(judged.decisive()),
+                checked_run.judgement.passed(),
+                checked_run.causes.clone(),
+                PathFailure::of(checked_run.decisive()),
             )
         };
         let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
         let path = self.path(seed).shrink(|path| {
             // Removing a step changes the audit's random requests, on which the failure may depend, so try several seeds.
             (0..SEEDS_PER_CANDIDATE).any(|attempt| {
-                effort = effort.saturating_sub(EVENTS_PER_PATH);
-                let judged = (effort > 0 && !is_over())
+                event_budget = event_budget.saturating_sub(EVENTS_PER_PATH);
+                let checked_run = (event_budget > 0 && !should_stop())
                     .then(|| self.judge(path, seed.wrapping_add(attempt), &Accepted::All));
-                let same =
-                    judged.filter(|judged| signature(judged) == signature(&best) && !is_over());
-                same.map(|judged| best = judged).is_some()
+                let same_failure = checked_run.filter(|checked_run| {
+                    signature(checked_run) == signature(&best) && !should_stop()
+                });
+                same_failure.map(|checked_run| best = checked_run).is_some()
             })
         });
         let outcome = best.decisive();
@@ -81,15 +89,15 @@ impl ProfilePaths {
         }
     }
 
-    /// The hash, the outcome and the transitions come from the run without an audit, even if only the audited run fails.
+    /// Runs a seed. The hash, outcome and transitions come from the unaudited run, even if only the audited run fails.
     pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
-        let judged = self.judge(&self.path(seed), seed, accepted);
+        let checked_run = self.judge(&self.path(seed), seed, accepted);
         let JudgedOutcome {
             outcome,
             causes,
             judgement,
             ..
-        } = &judged;
+        } = &checked_run;
         let is_expected = judgement.violations().next().is_none();
         let end = match is_expected {
             true if outcome.is_as_requested() => PathEnd::AsAsked,
@@ -111,13 +119,14 @@ impl ProfilePaths {
         let points = transitions
             .iter()
             .map(|transition| Point::of_step(&transition.step, transition.fault.as_deref()));
-        let fired = outcome
+        let fired_faults = outcome
             .rehearsal
             .phases
             .iter()
             .filter(|phase| phase.troubled)
             .map(|_| PathEvent::FaultFired);
-        let unsupported = outcome.beyond.map(|step| step.name().to_owned());
+        let unfired_faults = vec![PathEvent::FaultUnfired; outcome.unfired_faults().len()];
+        let unsupported_step = outcome.beyond.map(|step| step.name().to_owned());
         SeedResult {
             seed,
             hash: outcome.rehearsal.hash,
@@ -126,23 +135,17 @@ impl ProfilePaths {
             path: Some(PathResult {
                 end,
                 is_rejected: end == PathEnd::KnownCause && !is_excused,
-                new_failure: (end == PathEnd::Unknown).then(|| PathFailure::of(judged.decisive())),
-                causes: owned(causes.iter().copied()),
-                ending: (unsupported.is_none() || is_expected)
-                    .then(|| (unsupported, outcome.ending.name().to_owned())),
+                new_failure: (end == PathEnd::Unknown)
+                    .then(|| PathFailure::of(checked_run.decisive())),
+                causes: to_strings(causes.iter().copied()),
+                ending: (unsupported_step.is_none() || is_expected)
+                    .then(|| (unsupported_step, outcome.ending.name().to_owned())),
                 transitions,
-                outcome: judged.decisive().to_string(),
-                events: fired
-                    .chain(
-                        outcome
-                            .unfired_faults()
-                            .iter()
-                            .map(|_| PathEvent::FaultUnfired),
-                    )
-                    .collect(),
+                outcome: checked_run.decisive().to_string(),
+                events: fired_faults.chain(unfired_faults).collect(),
             }),
-            excused: owned(causes.iter().copied().filter(|_| is_excused)),
-            skipped: owned(judged.audited.is_none().then_some(Skip::Audit.name())),
+            excused: to_strings(causes.iter().copied().filter(|_| is_excused)),
+            skipped: to_strings(checked_run.audited.is_none().then_some(Skip::Audit.name())),
             checks: StoredChecks::of(&judgement.checks()),
             ..SeedResult::default()
         }

@@ -1,5 +1,4 @@
-//! The stored result of one seed. The run itself is not stored: [`Campaign::replay`](crate::Campaign::replay) repeats
-//! it.
+//! The stored result of one seed. The run itself is not stored, because [`Campaign::replay`](crate::Campaign::replay) can repeat it.
 
 use std::fmt;
 
@@ -19,12 +18,14 @@ pub struct SeedResult {
     pub seed: u64,
     pub hash: u64,
     /// A description of what the seed generated.
+    #[serde(rename = "drawn")]
+    #[deprecated = "RENAME description"]
     pub drawn: String,
     /// The violations, for a fault profile or with jars.
     pub violations: Vec<ViolationRecord>,
     /// Whether violations with a known cause were left out.
     pub has_hidden: bool,
-    /// The known causes of its failures that do not fail the campaign.
+    /// The known causes of the seed's failures that do not fail the campaign.
     #[serde(default)]
     pub excused: Vec<String>,
     /// The checks that did not apply to the run, or to a part of it.
@@ -53,7 +54,7 @@ pub struct SeedResult {
 }
 
 impl SeedResult {
-    pub(crate) fn on_baseline(&self) -> &[ViolationRecord] {
+    pub(crate) fn baseline_violations(&self) -> &[ViolationRecord] {
         self.baseline
             .as_ref()
             .map_or(&[], |build_run| &build_run.violations)
@@ -61,7 +62,7 @@ impl SeedResult {
 
     /// Whether the seed's verdict must wait for the comparison of all seeds with the baseline.
     pub fn is_pending(&self) -> bool {
-        self.baseline.is_some() && self.violations.len() + self.on_baseline().len() > 0
+        self.baseline.is_some() && self.violations.len() + self.baseline_violations().len() > 0
     }
 
     /// Replaces the violations by the subset `kept`, and updates the checks and the path result to match.
@@ -119,7 +120,7 @@ impl SeedResult {
     }
 }
 
-/// One seed on one build.
+/// The result of running one seed on one build of Kafka.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BuildRun {
     pub(crate) hash: u64,
@@ -136,21 +137,26 @@ pub struct ViolationRecord {
     pub node: Option<i32>,
     pub at_us: u64,
     pub symptom: String,
-    /// What was observed.
+    /// The message that describes the violation.
     pub what: String,
     /// The statement of the invariant.
+    #[serde(rename = "says")]
+    #[deprecated = "RENAME statement"]
     pub says: String,
-    /// The known bugs or the finding that cause it; none if it is new.
+    /// The known bugs or the finding that cause the violation; empty if the violation is new.
     pub known_bugs: Vec<String>,
     /// The reason, if the symptom is the exit of a process.
     pub exit: Option<String>,
     /// The description with its numbers removed, so that it is the same across runs.
+    #[serde(rename = "place")]
+    #[deprecated = "RENAME normalized_message"]
     pub place: String,
-    /// With jars: the [name](invariants::signature) by which it is compared and accepted.
+    /// With jars: the [name](invariants::signature) by which the violation is compared and accepted.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub signature: String,
-    /// With jars: the known bugs and findings that it resembles.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// With jars: the known bugs and findings that the violation resembles.
+    #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
+    #[deprecated = "RENAME likely_causes"]
     pub probably: Vec<String>,
 }
 
@@ -176,7 +182,7 @@ impl ViolationRecord {
         }
     }
 
-    /// Its key in the JSON objects `shared` and `fixed`, such as `EXIT-1 process-exits EndlessLoop`.
+    /// The key of the violation in the JSON objects `shared` and `fixed`, such as `EXIT-1 process-exits EndlessLoop`.
     pub(crate) fn label(&self) -> String {
         let exit = self.exit.as_ref().map(|exit| format!(" {exit}"));
         format!("{} {}{}", self.id, self.symptom, exit.unwrap_or_default())
@@ -215,8 +221,9 @@ impl fmt::Display for ViolationRecord {
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
+#[deprecated = "RENAME CoveragePoint"]
 pub struct Point {
-    /// Such as `role` or `lost message`.
+    /// The category, such as `role` or `lost message`.
     pub kind: String,
     pub what: String,
 }
@@ -263,7 +270,7 @@ pub struct PathResult {
     pub(crate) events: Vec<PathEvent>,
 }
 
-/// What the summary of upgrade paths counts.
+/// An event on an upgrade path that the campaign summary counts.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -296,10 +303,11 @@ pub struct PathFailure {
     pub symptom: Option<String>,
     exit: Option<String>,
     ending: String,
-    /// See [`ViolationRecord::signature`] and [`ViolationRecord::probably`].
+    /// With real Kafka jars: the signature of the first violation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
+    #[deprecated = "RENAME likely_causes"]
     pub probably: Vec<String>,
 }
 
@@ -344,10 +352,15 @@ impl PathFailure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
+#[deprecated = "RENAME PathOutcome"]
 pub enum PathEnd {
     /// Every step finished as requested. Shard files store the names of these variants.
+    #[serde(rename = "as-asked")]
+    #[deprecated = "RENAME Completed"]
     AsAsked,
     /// One of the documented outcomes of the path's unsupported step.
+    #[serde(rename = "stated")]
+    #[deprecated = "RENAME Documented"]
     Stated,
     KnownCause,
     Unknown,
@@ -379,6 +392,6 @@ pub struct Replay {
     pub steps: Vec<String>,
 }
 
-pub(crate) fn owned<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
+pub(crate) fn to_strings<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<String> {
     names.into_iter().map(str::to_owned).collect()
 }

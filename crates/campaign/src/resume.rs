@@ -8,7 +8,7 @@ use files::format_version;
 use files::new_folder::save_file;
 use terminal::Diagnosis;
 
-use super::coverage::text_of_earlier_runs;
+use super::coverage::read_state_file;
 use super::seeds::Seeds;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
@@ -19,21 +19,21 @@ pub(super) struct ResumeFile {
     /// The options that select the runs, excluding the seeds.
     key: String,
     /// Sorted ranges that neither overlap nor touch.
-    ran: BTreeMap<String, Vec<Seeds>>,
+    ranges: BTreeMap<String, Vec<Seeds>>,
 }
 
 impl ResumeFile {
-    pub(super) fn read(failures: &Path, key: String) -> Result<Self, Diagnosis> {
-        let path = failures.join(FILE_NAME);
-        let ran = read_ranges(&path)?;
-        Ok(ResumeFile { path, key, ran })
+    pub(super) fn read(failures_dir: &Path, key: String) -> Result<Self, Diagnosis> {
+        let path = failures_dir.join(FILE_NAME);
+        let ranges = read_ranges(&path)?;
+        Ok(ResumeFile { path, key, ranges })
     }
 
     /// The seeds that have not run, in order.
     pub(super) fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
-        let ran = self.ran.get(&self.key).map_or(&[][..], Vec::as_slice);
+        let ranges = self.ranges.get(&self.key).map_or(&[][..], Vec::as_slice);
         let (mut rest, mut from) = (Vec::new(), seeds.from);
-        for range in ran {
+        for range in ranges {
             let to = range.from.min(seeds.to);
             if from < to {
                 rest.push(Seeds { from, to });
@@ -48,24 +48,31 @@ impl ResumeFile {
 
     /// The seeds that failed, in order.
     pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
-        let failed = self.ran.get(&failed_key(&self.key)).into_iter().flatten();
-        let common = failed.map(|range| Seeds {
+        let failed = self
+            .ranges
+            .get(&failed_key(&self.key))
+            .into_iter()
+            .flatten();
+        let intersections = failed.map(|range| Seeds {
             from: range.from.max(seeds.from),
             to: range.to.min(seeds.to),
         });
-        common.filter(|range| range.from < range.to).collect()
+        intersections
+            .filter(|range| range.from < range.to)
+            .collect()
     }
 
     /// Records that these seeds have run, and which of them failed. The file is reread first, because another
     /// exploration may have updated it.
     pub(super) fn add(&self, seeds: &[Seeds], failed: &[Seeds]) -> Result<(), Diagnosis> {
-        let mut ran = read_ranges(&self.path)?;
-        merge_ranges(ran.entry(self.key.clone()).or_default(), seeds);
+        let mut ranges = read_ranges(&self.path)?;
+        merge_ranges(ranges.entry(self.key.clone()).or_default(), seeds);
         if !failed.is_empty() {
-            merge_ranges(ran.entry(failed_key(&self.key)).or_default(), failed);
+            merge_ranges(ranges.entry(failed_key(&self.key)).or_default(), failed);
         }
-        let lines = ran.iter().flat_map(|(key, ran)| {
-            ran.iter()
+        let lines = ranges.iter().flat_map(|(key, ranges)| {
+            ranges
+                .iter()
                 .map(move |Seeds { from, to }| format!("{from}..{to} {key}\n"))
         });
         let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
@@ -94,25 +101,25 @@ fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
             .found(found)
             .advice("remove this file to begin with the first seed again")
     };
-    let mut ran: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
-    let text = text_of_earlier_runs(path, "--failures")?;
+    let mut ranges: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
+    let text = read_state_file(path, "--failures")?;
     for (_, line) in format_version::lines_of(&text).map_err(|newer| newer.at(path))? {
         let parts = line.split_once(' ');
         let seeds = parts.and_then(|(seeds, key)| Some((key, seeds.parse().ok()?)));
         let (key, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;
-        ran.entry(key.to_owned()).or_default().push(seeds);
+        ranges.entry(key.to_owned()).or_default().push(seeds);
     }
-    for ran in ran.values_mut() {
-        merge_ranges(ran, &[]);
+    for ranges in ranges.values_mut() {
+        merge_ranges(ranges, &[]);
     }
-    Ok(ran)
+    Ok(ranges)
 }
 
 /// Adds a seed that is greater than all seeds so far.
-pub(super) fn add_seed(ran: &mut Vec<Seeds>, seed: u64) {
-    match ran.last_mut() {
+pub(super) fn add_seed(ranges: &mut Vec<Seeds>, seed: u64) {
+    match ranges.last_mut() {
         Some(range) if range.to == seed => range.to += 1,
-        _ => ran.push(Seeds {
+        _ => ranges.push(Seeds {
             from: seed,
             to: seed + 1,
         }),
@@ -120,10 +127,10 @@ pub(super) fn add_seed(ran: &mut Vec<Seeds>, seed: u64) {
 }
 
 /// Adds ranges, then sorts all of them and merges adjacent ones.
-fn merge_ranges(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
-    ran.extend(seeds);
-    ran.sort_by_key(|range| range.from);
-    ran.dedup_by(|next, range| {
+fn merge_ranges(ranges: &mut Vec<Seeds>, seeds: &[Seeds]) {
+    ranges.extend(seeds);
+    ranges.sort_by_key(|range| range.from);
+    ranges.dedup_by(|next, range| {
         let touches = next.from <= range.to;
         if touches {
             range.to = range.to.max(next.to);
@@ -137,19 +144,19 @@ mod tests {
     use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add_seed, merge_ranges};
 
     fn resume_file(ranges: &[&str]) -> ResumeFile {
-        let mut ran = Vec::new();
+        let mut ranges = Vec::new();
         for range in ranges {
-            merge_ranges(&mut ran, &[range.parse().unwrap()]);
+            merge_ranges(&mut ranges, &[range.parse().unwrap()]);
         }
         ResumeFile {
             path: PathBuf::new(),
             key: String::new(),
-            ran: BTreeMap::from([(String::new(), ran)]),
+            ranges: BTreeMap::from([(String::new(), ranges)]),
         }
     }
 
     #[test]
-    fn no_seed_is_skipped_that_did_not_run() {
+    fn only_completed_seeds_are_skipped() {
         for (ranges, expected) in [
             (&[][..], &["1..9"][..]),
             (&["100..200"], &["1..9"]),

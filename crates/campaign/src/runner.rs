@@ -18,17 +18,17 @@ use crate::summary::Summary;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
+#[deprecated = "RENAME StopReason"]
 pub enum Ended {
     AllRan,
     Interrupted,
     /// The time limit was reached.
     Time,
-    /// The seeds reached nothing new.
+    /// Recent seeds reached no new coverage point.
     Saturated,
 }
 
-/// The maximum number of seeds between two updates of the rules that remain to be covered. It does not depend on the
-/// number of jobs, so the result does not either.
+/// The maximum number of seeds between two updates of the uncovered rules. A fixed size makes results independent of the job count.
 const MAX_BATCH_SEEDS: u64 = 128;
 
 /// The time after which a seed is reported as slow. Most seeds take milliseconds, and no invariant can stop simulated
@@ -40,15 +40,17 @@ const SLOW_SEED_TIMEOUT: Duration = Duration::from_mins(2);
 pub struct Runner {
     pub jobs: Jobs,
     /// The deadline that `--for` sets.
+    #[deprecated = "RENAME deadline"]
     pub until: Option<Instant>,
     /// The time reserved for shrinking and comparing once a seed has failed.
+    #[deprecated = "RENAME shrink_reserve"]
     pub for_shrinking: Duration,
     has_failed: AtomicBool,
     /// The baseline on which each seed runs too.
     pub gate: Option<Gate>,
     /// Whether to stop when coverage is saturated.
     pub until_saturated: bool,
-    /// The rules to cover. A rule is covered by a seed whose run it affects.
+    /// The release-specific behaviour rules to cover. A seed covers a rule if changing the rule changes the run.
     pub rules: Vec<RuleInForce>,
     /// Called with a seed that is still running, and the timeout that it has exceeded.
     pub on_slow_seed: fn(u64, Duration),
@@ -70,6 +72,7 @@ impl Runner {
     }
 
     /// Whether the time limit of `--for` has been reached.
+    #[deprecated = "RENAME is_time_up"]
     pub fn is_over(&self) -> bool {
         let reserved = if self.has_failed.load(Ordering::Relaxed) {
             self.for_shrinking
@@ -94,16 +97,16 @@ impl Runner {
         let mut summary = Summary::default();
         let mut ranges: Box<dyn Iterator<Item = Seeds>> = Box::new(seeds.iter().copied());
         if !self.rules.is_empty() {
-            ranges = Box::new(ranges.flat_map(|range| range.growing(MAX_BATCH_SEEDS)));
+            ranges = Box::new(ranges.flat_map(|range| range.doubling_batches(MAX_BATCH_SEEDS)));
         }
         for seeds in ranges {
-            let ended = if summary.ran() > 0 && self.is_over() {
+            let stop_reason = if summary.ran() > 0 && self.is_over() {
                 Ended::Time
             } else {
                 self.run_range(campaign, seeds, &mut summary, &mut observe)
             };
-            if ended != Ended::AllRan {
-                return (summary, ended);
+            if stop_reason != Ended::AllRan {
+                return (summary, stop_reason);
             }
         }
         (summary, Ended::AllRan)
@@ -146,7 +149,7 @@ impl Runner {
             |seed| {
                 let mut result = campaign.seed(seed, &uncovered_rules);
                 if let Some(gate) = &self.gate {
-                    gate.add_to(&mut result, campaign);
+                    gate.run_baseline(&mut result, campaign);
                 }
                 result
             },

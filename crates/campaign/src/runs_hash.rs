@@ -1,4 +1,4 @@
-//! A common hash for several runs.
+//! Combines the hashes of several runs into one.
 
 use determinism::Digest;
 
@@ -34,7 +34,7 @@ mod tests {
     use super::RunsHash;
 
     #[test]
-    fn one_run_keeps_its_hash_and_the_order_of_several_counts() {
+    fn a_single_hash_is_unchanged_and_a_combined_hash_depends_on_order() {
         let combined = |hashes: &[u64]| {
             let mut runs = RunsHash::default();
             for hash in hashes {

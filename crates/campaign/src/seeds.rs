@@ -16,7 +16,7 @@ pub struct Seeds {
 pub enum ParseSeedsError {
     /// The text is neither a number nor a range.
     #[error("expected A..B (without B), A..=B or one number")]
-    Form,
+    Malformed,
     /// The number is too large.
     #[error("the last seed is {}", u64::MAX - 1)]
     TooLarge,
@@ -48,7 +48,7 @@ impl Seeds {
     }
 
     /// Splits the seeds into consecutive ranges of 1, 2, 4 and so on, up to `max` seeds each.
-    pub fn growing(self, max: u64) -> impl Iterator<Item = Seeds> {
+    pub fn doubling_batches(self, max: u64) -> impl Iterator<Item = Seeds> {
         let range = move |from: u64| {
             let size = (from - self.from).saturating_add(1).min(max);
             let to = from.saturating_add(size).min(self.to);
@@ -68,7 +68,7 @@ impl FromStr for Seeds {
             let error = if is_number {
                 ParseSeedsError::TooLarge
             } else {
-                ParseSeedsError::Form
+                ParseSeedsError::Malformed
             };
             text.parse::<u64>().map_err(|_| error)
         };
@@ -102,17 +102,17 @@ mod tests {
             "7..7".parse::<Seeds>(),
             Err(ParseSeedsError::Empty { to: 7 })
         );
-        assert_eq!("a..7".parse::<Seeds>(), Err(ParseSeedsError::Form));
+        assert_eq!("a..7".parse::<Seeds>(), Err(ParseSeedsError::Malformed));
         for large in ["18446744073709551615", "1..18446744073709551616"] {
             assert_eq!(large.parse::<Seeds>(), Err(ParseSeedsError::TooLarge));
         }
-        assert_eq!("1..".parse::<Seeds>(), Err(ParseSeedsError::Form));
+        assert_eq!("1..".parse::<Seeds>(), Err(ParseSeedsError::Malformed));
     }
 
     #[test]
     fn growing_ranges_contain_every_seed_once() {
         let ranges = |from, to| {
-            let ranges = Seeds { from, to }.growing(4);
+            let ranges = Seeds { from, to }.doubling_batches(4);
             ranges.map(|range| range.to_string()).collect::<Vec<_>>()
         };
         assert_eq!(ranges(5, 18), ["5", "6..8", "8..12", "12..16", "16..18"]);

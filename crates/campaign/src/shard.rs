@@ -1,4 +1,4 @@
-//! One campaign on many machines: each runs a part of the seeds and stores its summary, and the parts are merged.
+//! Splits a campaign across machines. Each shard runs a range of the seeds and stores its summary, and the summaries are then merged.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -36,13 +36,11 @@ impl FromStr for Shard {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let numbers = text.split_once('/').and_then(|(index, count)| {
-            Some((index.trim().parse().ok()?, count.trim().parse().ok()?))
+        let shard = text.split_once('/').and_then(|(index, count)| {
+            let (index, count) = (index.trim().parse().ok()?, count.trim().parse().ok()?);
+            Some(Shard { index, count })
         });
-        let shard = numbers
-            .map(|(index, count)| Shard { index, count })
-            .filter(|shard| shard.is_valid());
-        shard.ok_or_else(|| {
+        shard.filter(|shard| shard.is_valid()).ok_or_else(|| {
             format!(
                 "expected I/N, such as 1/8: I counts from 1 to N, and N is at most {MAX_SHARDS}"
             )
@@ -62,6 +60,7 @@ impl Shard {
     }
 
     /// The contiguous range of `seeds` that this shard runs.
+    #[deprecated = "RENAME seed_range"]
     pub fn of(self, seeds: Seeds) -> Seeds {
         let boundary = |index: u64| {
             seeds.from
@@ -105,33 +104,31 @@ impl ShardFile {
 
     /// Reads the file, and rejects it if it is corrupt or inconsistent.
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
-        let unreadable = |found: String| {
+        let unreadable = |reason: &str| {
             Diagnosis::new("this is not the file of a shard")
                 .at(path.display().to_string())
                 .expected("a file that `explore --shard I/N --out FILE` wrote")
-                .found(visible(&found))
+                .found(visible(reason))
         };
-        let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(|why| {
+        let text = files::text_file::read(path, MAX_SHARD_BYTES).map_err(|reason| {
             Diagnosis::new("the file of a shard cannot be read")
                 .at(path.display().to_string())
-                .found(visible(&why))
+                .found(visible(&reason))
                 .advice("name the files that `explore --shard I/N --out FILE` wrote")
         })?;
         let document: Value =
-            serde_json::from_str(&text).map_err(|error| unreadable(error.to_string()))?;
+            serde_json::from_str(&text).map_err(|error| unreadable(&error.to_string()))?;
         format_version::of_json(&document).map_err(|newer| newer.at(path))?;
         let file: ShardFile =
-            serde_json::from_value(document).map_err(|error| unreadable(error.to_string()))?;
+            serde_json::from_value(document).map_err(|error| unreadable(&error.to_string()))?;
         let members = text.trim_end().split_once(',').unwrap_or_default().1;
         if text.trim_end() != with_checksum(members) {
-            Err(unreadable(
-                "content that does not match its checksum".to_owned(),
-            ))
+            Err(unreadable("content that does not match its checksum"))
         } else if file.is_consistent() {
             Ok(file)
         } else {
             Err(unreadable(
-                "seeds or counts that do not belong to its shard".to_owned(),
+                "seeds or counts that do not belong to its shard",
             ))
         }
     }
@@ -170,6 +167,7 @@ impl ShardFile {
     }
 
     /// The seeds of this shard that have not run.
+    #[deprecated = "RENAME remaining_seeds"]
     pub fn rest(&self) -> Option<Seeds> {
         let rest = Seeds {
             from: self.seed_range().from + self.summary.ran(),
@@ -190,18 +188,14 @@ impl ShardFile {
             let [ours, theirs] = [ours.get(key), theirs.get(key)]
                 .map(|value| value.unwrap_or(&Value::Null).to_string());
             // The text of a profile is long, and may differ only at its end.
-            let same = ours.chars().zip(theirs.chars()).take_while(|(a, b)| a == b);
-            let skipped = same.count().saturating_sub(30);
-            let shown = |text: &str| {
+            let common_prefix = ours.chars().zip(theirs.chars()).take_while(|(a, b)| a == b);
+            let skipped = common_prefix.count().saturating_sub(30);
+            let excerpt = |text: &str| {
                 let part: String = text.chars().skip(skipped).take(60).collect();
                 format!("{}{}", if skipped > 0 { "…" } else { "" }, visible(&part))
             };
-            Some(format!(
-                "`{}` {}, not {}",
-                visible(key),
-                shown(&ours),
-                shown(&theirs)
-            ))
+            let (ours, theirs) = (excerpt(&ours), excerpt(&theirs));
+            Some(format!("`{}` {ours}, not {theirs}", visible(key)))
         } else if self.seeds != other.seeds {
             Some(format!("the seeds {}, not {}", self.seeds, other.seeds))
         } else if self.shard.count != other.shard.count {
@@ -215,17 +209,13 @@ impl ShardFile {
                 || versions
                     .iter()
                     .all(|version| COMPATIBLE_VERSIONS.contains(version));
-            (!have_same_runs).then(|| {
-                format!(
-                    "kraftsim {}, not {}",
-                    visible(&self.kraftsim),
-                    visible(&other.kraftsim)
-                )
-            })
+            let [ours, theirs] = versions.map(visible);
+            (!have_same_runs).then(|| format!("kraftsim {ours}, not {theirs}"))
         }
     }
 
     /// Reruns the first seed and compares its hash, because two builds with the same version can have different models.
+    #[deprecated = "RENAME matches_current_build"]
     pub fn is_of_this_build(&self, campaign: &Campaign) -> bool {
         self.summary
             .ranges()
@@ -289,6 +279,7 @@ impl fmt::Display for ShardProblem {
 /// # Errors
 ///
 /// Names every shard that is missing, duplicate, foreign or unfinished.
+#[deprecated = "RENAME merge"]
 pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
     let mut campaigns: Vec<(usize, &ShardFile)> = Vec::new();
     for (_, file) in files {
@@ -310,11 +301,11 @@ pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProb
         shard: Shard { index: 1, count: 1 },
         ..reference.clone()
     };
-    let (mut problems, mut found) = (Vec::new(), BTreeMap::<u64, &PathBuf>::new());
+    let (mut problems, mut paths) = (Vec::new(), BTreeMap::<u64, &PathBuf>::new());
     for (path, file) in files {
         if let Some(difference) = file.difference(reference) {
             problems.push(ShardProblem::Foreign(path.clone(), difference));
-        } else if let Some(first) = found.insert(file.shard.index, path) {
+        } else if let Some(first) = paths.insert(file.shard.index, path) {
             problems.push(ShardProblem::Duplicate(
                 file.shard,
                 first.clone(),
@@ -332,7 +323,7 @@ pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProb
         }
     }
     let mut from = 1;
-    for to in found.into_keys().chain([reference.shard.count + 1]) {
+    for to in paths.into_keys().chain([reference.shard.count + 1]) {
         problems.extend((from < to).then_some(ShardProblem::Missing(
             Seeds { from, to },
             reference.shard.count,

@@ -8,7 +8,7 @@ use invariants::{Invariants, Remarks, Skip};
 use releases::KNOWN_BUGS;
 use serde::{Deserialize, Serialize};
 
-/// The checks of one or more seeds. A shard of an earlier version has none, and so adds no evidence.
+/// The checks of one or more seeds. The default, which is empty, stands in for shard files that predate this field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct StoredChecks {
     is_strict: bool,
@@ -33,10 +33,7 @@ impl StoredChecks {
                     &mut stored.accepted
                 };
                 for causes in causes {
-                    list.insert((
-                        id.to_owned(),
-                        causes.into_iter().map(str::to_owned).collect(),
-                    ));
+                    list.insert((id.to_owned(), causes.into_iter().map(Into::into).collect()));
                 }
             }
         }
@@ -79,19 +76,15 @@ impl StoredChecks {
             .skipped
             .extend(Skip::ALL.iter().filter(|skip| is_skipped(**skip)));
         let mut checks = Checks::of(&remarks);
-        let violated = failed
-            .map(|(id, causes)| (id, causes, Status::Failed))
-            .chain(
-                self.failed
-                    .iter()
-                    .map(|(id, causes)| (id, causes, Status::Failed)),
-            )
-            .chain(
-                self.accepted
-                    .iter()
-                    .map(|(id, causes)| (id, causes, Status::Accepted)),
-            );
-        for (id, causes, status) in violated {
+        let stored = [
+            (&self.failed, Status::Failed),
+            (&self.accepted, Status::Accepted),
+        ];
+        let stored = stored
+            .into_iter()
+            .flat_map(|(set, status)| set.iter().map(move |(id, causes)| (id, causes, status)));
+        let failed = failed.map(|(id, causes)| (id, causes, Status::Failed));
+        for (id, causes, status) in failed.chain(stored) {
             if let Some(id) = intern(id) {
                 let causes = causes.iter().filter_map(intern).collect();
                 checks.add_violated(id, status, [causes].into());

@@ -5,7 +5,7 @@ use engine::judge::Checks;
 use files::limits::MAX_FAILURES_KEPT;
 use serde::{Deserialize, Serialize};
 
-use crate::compared::ComparedFailure;
+use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
 use crate::result::{
     PathEnd, PathEvent, PathFailure, Point, SeedResult, Transition, ViolationRecord,
@@ -40,7 +40,7 @@ pub struct Summary {
     pub simulated_us: u64,
     /// The longest recovery in µs, and its seed.
     pub slowest: Option<(u64, u64)>,
-    /// This field and the following ones aggregate the fields of [`PathResult`](crate::PathResult).
+    /// The number of upgrade paths with each outcome. The next five fields also count values of [`PathResult`](crate::PathResult).
     pub ends: Counts<PathEnd>,
     pub causes: Counts<String>,
     pub endings: Counts<(Option<String>, String)>,
@@ -52,7 +52,7 @@ pub struct Summary {
     /// The number of failed seeds for each combination of known causes.
     #[serde(default)]
     pub failed_for: Counts<Vec<String>>,
-    /// This field and the next aggregate the fields of [`SeedResult`].
+    /// The number of seeds with each accepted known cause.
     #[serde(default)]
     pub excused: Counts<String>,
     #[serde(default)]
@@ -68,7 +68,7 @@ pub struct Summary {
     /// The classes that differ from the baseline's, each with whether a run has loaded it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub changed_classes: BTreeMap<String, bool>,
-    /// This field and the following ones are the result of the comparison, which comes after the merge of shards.
+    /// The failures classified against the baseline. Like `shared` and `fixed`, they are computed after shards are merged.
     #[serde(skip)]
     pub compared: Vec<ComparedFailure>,
     #[serde(skip)]
@@ -86,9 +86,9 @@ pub struct DistinctFailure {
     pub seeds: Vec<u64>,
     /// The seed that fails earliest, so its run is the shortest.
     pub earliest: u64,
-    /// The violation in that run.
+    /// The violation in the run of `earliest`.
     pub violation: ViolationRecord,
-    /// The key of the failure that [preceded](SeedResult::predecessor_of) it in that run; `None` if it came first in any run.
+    /// The key of the failure that [preceded](SeedResult::predecessor_of) `violation`; `None` if this failure came first in any run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) follows: Option<String>,
 }
@@ -125,7 +125,7 @@ impl Summary {
     }
 
     /// Adds the pending seeds, after `judge` has given each its verdict.
-    pub(crate) fn settle(&mut self, judge: impl Fn(&mut SeedResult)) {
+    pub(crate) fn resolve_pending(&mut self, judge: impl Fn(&mut SeedResult)) {
         for mut result in std::mem::take(&mut self.pending) {
             judge(&mut result);
             result.baseline = None;
@@ -135,6 +135,7 @@ impl Summary {
     }
 
     /// Whether the patch went untested: it changes classes, and no run has loaded any of them.
+    #[deprecated = "RENAME is_patch_untested"]
     pub fn misses_patch(&self) -> bool {
         self.changed_classes.values().max() == Some(&false)
     }
@@ -169,7 +170,7 @@ impl Summary {
             .iter()
             .map(|violation| &violation.known_bugs)
             .chain(rejected);
-        let violated: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
+        let violated_ids: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
         let failed_for: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
             failed: result.has_failed().into(),
@@ -177,12 +178,12 @@ impl Summary {
             hidden: result.has_hidden.into(),
             failures: Vec::from_iter(result.has_failed().then(|| without_details(result))),
             distinct,
-            by_invariant: Counts::of(seed, violated.into_iter().cloned()),
+            by_invariant: Counts::of(seed, violated_ids.into_iter().cloned()),
             events: result.events,
             messages: result.messages,
             faults: result.faults,
             simulated_us: result.simulated_us,
-            slowest: result.recovery_us.map(|took| (took, seed)),
+            slowest: result.recovery_us.map(|duration| (duration, seed)),
             ends: Counts::of(seed, path.map(|path| path.end)),
             causes: Counts::of(seed, path.iter().flat_map(|path| path.causes.clone())),
             endings: Counts::of(seed, path.and_then(|path| path.ending.clone())),
@@ -218,16 +219,16 @@ impl Summary {
         self.hidden += other.hidden;
         for failure in other.failures {
             let rank = |result: &SeedResult| (!result.is_new(), result.seed);
-            let at = self
+            let index = self
                 .failures
                 .partition_point(|kept| rank(kept) < rank(&failure));
-            self.failures.insert(at, failure);
+            self.failures.insert(index, failure);
             self.failures.truncate(MAX_FAILURES_KEPT);
         }
         for failure in other.distinct {
             match self.find(&failure.violation) {
-                Ok(at) => self.distinct[at].merge(failure),
-                Err(at) => self.distinct.insert(at, failure),
+                Ok(index) => self.distinct[index].merge(failure),
+                Err(index) => self.distinct.insert(index, failure),
             }
         }
         self.by_invariant.merge(other.by_invariant);
@@ -240,7 +241,7 @@ impl Summary {
             .slowest
             .into_iter()
             .chain(other.slowest)
-            .max_by_key(|(took, seed)| (*took, Reverse(*seed)));
+            .max_by_key(|(duration, seed)| (*duration, Reverse(*seed)));
         self.ends.merge(other.ends);
         self.causes.merge(other.causes);
         self.endings.merge(other.endings);
@@ -252,10 +253,10 @@ impl Summary {
         self.checks.merge(other.checks);
         self.diverged += other.diverged;
         for result in other.pending {
-            let at = self
+            let index = self
                 .pending
                 .partition_point(|known| known.seed < result.seed);
-            self.pending.insert(at, result);
+            self.pending.insert(index, result);
         }
         for (class, is_loaded) in other.changed_classes {
             *self.changed_classes.entry(class).or_default() |= is_loaded;
@@ -268,11 +269,8 @@ impl Summary {
 
     /// Merges adjacent ranges, so that equal sets of seeds compare equal.
     fn add_hashes(&mut self, from: u64, mut hashes: Vec<u64>) {
-        hashes.extend(
-            self.hashes
-                .remove(&(from + hashes.len() as u64))
-                .unwrap_or_default(),
-        );
+        let end = from + hashes.len() as u64;
+        hashes.extend(self.hashes.remove(&end).unwrap_or_default());
         match self.hashes.range_mut(..from).next_back() {
             Some((start, before)) if start + before.len() as u64 == from => before.extend(hashes),
             _ => drop(self.hashes.insert(from, hashes)),
@@ -284,7 +282,8 @@ impl Summary {
             .binary_search_by(|failure| failure.violation.identity().cmp(&violation.identity()))
     }
 
-    /// Whether a seed has failed in this way.
+    /// Whether the summary contains a failure with the same identity as `violation`.
+    #[deprecated = "RENAME contains_failure"]
     pub fn has(&self, violation: &ViolationRecord) -> bool {
         self.find(violation).is_ok()
     }
@@ -299,12 +298,13 @@ impl Summary {
     }
 
     /// The number of seeds.
+    #[deprecated = "RENAME seed_count"]
     pub fn ran(&self) -> u64 {
         self.hashes.values().map(|hashes| hashes.len() as u64).sum()
     }
 
-    /// The number of seeds that are not greater than this one.
-    pub(crate) fn ran_up_to(&self, seed: u64) -> u64 {
+    /// The number of seeds that are not greater than `seed`.
+    pub(crate) fn seed_count_up_to(&self, seed: u64) -> u64 {
         let ranges = self.hashes.range(..=seed);
         ranges
             .map(|(from, hashes)| (seed - from + 1).min(hashes.len() as u64))
@@ -333,11 +333,11 @@ impl Summary {
 
     /// A digest of the hashes of all runs, in seed order.
     pub fn hash(&self) -> u64 {
-        let mut all = RunsHash::default();
+        let mut combined = RunsHash::default();
         for hash in self.hashes.values().flatten() {
-            all.add(*hash);
+            combined.add(*hash);
         }
-        all.value()
+        combined.value()
     }
 }
 

@@ -4,7 +4,7 @@ use search::explore::{BugOverrides, Exploration, Profile};
 
 use crate::{Campaign, Overlap, Point, SeedResult, Summary};
 
-fn merged(parts: impl IntoIterator<Item = Summary>) -> Summary {
+fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
     let mut all = Summary::default();
     for part in parts {
         all.merge(part).unwrap();
@@ -27,25 +27,26 @@ fn merging_is_associative_and_commutative() {
         let seeds: Vec<Summary> = (1..=6)
             .map(|seed| Summary::of(&campaign.seed(seed, &[])))
             .collect();
-        let whole = merged(seeds.clone());
-        assert!(whole.failed > 1, "failures must be merged too");
+        let expected = merge_all(seeds.clone());
+        assert!(expected.failed > 1, "failures must be merged too");
         let shard = |indexes: &[usize]| {
-            let stored =
-                serde_json::to_string(&merged(indexes.iter().map(|at| seeds[*at].clone())));
+            let stored = serde_json::to_string(&merge_all(
+                indexes.iter().map(|index| seeds[*index].clone()),
+            ));
             serde_json::from_str(&stored.unwrap()).unwrap()
         };
         assert_eq!(
-            merged([shard(&[5, 1]), shard(&[3]), shard(&[4, 0, 2])]),
-            whole
+            merge_all([shard(&[5, 1]), shard(&[3]), shard(&[4, 0, 2])]),
+            expected
         );
         assert_ne!(
-            merged([shard(&[0, 1, 2]), shard(&[4, 5])]).hash(),
-            whole.hash()
+            merge_all([shard(&[0, 1, 2]), shard(&[4, 5])]).hash(),
+            expected.hash()
         );
 
-        let mut twice = whole.clone();
-        assert_eq!(twice.merge(shard(&[2, 3])), Err(Overlap(3)));
-        assert_eq!(twice, whole);
+        let mut overlapping = expected.clone();
+        assert_eq!(overlapping.merge(shard(&[2, 3])), Err(Overlap(3)));
+        assert_eq!(overlapping, expected);
     }
 }
 

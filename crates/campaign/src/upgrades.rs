@@ -1,4 +1,4 @@
-//! The seeds of `explore --from … --to …`.
+//! Runs and shrinks the upgrade paths that `explore --from … --to …` generates.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,7 @@ use releases::Release;
 use search::upgrade::{Checker, Generator, Outcome, Verdict};
 
 use crate::result::{
-    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, owned,
+    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, to_strings,
 };
 use crate::stored_checks::StoredChecks;
 
@@ -32,17 +32,17 @@ impl Upgrades {
         verdict.expect("the campaign has validated its arguments")
     }
 
-    pub(crate) fn shrunk(
+    pub(crate) fn shrink(
         &self,
         (seed, signature): (u64, Option<&str>),
         accepted: &Accepted,
-        effort: u64,
-        is_over: &dyn Fn() -> bool,
+        event_budget: u64,
+        should_stop: &dyn Fn() -> bool,
     ) -> Replay {
         let (checker, verdict) = (self.checker(accepted), self.verdict(seed, accepted));
         let verdict = match signature {
-            Some(wanted) => checker.shrink_to(verdict, wanted, effort, is_over),
-            None => checker.shrink(verdict, effort, is_over),
+            Some(signature) => checker.shrink_to(verdict, signature, event_budget, should_stop),
+            None => checker.shrink(verdict, event_budget, should_stop),
         };
         Replay {
             seed,
@@ -51,7 +51,7 @@ impl Upgrades {
             violations: verdict
                 .judgement
                 .violations()
-                .map(|judged| judged.violation.clone())
+                .map(|entry| entry.violation.clone())
                 .collect(),
             description: format!("{verdict}\n"),
             steps: verdict
@@ -65,23 +65,26 @@ impl Upgrades {
 
     pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
         let verdict = self.verdict(seed, accepted);
-        let (judgement, decisive) = (&verdict.judgement, verdict.decisive_violation());
-        let causes = owned(
-            decisive
-                .and_then(|judged| judged.causes.clone())
+        let (judgement, main_violation) = (&verdict.judgement, verdict.decisive_violation());
+        let causes = to_strings(
+            main_violation
+                .and_then(|entry| entry.causes.clone())
                 .unwrap_or_default(),
         );
-        let end = match decisive {
+        let end = match main_violation {
             None => PathEnd::AsAsked,
             Some(_) if causes.is_empty() => PathEnd::Unknown,
             Some(_) => PathEnd::KnownCause,
         };
         let excused = judgement
             .with_status(Status::Accepted)
-            .flat_map(|judged| judged.causes.iter().flatten().copied());
+            .flat_map(|entry| entry.causes.iter().flatten().copied());
         let points = verdict.steps.iter().map(|report| {
-            let fired = report.fault.filter(|fault| fault.has_fired);
-            Point::of_step(&report.step.kind(), fired.map(|fault| fault.kind.name()))
+            let fired_fault = report.fault.filter(|fault| fault.has_fired);
+            Point::of_step(
+                &report.step.kind(),
+                fired_fault.map(|fault| fault.kind.name()),
+            )
         });
         let mut result = SeedResult {
             seed,
@@ -91,17 +94,17 @@ impl Upgrades {
             path: Some(PathResult {
                 end,
                 is_rejected: end == PathEnd::KnownCause && !judgement.passed(),
-                new_failure: decisive
+                new_failure: main_violation
                     .filter(|_| end == PathEnd::Unknown)
-                    .map(|judged| PathFailure::of_violation(&judged.violation)),
+                    .map(|entry| PathFailure::of_violation(&entry.violation)),
                 causes,
                 ending: None,
                 transitions: Vec::new(),
                 outcome: format!("{verdict}\n"),
                 events: self.events(&verdict),
             }),
-            excused: owned(excused.collect::<BTreeSet<_>>()),
-            skipped: owned(judgement.checks().skipped().map(invariants::Skip::name)),
+            excused: to_strings(excused.collect::<BTreeSet<_>>()),
+            skipped: to_strings(judgement.checks().skipped().map(invariants::Skip::name)),
             checks: StoredChecks::of(&judgement.checks()),
             events: verdict.events,
             messages: verdict.messages,
@@ -110,7 +113,7 @@ impl Upgrades {
         };
         let releases = verdict.path.releases();
         if releases.iter().any(|release| release.is_jars()) {
-            result.judge_on_jars(judgement, &releases, accepted);
+            result.record_jar_violations(judgement, &releases, accepted);
         }
         result
     }

@@ -14,15 +14,15 @@ use super::Call;
 ///
 /// The Java driver lets the controller's thread continue. It handles the waiting events, but every call to the replica
 /// causes an exception, which is recorded as a fault.
-pub(super) fn faults_of(controller: &mut Controller, now: Time) -> Vec<Call> {
+pub(super) fn collect_faults(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();
-    let mut could_not_claim = false;
+    let mut claim_failed = false;
     while controller.next_event_at().is_some_and(|at| at <= now) {
         let replica = &mut CrashedReplica::default();
         let faults_before = controller.faults().len();
-        let survived_before = controller.survived_faults().len();
+        let fatal_faults_before = controller.survived_faults().len();
         let kind = controller.poll_event(now, replica);
-        if controller.survived_faults().len() > survived_before {
+        if controller.survived_faults().len() > fatal_faults_before {
             faults.push(Call::Fault {
                 fatal: true,
                 message: "the controller".to_owned(),
@@ -32,16 +32,16 @@ pub(super) fn faults_of(controller: &mut Controller, now: Time) -> Vec<Call> {
             continue;
         }
         match kind {
-            // The claim before this event failed.
-            Ok(Some(EventKind::CompleteActivation)) if could_not_claim => could_not_claim = false,
+            // The preceding attempt to claim leadership failed, so the activation adds no fault.
+            Ok(Some(EventKind::CompleteActivation)) if claim_failed => claim_failed = false,
             Ok(kind) => {
-                could_not_claim |=
+                claim_failed |=
                     kind == Some(EventKind::HandleLeaderChange) && replica.was_called.get();
                 let new_faults = controller.faults().len() - faults_before;
                 let count = new_faults.max(usize::from(replica.was_called.get()));
                 faults.extend((0..count).map(|_| fault()));
             }
-            // A controller that survives its faults never returns an error.
+            // Not expected: the driver configures controllers to log fatal faults instead of returning them.
             Err(_) => break,
         }
     }

@@ -88,11 +88,11 @@ impl ReadBatch {
 }
 
 impl Call {
-    /// The call for an event, and the batches that the listener will have read after it.
+    /// Converts a listener event to a call without batches. Also returns the event's batches, for [`Self::set_batches`].
     pub(super) fn of(event: &Event) -> (Call, Vec<ReadBatch>) {
         match event {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
-                let read = raft_log::batch::read_batches(&reader.file, &reader.bytes, 0)
+                let read_batches = raft_log::batch::read_batches(&reader.file, &reader.bytes, 0)
                     .map_while(Result::ok)
                     .map(|batch| ReadBatch::of(&batch))
                     .collect();
@@ -101,7 +101,7 @@ impl Call {
                     Event::LoadSnapshot(_) => Call::LoadSnapshot { id, batches },
                     _ => Call::LoadBootstrap { id, batches },
                 };
-                (call, read)
+                (call, read_batches)
             }
             Event::Commit(committed) => {
                 let call = Call::Commit {
@@ -120,12 +120,12 @@ impl Call {
     }
 
     /// Records that the listener has read all batches.
-    pub(super) fn set_batches(&mut self, read: Vec<ReadBatch>) {
+    pub(super) fn set_batches(&mut self, read_batches: Vec<ReadBatch>) {
         if let Call::LoadSnapshot { batches, .. }
         | Call::LoadBootstrap { batches, .. }
         | Call::Commit { batches, .. } = self
         {
-            *batches = read;
+            *batches = read_batches;
         }
     }
 }

@@ -12,9 +12,9 @@ use super::{Call, ReadBatch};
 pub(super) struct CallRecorder {
     zero_checkpoint: ZeroCheckpointUse,
     snapshot_batches: SnapshotBatches,
-    /// The events of the listener, with the batches that it will have read after handling them.
+    /// The callbacks from the replica to its listener, each with how the listener handled it.
     pub callbacks: Vec<(Call, Handling)>,
-    /// The calls of the controller.
+    /// The calls from the controller to the replica.
     pub calls: Vec<Call>,
     /// The event that the controller ran.
     pub handled_event: Option<EventKind>,
@@ -44,26 +44,28 @@ impl CallRecorder {
 }
 
 impl RaftObserver for CallRecorder {
+    /// Records a callback from the replica to its listener.
     fn told(&mut self, listener: Listener, event: &Event) {
-        let (call, mut read) = Call::of(event);
+        let (call, mut batches) = Call::of(event);
         if matches!(event, Event::LoadSnapshot(_))
             && self.snapshot_batches == SnapshotBatches::WithRecords
         {
-            read.retain(|batch| !batch.types.is_empty());
+            batches.retain(|batch| !batch.types.is_empty());
         }
         let handling = match (listener, event) {
-            (Listener::Recorder | Listener::Loader, _) => Handling::Handled(read),
+            (Listener::Recorder | Listener::Loader, _) => Handling::Handled(batches),
             (Listener::Controller, Event::BeginShutdown) => Handling::Discarded,
             (Listener::Controller, Event::LoadBootstrap(_))
                 if self.zero_checkpoint == ZeroCheckpointUse::Discarded =>
             {
                 Handling::Discarded
             }
-            (Listener::Controller, _) => Handling::Queued(read),
+            (Listener::Controller, _) => Handling::Queued(batches),
         };
         self.callbacks.push((call, handling));
     }
 
+    /// Records a call from the controller to the replica.
     fn asked(&mut self, call: RaftCall<'_>) {
         self.calls.push(match call {
             RaftCall::PrepareAppend {

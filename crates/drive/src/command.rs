@@ -7,7 +7,7 @@ use records::metadata::VersionedRecord;
 
 use super::CommandRefusal;
 
-/// A command of a schedule.
+/// One step of a manually driven run.
 #[derive(Clone, Debug)]
 pub enum DriveCommand {
     /// Advances the clock in one step, and then runs all due work.
@@ -27,7 +27,7 @@ pub enum DriveCommand {
     /// Returns an error to the sender of a request.
     Fail {
         id: u64,
-        /// The error; `None` if the given error does not exist.
+        /// The error; `None` if the command named an unknown error.
         error: Option<Errors>,
     },
     Run(RunPlan),
@@ -87,13 +87,13 @@ pub enum DriveCommand {
     /// Kills the process.
     Crash {
         node: NodeId,
-        /// If it is given, the batches from this offset on are removed.
+        /// If set, the batches from this offset on are removed.
         keep_below: Option<i64>,
     },
     /// Starts the process. If it runs, it is crashed first.
     Restart {
         node: NodeId,
-        /// If it is given and the process runs, the batches from this offset on are removed.
+        /// If set and the process runs, the batches from this offset on are removed.
         keep_below: Option<i64>,
         /// Whether the directory is kept or reformatted.
         remainder: RestartDirectory,
@@ -129,7 +129,7 @@ pub enum ClientRequest {
         api: ApiKey,
         cluster_id: Option<Arc<str>>,
     },
-    /// A request that is not available here, with its description.
+    /// A request that the model does not support, with its description.
     Unavailable(String),
 }
 
@@ -142,8 +142,8 @@ pub enum ControllerOperation {
     Refused(CommandRefusal),
 }
 
-/// Many steps at once. Messages are delivered in the order of their ids, and nodes with work are polled, until there
-/// is nothing left to do. Then the clock advances.
+/// The parameters of a `run` command, which delivers messages in id order and polls nodes until all are idle, then advances the
+/// clock, and repeats.
 #[derive(Clone, Debug, Default)]
 pub struct RunPlan {
     /// Total time in ms.
@@ -158,6 +158,7 @@ pub struct RunPlan {
 
 /// A filter for messages. All given conditions must hold.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME DropFilter"]
 pub struct DropCommand {
     pub from: Option<NodeId>,
     pub to: Option<NodeId>,
@@ -178,6 +179,7 @@ pub enum MessageSide {
 
 /// A stop condition: some node matches every field that is set.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME StopCondition"]
 pub struct Until {
     pub node: Option<NodeId>,
     pub role: Option<String>,

@@ -25,12 +25,14 @@ pub(super) fn directory_id(node: NodeId) -> Uuid {
     nth_directory_id(node, 0)
 }
 
-/// The directory id of a node after `replaced` replacements of its directory.
-fn nth_directory_id(node: NodeId, replaced: u64) -> Uuid {
-    let mut bytes = [0; 16];
-    bytes[..8].copy_from_slice(&(0x4b72_6166_7453_6d00_u64 + replaced).to_be_bytes());
-    bytes[8..].copy_from_slice(&(i64::from(node.0)).to_be_bytes());
-    Uuid::from_bytes(bytes)
+/// The directory id of a node whose directory was replaced `replacements` times.
+fn nth_directory_id(node: NodeId, replacements: u64) -> Uuid {
+    uuid(0x4b72_6166_7453_6d00 + replacements, node.0.into())
+}
+
+/// Like Java's `new Uuid(high, low)`.
+pub(super) fn uuid(high: u64, low: i64) -> Uuid {
+    Uuid::from_bytes((u128::from(high) << 64 | u128::from(low.cast_unsigned())).to_be_bytes())
 }
 
 /// The port of a node's only listener.
@@ -42,11 +44,11 @@ pub(super) fn port(node: NodeId) -> i32 {
 pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, CommandRefusal> {
     let entry = |key: &str, value: String| (key.to_owned(), value);
     let voters = |prefix: fn(NodeId) -> String| {
-        let named = setup
+        let addresses = setup
             .nodes
             .iter()
             .map(|id| format!("{}localhost:{}", prefix(*id), port(*id)));
-        named.collect::<Vec<_>>().join(",")
+        addresses.collect::<Vec<_>>().join(",")
     };
     let quorum = match setup.quorum {
         QuorumKind::Static => entry("controller.quorum.voters", voters(|id| format!("{id}@"))),
@@ -67,16 +69,16 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
         quorum,
     ];
     let node_overrides = setup.node_properties.get(&node).into_iter().flatten();
-    let given = setup.properties.iter().chain(node_overrides);
-    entries.extend(given.map(|(key, value)| (key.clone(), value.clone())));
+    let overrides = setup.properties.iter().chain(node_overrides);
+    entries.extend(overrides.map(|(key, value)| (key.clone(), value.clone())));
     let exception =
         "java.lang.reflect.InvocationTargetException; java.lang.IllegalArgumentException";
     let mut server = ServerConfig::parse(&setup.rules, entries)
         .map_err(|error| CommandRefusal::with_exception(exception, error))?;
     if server.node_id != node {
-        let given = server.node_id;
+        let configured_id = server.node_id;
         return Err(CommandRefusal::refused(format!(
-            "node {node} cannot have node.id={given}"
+            "node {node} cannot have node.id={configured_id}"
         )));
     }
     // The driver passes a sorted map of the voters to the client.
@@ -84,11 +86,11 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
     Ok(NodeConfig::new(server))
 }
 
-/// A disk after formatting with the tool of the release. `replaced` is the number of earlier directories with other ids.
-pub(super) fn formatted(
+/// A disk after formatting with the tool of the release. `replacements` is the number of earlier directories with other ids.
+pub(super) fn format_disk(
     setup: &Setup,
     config: &NodeConfig,
-    replaced: u64,
+    replacements: u64,
 ) -> Result<SimDisk, CommandRefusal> {
     let node = config.node_id();
     let quorum = match setup.quorum {
@@ -109,18 +111,18 @@ pub(super) fn formatted(
         ..FormatRequest::new(setup.cluster_id.clone())
     };
     let seeded = SeededDraws::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
-    let mut draws = Prescribed::over(seeded);
-    draws.directory(DIRECTORY, nth_directory_id(node, replaced));
+    let mut random = Prescribed::over(seeded);
+    random.directory(DIRECTORY, nth_directory_id(node, replacements));
     let mut disk = SimDisk::new();
     let plan = plan(
         &setup.rules,
         config.server(),
         &request,
         &mut disk,
-        &mut draws,
+        &mut random,
     )
     .map_err(CommandRefusal::refused)?;
-    plan.write(&mut disk, &mut draws)
+    plan.write(&mut disk, &mut random)
         .map_err(CommandRefusal::refused)?;
     Ok(disk)
 }
@@ -138,7 +140,7 @@ pub(super) fn batches(disk: &mut SimDisk) -> Result<Vec<Batch>, CommandRefusal> 
     Ok(batches)
 }
 
-/// A directory that was never formatted has no segments.
+/// The file names of the log segments; empty if the directory was never formatted.
 fn segments(disk: &mut SimDisk) -> Vec<String> {
     let entries = disk.list(PARTITION).unwrap_or_default();
     let names = entries.into_iter().map(|entry| entry.name);
@@ -150,12 +152,12 @@ pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), C
     for name in segments(disk) {
         let path = format!("{PARTITION}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;
-        let kept: usize = raft_log::batch::read_batches(&name, &bytes, 0)
+        let kept_bytes: usize = raft_log::batch::read_batches(&name, &bytes, 0)
             .map_while(Result::ok)
             .filter(|batch| batch.last_offset() < offset)
             .map(|batch| batch.size())
             .sum();
-        disk.truncate(&path, kept as u64)
+        disk.truncate(&path, kept_bytes as u64)
             .map_err(CommandRefusal::refused)?;
     }
     Ok(())

@@ -11,7 +11,7 @@ use releases::raft::EmptySnapshotAppend;
 use world::{SimDisk, World};
 
 use super::driver_node::{DriverNode, ProcessStatus};
-use super::flight::InFlight;
+use super::in_flight::InFlight;
 use super::{
     CommandRefusal, CommandResponse, CommandResult, DriveCommand, LogBytes, NodeState, Sent, Setup,
     StartKind, Trace, directories,
@@ -22,9 +22,9 @@ pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {
     world.machine(node)?.process()?.model()
 }
 
-/// The nodes, the undelivered messages and the clock. It executes one command at a time.
+/// Drives a cluster one command at a time, with explicit control over the clock and over message delivery.
 ///
-/// The world does the actual work. This type reproduces the Java driver's conventions.
+/// The nodes run in a [`World`]. This type reproduces the conventions of the Java test driver, which runs real Kafka classes.
 #[derive(Clone, Debug)]
 pub struct Drive {
     pub(super) setup: Setup,
@@ -38,7 +38,7 @@ pub struct Drive {
     pub(super) newly_sent: Vec<Sent>,
     pub(super) next_message_id: u64,
     operations: u64,
-    pub(super) ids_drawn: u64,
+    pub(super) generated_id_count: u64,
     last_states: BTreeMap<NodeId, NodeState>,
 }
 
@@ -55,7 +55,7 @@ impl Drive {
             newly_sent: Vec::new(),
             next_message_id: 1,
             operations: 0,
-            ids_drawn: 0,
+            generated_id_count: 0,
             last_states: BTreeMap::new(),
             setup,
         };
@@ -69,15 +69,15 @@ impl Drive {
         for node in self.setup.all_nodes() {
             // An invalid configuration is found only at the start, because the driver's formatter does not read it.
             if let Ok(config) = directories::configuration(&self.setup, node) {
-                let disk = directories::formatted(&self.setup, &config, 0)?;
+                let disk = directories::format_disk(&self.setup, &config, 0)?;
                 self.world.add(config, self.setup.rules.clone());
                 self.world.set_wall_clock(node, 0);
-                if let Some(empty) = self.world.disk_mut(node) {
-                    *empty = disk;
+                if let Some(node_disk) = self.world.disk_mut(node) {
+                    *node_disk = disk;
                 }
             }
-            let draws = self.setup.draws.get(&node).cloned().unwrap_or_default();
-            self.nodes.insert(node, DriverNode::new(draws));
+            let values = self.setup.draws.get(&node).cloned().unwrap_or_default();
+            self.nodes.insert(node, DriverNode::new(values));
         }
         if self.setup.start == StartKind::AtOnce {
             for node in self.nodes() {
@@ -114,7 +114,7 @@ impl Drive {
 
     /// The reason why a node cannot receive commands, if there is one.
     pub fn refusal_of(&mut self, node: NodeId) -> Option<CommandRefusal> {
-        self.running(node).err()
+        self.running_node(node).err()
     }
 
     fn respond(
@@ -178,7 +178,7 @@ impl Drive {
     }
 
     /// The driver's data about a node, if the node is running.
-    pub(super) fn running(&mut self, node: NodeId) -> Result<&mut DriverNode, CommandRefusal> {
+    pub(super) fn running_node(&mut self, node: NodeId) -> Result<&mut DriverNode, CommandRefusal> {
         let is_up = self.process(node).is_some();
         let driver_node = self.driver_node_mut(node)?;
         if is_up && driver_node.status != ProcessStatus::Failed {
@@ -194,7 +194,7 @@ impl Drive {
         node: NodeId,
         call: impl FnOnce(&mut Replica, Time, &mut SimDisk) -> T,
     ) -> Result<T, CommandRefusal> {
-        self.running(node)?;
+        self.running_node(node)?;
         let result = self.world.with_node(node, |process, now, disk| {
             process.as_listener(|replica| call(replica, now, disk))
         });
@@ -231,8 +231,8 @@ impl Drive {
                 records,
             } => self.snapshot(node, offset, epoch, &records),
             DriveCommand::Resign { node, epoch } => {
-                let resigned = self.as_listener(node, |replica, _, _| replica.resign(epoch))?;
-                resigned.map_err(CommandRefusal::refused)?;
+                let result = self.as_listener(node, |replica, _, _| replica.resign(epoch))?;
+                result.map_err(CommandRefusal::refused)?;
                 Ok(CommandResult::Done)
             }
             DriveCommand::Shutdown { node, timeout_ms } => {
@@ -240,47 +240,43 @@ impl Drive {
                 Ok(CommandResult::Done)
             }
             DriveCommand::Hold(node) => {
-                self.running(node)?;
+                self.running_node(node)?;
                 if self.process(node).and_then(Node::controller).is_none() {
                     // There is no controller thread that could be stopped.
                     return Err(CommandRefusal::Incomplete);
                 }
-                self.running(node)?.held = true;
+                self.running_node(node)?.held = true;
                 Ok(CommandResult::Done)
             }
             DriveCommand::Release(node) => {
-                if std::mem::take(&mut self.running(node)?.held) {
+                if std::mem::take(&mut self.running_node(node)?.held) {
                     self.quiesce(node)?;
                 }
                 self.collect_messages(node)?;
                 Ok(CommandResult::Done)
             }
-            DriveCommand::Draws { node, values } => self.prescribe(node, values),
+            DriveCommand::Draws { node, values } => self.preset_random_values(node, values),
             DriveCommand::Crash { node, keep_below } => self.crash(node, keep_below),
             DriveCommand::Restart {
                 node,
                 keep_below,
-                remainder,
-            } => self.restart(node, keep_below, remainder),
+                remainder: directory,
+            } => self.restart(node, keep_below, directory),
         }
     }
 
     pub(super) fn advance(&mut self, ms: i64) -> Result<(), CommandRefusal> {
         // Timers add their timeouts to the time of the clock, so the clock needs a maximum.
         const MAX_CLOCK_MS: u64 = 1 << 62;
+        let message = || format!("the clock shows {} and cannot move by {ms} ms", self.now_ms);
         let now_ms = self.now_ms.checked_add(ms);
         self.now_ms = now_ms
             .filter(|now_ms| now_ms.unsigned_abs() <= MAX_CLOCK_MS)
-            .ok_or_else(|| {
-                let now_ms = self.now_ms;
-                CommandRefusal::refused(format!(
-                    "the clock shows {now_ms} and cannot move by {ms} ms"
-                ))
-            })?;
+            .ok_or_else(|| CommandRefusal::refused(message()))?;
         self.world.set_clock(self.now());
         for node in self.nodes() {
             self.driver_node_mut(node)?.clock_moved();
-            if self.running(node).is_ok() {
+            if self.running_node(node).is_ok() {
                 let result =
                     self.as_listener(node, |replica, now, disk| replica.run_background(now, disk))?;
                 result.map_err(CommandRefusal::refused)?;
@@ -291,10 +287,7 @@ impl Drive {
     }
 
     fn state(&mut self, node: Option<NodeId>) -> Result<CommandResult, CommandRefusal> {
-        let nodes = match node {
-            Some(node) => vec![node],
-            None => self.nodes(),
-        };
+        let nodes = node.map_or_else(|| self.nodes(), |node| vec![node]);
         let mut states = Vec::new();
         for node in nodes {
             let driver_node = self
@@ -310,7 +303,9 @@ impl Drive {
         let in_flight = self.undelivered.iter();
         Ok(CommandResult::State {
             nodes: states,
-            in_flight: in_flight.map(|(id, flight)| flight.summary(*id)).collect(),
+            in_flight: in_flight
+                .map(|(id, message)| message.summary(*id))
+                .collect(),
         })
     }
 
@@ -327,11 +322,11 @@ impl Drive {
         epoch: i32,
         records: &[VersionedRecord],
     ) -> Result<CommandResult, CommandRefusal> {
-        let appended = self.as_listener(node, |replica, now, _| {
+        let result = self.as_listener(node, |replica, now, _| {
             let last_offset = replica.prepare_append(now, epoch, records)?;
             replica.schedule_prepared_append(now).map(|()| last_offset)
         })?;
-        let last_offset = appended.map_err(|error| CommandRefusal::from_append_error(&error))?;
+        let last_offset = result.map_err(|error| CommandRefusal::from_append_error(&error))?;
         Ok(CommandResult::Appended { last_offset })
     }
 
@@ -347,7 +342,7 @@ impl Drive {
             .world
             .machine(node)
             .map(|machine| machine.rules().raft.empty_snapshot_append);
-        // Only a schedule can ask for this: a node never appends an empty list.
+        // Only a `snapshot` command can append an empty record list; a node never does.
         let is_ignored = records.is_empty() && rule == Some(EmptySnapshotAppend::Ignored);
         self.as_listener(node, |replica, now, disk| {
             let offset = offset.unwrap_or(replica.high_watermark().unwrap_or(0));

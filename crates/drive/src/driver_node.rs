@@ -14,10 +14,9 @@ use super::{Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBat
 #[derive(Clone, Debug, Default)]
 pub(super) struct DriverNode {
     pub status: ProcessStatus,
-    /// Whether the controller's thread is stopped.
+    /// Whether a `hold` command has paused the controller's thread.
     pub held: bool,
-    /// Whether the clock has advanced since a fatal fault. The controller's thread would wake up by the wall clock, so the driver stops
-    /// it.
+    /// Whether the clock has advanced since a fatal fault, in which case the Java driver pauses the controller's thread.
     frozen: bool,
     /// Number of starts so far.
     pub starts: i64,
@@ -26,15 +25,14 @@ pub(super) struct DriverNode {
     /// Messages that wait for the replica, with their numbers.
     pub inbox: VecDeque<(u64, InboxItem)>,
     /// The first random numbers of the next process.
-    pub prescribed: Vec<i32>,
+    pub preset_random_values: Vec<i32>,
     /// Open client requests, by number.
     pub pending: BTreeMap<u32, PendingRequest>,
     pub outcomes: Vec<(u64, OperationOutcome)>,
     draws: Vec<(Purpose, Draw)>,
     calls: Vec<(u64, Call)>,
     next_call: u64,
-    /// Events that the controller has not handled yet: the number of the call, and the batches that will have been
-    /// read after it.
+    /// The listener events that the controller has not handled yet, each as its call number and its batches.
     unread: VecDeque<(u64, Vec<ReadBatch>)>,
     faults_seen: usize,
     fatal_faults_seen: usize,
@@ -64,7 +62,7 @@ pub(super) enum InboxItem {
     /// The process has received the message but not handled it yet.
     Delivered,
     /// A client request whose response does not depend on the state of the replica.
-    Answered {
+    PrecomputedResponse {
         operation: u64,
         outcome: OperationOutcome,
     },
@@ -82,10 +80,10 @@ pub(super) enum PendingRequest {
 }
 
 impl DriverNode {
-    /// A node without a process. `prescribed` are the first random numbers of its next process.
-    pub(crate) fn new(prescribed: Vec<i32>) -> Self {
+    /// A node without a process. `preset_random_values` are the first random numbers of its next process.
+    pub(crate) fn new(preset_random_values: Vec<i32>) -> Self {
         DriverNode {
-            prescribed,
+            preset_random_values,
             ..DriverNode::default()
         }
     }
@@ -95,7 +93,7 @@ impl DriverNode {
         *self = DriverNode {
             starts: self.starts + 1,
             replaced_directories: self.replaced_directories,
-            prescribed: std::mem::take(&mut self.prescribed),
+            preset_random_values: std::mem::take(&mut self.preset_random_values),
             outcomes: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.draws),
             calls: std::mem::take(&mut self.calls),
@@ -144,23 +142,23 @@ impl DriverNode {
     }
 
     /// Stores the new random numbers for the next response.
-    pub(crate) fn record_draws(&mut self, purpose: Purpose, draws: &mut Draws) {
+    pub(crate) fn record_random_values(&mut self, purpose: Purpose, draws: &mut Draws) {
         let log = draws.take_log();
         self.draws
             .extend(log.into_iter().map(|draw| (purpose, draw)));
     }
 
     /// Stores the listener events of one iteration of the replica.
-    pub(crate) fn record_callbacks(&mut self, recorded: CallRecorder) {
-        for (mut call, handling) in recorded.callbacks {
+    pub(crate) fn record_callbacks(&mut self, recorder: CallRecorder) {
+        for (mut call, handling) in recorder.callbacks {
             match handling {
-                Handling::Handled(read) => {
-                    call.set_batches(read);
+                Handling::Handled(batches) => {
+                    call.set_batches(batches);
                     self.record_call(call);
                 }
-                Handling::Queued(read) => {
+                Handling::Queued(batches) => {
                     let number = self.record_call(call);
-                    self.unread.push_back((number, read));
+                    self.unread.push_back((number, batches));
                 }
                 Handling::Discarded => drop(self.record_call(call)),
             }
@@ -168,15 +166,15 @@ impl DriverNode {
     }
 
     /// Stores the calls and the faults of a controller during one event.
-    pub(crate) fn record_controller_event(&mut self, recorded: CallRecorder, node: &Node) {
+    pub(crate) fn record_controller_event(&mut self, recorder: CallRecorder, node: &Node) {
         let Some(controller) = node.controller() else {
             return;
         };
-        let mut calls = recorded.calls;
+        let mut calls = recorder.calls;
         let faults = &controller.faults()[self.faults_seen..];
         self.faults_seen += faults.len();
-        let survived = &controller.survived_faults()[self.fatal_faults_seen..];
-        self.fatal_faults_seen += survived.len();
+        let fatal_faults = &controller.survived_faults()[self.fatal_faults_seen..];
+        self.fatal_faults_seen += fatal_faults.len();
         // A fault is counted before the controller renounces because of it.
         let resign_index = calls
             .iter()
@@ -188,37 +186,36 @@ impl DriverNode {
             cause: fault.text.clone(),
         });
         // Raft has already resigned when the renouncing fails.
-        let (first, rest) = match survived.split_first() {
+        let (first, rest) = match fatal_faults.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
-            _ => (None, survived),
+            _ => (None, fatal_faults),
         };
         let fatal = first.into_iter().flat_map(fatal_fault);
         let fault_calls: Vec<Call> = non_fatal.chain(fatal).collect();
         calls.splice(resign_index..resign_index, fault_calls);
         // If renouncing after another fault failed, the second fault was already caught at its origin.
         calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
-        if !survived.is_empty() {
+        if !fatal_faults.is_empty() {
             self.status = ProcessStatus::Failed;
         }
-        self.mark_read(recorded.handled_event, survived.first());
+        self.mark_read(recorder.handled_event, fatal_faults.first());
         for call in calls {
             self.record_call(call);
         }
     }
 
-    /// Marks the part of the listener's event that was read: all of it, or the batches up to the one that caused a
-    /// fault.
-    fn mark_read(&mut self, handled: Option<EventKind>, survived: Option<&FatalFault>) {
+    /// Records the batches that the controller read for an event: all of them, or those up to the batch that caused a fault.
+    fn mark_read(&mut self, event: Option<EventKind>, fault: Option<&FatalFault>) {
         let Some(
             EventKind::HandleCommit
             | EventKind::HandleLoadSnapshot
             | EventKind::HandleLoadBootstrap
             | EventKind::HandleLeaderChange,
-        ) = handled
+        ) = event
         else {
             return;
         };
-        let up_to = match survived {
+        let max_base_offset = match fault {
             None | Some(FatalFault::Checkpoint { .. }) => i64::MAX,
             Some(
                 FatalFault::CommittedRecord { base_offset, .. }
@@ -226,18 +223,18 @@ impl DriverNode {
             ) => *base_offset,
             _ => -1,
         };
-        if let Some((number, mut read)) = self.unread.pop_front()
+        if let Some((number, mut batches)) = self.unread.pop_front()
             && let Some((_, call)) = self
                 .calls
                 .iter_mut()
                 .find(|(call_number, _)| *call_number == number)
         {
-            read.retain(|batch| batch.base <= up_to);
-            call.set_batches(read);
+            batches.retain(|batch| batch.base <= max_base_offset);
+            call.set_batches(batches);
         }
     }
 
-    /// A client has received the response of the replica.
+    /// Stores the replica's response to the client request `number`.
     pub(crate) fn record_replica_response(&mut self, number: u32, response: Response) {
         if let Some(PendingRequest::Replica { operation, version }) = self.pending.remove(&number) {
             let outcome = OperationOutcome::Raft { version, response };
@@ -297,15 +294,12 @@ impl DriverNode {
     }
 }
 
-/// The fault handler records the faults and marks the process for termination, but the controller's thread continues. A fault also
-/// causes an exception, unless it was caught at its origin.
+/// The calls that report a fatal fault: the fault itself and, unless Kafka catches it at its origin, the resulting exception.
 fn fatal_fault(fault: &FatalFault) -> Vec<Call> {
     let was_caught = matches!(fault, FatalFault::Claim(_));
-    let kinds: &[bool] = if was_caught { &[true] } else { &[true, false] };
-    kinds
-        .iter()
-        .map(|fatal| fault_call(fault, *fatal))
-        .collect()
+    let mut calls = vec![fault_call(fault, true)];
+    calls.extend((!was_caught).then(|| fault_call(fault, false)));
+    calls
 }
 
 fn fault_call(fault: &FatalFault, fatal: bool) -> Call {

@@ -16,7 +16,8 @@ use super::{
 };
 
 impl Drive {
-    pub(super) fn prescribe(
+    /// Queues the next random numbers of the node's replica, or of its next process if the node is down.
+    pub(super) fn preset_random_values(
         &mut self,
         node: NodeId,
         values: Vec<i32>,
@@ -29,7 +30,9 @@ impl Drive {
             process.as_listener(|replica| replica.draws_mut().prescribe(values.iter().copied()));
         });
         if applied.is_none() {
-            self.driver_node_mut(node)?.prescribed.extend(values);
+            self.driver_node_mut(node)?
+                .preset_random_values
+                .extend(values);
         }
         Ok(CommandResult::Done)
     }
@@ -55,8 +58,7 @@ impl Drive {
             Some(Down::Refused(StartRefusal::Raft(fault))) => {
                 CommandRefusal::from_start_fault(fault)
             }
-            // The log knows a snapshot whose file does not exist. This error can occur while the log is being
-            // opened, or later.
+            // The log refers to a missing snapshot file. The error can occur while the log is opened, or later.
             Some(Down::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
@@ -69,7 +71,7 @@ impl Drive {
             Some(Down::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
             Some(Down::Ended(Ended::Hangs { reason, .. })) => CommandRefusal::endless(reason),
             _ => {
-                self.record_draws(node);
+                self.record_random_values(node);
                 self.quiesce(node)?;
                 return self.collect_messages(node);
             }
@@ -94,17 +96,17 @@ impl Drive {
         // Java's integers wrap around.
         let seed_offset = i64::from(node.0) * 10 + (driver_node.starts - 1) * 100_000;
         let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
-        let logged_draws = |seed| {
-            let mut draws = Draws::like_java(seed);
-            draws.keep_log();
-            draws
+        let logging_rng = |seed| {
+            let mut rng = Draws::like_java(seed);
+            rng.keep_log();
+            rng
         };
-        let mut raft = logged_draws(seed);
-        raft.prescribe(std::mem::take(&mut driver_node.prescribed));
+        let mut raft = logging_rng(seed);
+        raft.prescribe(std::mem::take(&mut driver_node.preset_random_values));
         Ok(NodeRng {
             raft,
             controller: ControllerRng {
-                placer: logged_draws(seed.wrapping_add(1)),
+                placer: logging_rng(seed.wrapping_add(1)),
                 ids: Ids::Counted(0),
             },
             process: Rng::from_seed(seed.cast_unsigned()),
@@ -128,13 +130,13 @@ impl Drive {
         let process = model_node(&self.world, node);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
-            for fault in after_crash::faults_of(&mut Controller::clone(controller), now) {
+            for fault in after_crash::collect_faults(&mut Controller::clone(controller), now) {
                 driver_node.record_call(fault);
             }
         }
         driver_node.stop_process();
         self.world.with_node(node, |process, _, _| {
-            driver_node.prescribed =
+            driver_node.preset_random_values =
                 process.as_listener(|replica| replica.draws_mut().take_prescribed());
         });
         self.world.crash(node);
@@ -152,20 +154,20 @@ impl Drive {
         &mut self,
         node: NodeId,
         keep_below: Option<i64>,
-        remainder: RestartDirectory,
+        directory: RestartDirectory,
     ) -> Result<CommandResult, CommandRefusal> {
         if self.is_up(node)? {
             self.crash(node, keep_below)?;
         }
-        if remainder != RestartDirectory::Kept
+        if directory != RestartDirectory::Kept
             && let Ok(config) = directories::configuration(&self.setup, node)
         {
             let driver_node = self.driver_node_mut(node)?;
-            driver_node.replaced_directories += u64::from(remainder == RestartDirectory::Replaced);
-            let replaced = driver_node.replaced_directories;
-            let formatted = directories::formatted(&self.setup, &config, replaced)?;
+            driver_node.replaced_directories += u64::from(directory == RestartDirectory::Replaced);
+            let replacements = driver_node.replaced_directories;
+            let new_disk = directories::format_disk(&self.setup, &config, replacements)?;
             if let Some(disk) = self.world.disk_mut(node) {
-                *disk = formatted;
+                *disk = new_disk;
             }
             self.observer.disk_replaced(self.world.now(), node);
         }

@@ -1,6 +1,6 @@
 //! Sending, delivering and dropping messages.
 
-use node::{Destination, Payload as Sending};
+use node::{Destination, Node, Payload};
 use quorum_controller::{ControllerRequest, ControllerResponse};
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
@@ -9,7 +9,7 @@ use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 use super::directories::port;
 use super::driver_node::{InboxItem, PendingRequest};
-use super::flight::{FlightPayload, InFlight};
+use super::in_flight::{FlightPayload, InFlight};
 use super::{
     ClientRequest, CommandRefusal, CommandResult, ControllerOperation, Drive, OperationOutcome,
     Sent,
@@ -36,14 +36,13 @@ fn convert_to_version(
     Ok(request)
 }
 
-/// Kafka sets the bytes of a snapshot to null in an error response, and its own code cannot encode this
-/// (`singletonFetchSnapshotResponse` in `4.4:raft/…/RaftUtil.java`). A server then sends another error. The driver
-/// has no server, so the response is never sent.
+/// Whether Kafka fails to encode the response because its snapshot bytes are null (`singletonFetchSnapshotResponse` in
+/// `4.4:raft/…/RaftUtil.java`). A server would send another error instead, but the Java driver sends nothing.
 fn is_unencodable(response: &Response) -> bool {
     matches!(response, Response::FetchSnapshot(fetch) if fetch.error_code == Errors::UNKNOWN_SERVER_ERROR)
 }
 
-/// Even a standby controller responds immediately if these requests are empty (`4.4:…/controller/QuorumController.java`).
+/// The immediate response to an empty request, even on a standby; `None` otherwise (`4.4:…/controller/QuorumController.java`).
 fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> {
     use ControllerRequest as Req;
     use ControllerResponse as Res;
@@ -74,7 +73,7 @@ impl Drive {
         let mut raft_thread_failed = false;
         for mut message in self.world.take_pending() {
             match message.payload.clone() {
-                Sending::ControllerReply { number, outcome } => {
+                Payload::ControllerReply { number, outcome } => {
                     let driver_node = self.driver_node_mut(node)?;
                     let outcome = match driver_node.pending.remove(&number) {
                         Some(PendingRequest::Controller { operation }) => {
@@ -88,7 +87,7 @@ impl Drive {
                     driver_node.outcomes.push(outcome);
                 }
                 _ if raft_thread_failed => {}
-                Sending::RaftRequest {
+                Payload::RaftRequest {
                     correlation_id,
                     request,
                 } => {
@@ -118,7 +117,7 @@ impl Drive {
                         in_reply_to: None,
                     });
                 }
-                Sending::RaftResponse {
+                Payload::RaftResponse {
                     correlation_id,
                     response,
                 } if !is_unencodable(&response) => {
@@ -161,16 +160,16 @@ impl Drive {
         Ok(())
     }
 
-    fn send(&mut self, flight: InFlight) {
+    fn send(&mut self, in_flight: InFlight) {
         let id = self.next_message_id;
         self.next_message_id += 1;
         self.newly_sent.push(Sent {
-            brief: flight.summary(id),
-            version: flight.version,
-            correlation: flight.correlation,
-            payload: flight.payload.clone(),
+            brief: in_flight.summary(id),
+            version: in_flight.version,
+            correlation: in_flight.correlation,
+            payload: in_flight.payload.clone(),
         });
-        self.undelivered.insert(id, flight);
+        self.undelivered.insert(id, in_flight);
     }
 
     pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, CommandRefusal> {
@@ -192,7 +191,7 @@ impl Drive {
             payload,
             ..
         } = self.take_in_flight(id)?;
-        if self.running(to).is_err() {
+        if self.running_node(to).is_err() {
             return Ok(CommandResult::Lost);
         }
         match payload {
@@ -211,7 +210,7 @@ impl Drive {
             FlightPayload::Request(request) => {
                 let version = version.unwrap_or(latest);
                 message.version = Some(version);
-                message.payload = Sending::RaftRequest {
+                message.payload = Payload::RaftRequest {
                     correlation_id: correlation,
                     request: convert_to_version(request, version, latest)?,
                 };
@@ -222,28 +221,24 @@ impl Drive {
             }
             FlightPayload::Response(_) => {}
         }
-        let waiting = InboxItem::PendingMessage(message);
-        self.driver_node_mut(to)?.inbox.push_back((id, waiting));
+        let item = InboxItem::PendingMessage(message);
+        self.driver_node_mut(to)?.inbox.push_back((id, item));
         Ok(CommandResult::Done)
     }
 
-    /// Returns the response that the real network channel makes after a lost connection.
+    /// Queues the error response that Kafka's network channel generates when the connection for message `id` is lost.
     pub(super) fn fail(
         &mut self,
         id: u64,
         error: Option<Errors>,
     ) -> Result<CommandResult, CommandRefusal> {
-        let flight = self.take_in_flight(id)?;
-        let requester = match flight.payload {
-            FlightPayload::Request(_) => flight.message.from,
-            FlightPayload::Response(_) => flight.to,
+        let in_flight = self.take_in_flight(id)?;
+        let requester = match in_flight.payload {
+            FlightPayload::Request(_) => in_flight.message.from,
+            FlightPayload::Response(_) => in_flight.to,
         };
-        let is_fetch_snapshot = matches!(
-            flight.payload,
-            FlightPayload::Request(Request::FetchSnapshot(_))
-                | FlightPayload::Response(Response::FetchSnapshot(_))
-        );
-        let message = flight.message;
+        let is_fetch_snapshot = in_flight.payload.api() == ApiKey::FetchSnapshot;
+        let message = in_flight.message;
         if self.process(requester).is_none() || !self.world.is_awaited(&message) {
             return Ok(CommandResult::Lost);
         }
@@ -251,10 +246,8 @@ impl Drive {
             return Err(CommandRefusal::refused("no error response exists"));
         }
         let error = error.ok_or_else(|| CommandRefusal::refused("there is no such error"))?;
-        let waiting = InboxItem::Failure { message, error };
-        self.driver_node_mut(requester)?
-            .inbox
-            .push_back((id, waiting));
+        let item = InboxItem::Failure { message, error };
+        self.driver_node_mut(requester)?.inbox.push_back((id, item));
         Ok(CommandResult::Done)
     }
 
@@ -265,19 +258,21 @@ impl Drive {
         version: Option<i16>,
         request: ClientRequest,
     ) -> Result<CommandResult, CommandRefusal> {
-        self.running(node)?;
+        self.running_node(node)?;
         let request = match request {
             ClientRequest::Raft(request) => request,
             ClientRequest::Misaddressed { api, cluster_id } => {
-                return self.misaddressed(node, version, api, cluster_id.as_deref());
+                return self.reject_wrong_partition(node, version, api, cluster_id.as_deref());
             }
-            ClientRequest::Unavailable(what) => return Err(CommandRefusal::Unavailable(what)),
+            ClientRequest::Unavailable(description) => {
+                return Err(CommandRefusal::Unavailable(description));
+            }
         };
         let latest = request.api().latest_version(&self.setup.rules.raft);
         let version = version.unwrap_or(latest);
         let operation = self.next_operation();
         let (number, messages) = self.send_request(node, AdminRequest::Raft(request));
-        let driver_node = self.running(node)?;
+        let driver_node = self.running_node(node)?;
         let pending = PendingRequest::Replica { operation, version };
         driver_node.pending.insert(number, pending);
         for mut message in messages {
@@ -289,7 +284,7 @@ impl Drive {
         Ok(CommandResult::Operation(operation))
     }
 
-    fn misaddressed(
+    fn reject_wrong_partition(
         &mut self,
         node: NodeId,
         version: Option<i16>,
@@ -306,8 +301,8 @@ impl Drive {
             version,
             response: Response::failed(api, error),
         };
-        let waiting = InboxItem::Answered { operation, outcome };
-        self.running(node)?.inbox.push_back((0, waiting));
+        let item = InboxItem::PrecomputedResponse { operation, outcome };
+        self.running_node(node)?.inbox.push_back((0, item));
         Ok(CommandResult::Operation(operation))
     }
 
@@ -315,41 +310,33 @@ impl Drive {
     pub(super) fn send_to_controller(
         &mut self,
         node: NodeId,
-        operation: ControllerOperation,
+        request: ControllerOperation,
     ) -> Result<CommandResult, CommandRefusal> {
-        self.running(node)?;
-        if self
-            .process(node)
-            .and_then(node::Node::controller)
-            .is_none()
-        {
+        self.running_node(node)?;
+        if self.process(node).and_then(Node::controller).is_none() {
             return Err(CommandRefusal::NoController(node));
         }
-        let operation_number = self.next_operation();
-        let request = match operation {
+        let operation = self.next_operation();
+        let request = match request {
             ControllerOperation::Request(request) => request,
             ControllerOperation::Refused(refusal) => return Err(refusal),
         };
         if let Some(response) = response_to_empty(&request) {
-            let outcome = (operation_number, OperationOutcome::Controller(Ok(response)));
+            let outcome = (operation, OperationOutcome::Controller(Ok(response)));
             self.driver_node_mut(node)?.outcomes.push(outcome);
-            return Ok(CommandResult::Operation(operation_number));
+            return Ok(CommandResult::Operation(operation));
         }
         let pending = match &request {
-            ControllerRequest::UpdateFeatures(_) => PendingRequest::FeatureUpdate {
-                operation: operation_number,
-            },
-            _ => PendingRequest::Controller {
-                operation: operation_number,
-            },
+            ControllerRequest::UpdateFeatures(_) => PendingRequest::FeatureUpdate { operation },
+            _ => PendingRequest::Controller { operation },
         };
         let (number, messages) = self.send_request(node, AdminRequest::Controller(request));
         for message in messages {
             self.world.deliver(message);
         }
         for message in self.world.take_pending() {
-            // The request was not even added to the queue.
-            if let Sending::ControllerReply {
+            // An immediate error means that the controller rejected the request before queueing it.
+            if let Payload::ControllerReply {
                 outcome: Err(error),
                 ..
             } = message.payload
@@ -361,7 +348,7 @@ impl Drive {
         self.driver_node_mut(node)?.pending.insert(number, pending);
         self.quiesce(node)?;
         self.collect_messages(node)?;
-        Ok(CommandResult::Operation(operation_number))
+        Ok(CommandResult::Operation(operation))
     }
 
     /// Sends a request as an administrator. Returns its number and its messages.

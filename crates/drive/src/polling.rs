@@ -12,48 +12,38 @@ use super::{CommandRefusal, CommandResult, Drive, Purpose};
 impl Drive {
     /// Runs one iteration of the replica. After that, the controller handles all its events.
     pub(super) fn poll(&mut self, node: NodeId) -> Result<CommandResult, CommandRefusal> {
-        let next = self.running(node)?.inbox.pop_front();
-        let (id, answered, put_back) = match next {
-            None => (None, None, None),
-            Some((id, InboxItem::Answered { operation, outcome })) => {
-                let item = InboxItem::Answered {
-                    operation,
-                    outcome: outcome.clone(),
-                };
-                (Some(id), Some((operation, outcome)), item.into())
+        let next = self.running_node(node)?.inbox.pop_front();
+        let next = next.map(|(id, item)| {
+            match item {
+                InboxItem::PendingMessage(message) => drop(self.world.deliver(message)),
+                InboxItem::Failure { message, error } => drop(self.world.fail(&message, error)),
+                InboxItem::Delivered | InboxItem::PrecomputedResponse { .. } => return (id, item),
             }
-            Some((id, waiting)) => {
-                match waiting {
-                    InboxItem::PendingMessage(message) => drop(self.world.deliver(message)),
-                    InboxItem::Failure { message, error } => drop(self.world.fail(&message, error)),
-                    InboxItem::Delivered | InboxItem::Answered { .. } => {}
-                }
-                (Some(id), None, Some(InboxItem::Delivered))
-            }
-        };
-        let (outcome, recorded) = self.run_thread(node, Thread::Raft);
+            (id, InboxItem::Delivered)
+        });
+        let id = next.as_ref().map(|(id, _)| *id);
+        let (outcome, recorder) = self.run_thread(node, Thread::Raft);
         let process = model_node(&self.world, node);
-        let was_handled = process.is_some_and(|process| match answered {
-            Some(_) => outcome.is_ok() && process.replica().is_running(),
-            None => process.inbox_length() == 0,
+        let was_handled = process.is_some_and(|process| match next {
+            Some((_, InboxItem::PrecomputedResponse { .. })) => {
+                outcome.is_ok() && process.replica().is_running()
+            }
+            _ => process.inbox_length() == 0,
         });
         let waiting = process.map(|process| process.replica().waiting());
-        let driver_node = self
-            .nodes
-            .get_mut(&node)
-            .ok_or(CommandRefusal::NoSuchNode(node))?;
-        match (was_handled, put_back) {
-            (true, _) => driver_node.outcomes.extend(answered),
-            (false, Some(waiting)) => driver_node
-                .inbox
-                .push_front((id.unwrap_or_default(), waiting)),
-            (false, None) => {}
+        let driver_node = self.driver_node_mut(node)?;
+        match next {
+            Some(entry) if !was_handled => driver_node.inbox.push_front(entry),
+            Some((_, InboxItem::PrecomputedResponse { operation, outcome })) => {
+                driver_node.outcomes.push((operation, outcome));
+            }
+            _ => {}
         }
-        driver_node.record_callbacks(recorded);
+        driver_node.record_callbacks(recorder);
         if let Err(Ended::Fault { reason, .. } | Ended::Hangs { reason, .. }) = outcome {
             driver_node.fail_raft_thread(&reason);
         }
-        self.record_draws(node);
+        self.record_random_values(node);
         self.settle(node)?;
         Ok(CommandResult::Polled {
             handled: id.filter(|_| was_handled),
@@ -75,13 +65,13 @@ impl Drive {
         }
     }
 
-    pub(super) fn record_draws(&mut self, node: NodeId) {
+    pub(super) fn record_random_values(&mut self, node: NodeId) {
         let Some(driver_node) = self.nodes.get_mut(&node) else {
             return;
         };
         self.world.with_node(node, |process, _, _| {
             process.as_listener(|replica| {
-                driver_node.record_draws(Purpose::Raft, replica.draws_mut());
+                driver_node.record_random_values(Purpose::Raft, replica.draws_mut());
             });
         });
     }
@@ -93,15 +83,12 @@ impl Drive {
         self.collect_messages(node)
     }
 
-    /// Runs the controller until it has no more work at the current time. All nodes take their ids from the same
-    /// stream.
+    /// Runs the controller until no event is due. All controllers generate their UUIDs from one shared counter.
     pub(super) fn quiesce(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
         let now = self.now();
         if self.driver_node_mut(node)?.is_controller_paused() {
             return Ok(());
         }
-        // The clock can show the maximum time, at which even events that never happen would be due. Only delayed
-        // events are compared.
         let is_due = |process: &Node| {
             let controller = process.controller();
             controller
@@ -109,20 +96,20 @@ impl Drive {
                 .is_some_and(|at| at <= now)
         };
         while self.process(node).is_some_and(is_due) {
-            let drawn = self.ids_drawn;
-            self.with_controller_rng(node, |rng, _| rng.ids = Ids::Counted(drawn));
-            let (_, recorded) = self.run_thread(node, Thread::Controller);
-            let drawn = self.with_controller_rng(node, |rng, driver_node| {
-                driver_node.record_draws(Purpose::Placer, &mut rng.placer);
+            let id_count = self.generated_id_count;
+            self.with_controller_rng(node, |rng, _| rng.ids = Ids::Counted(id_count));
+            let (_, recorder) = self.run_thread(node, Thread::Controller);
+            let id_count = self.with_controller_rng(node, |rng, driver_node| {
+                driver_node.record_random_values(Purpose::Placer, &mut rng.placer);
                 match rng.ids {
                     Ids::Counted(last) => Some(last),
                     Ids::Drawn(_) => None,
                 }
             });
-            self.ids_drawn = drawn.flatten().unwrap_or(self.ids_drawn);
+            self.generated_id_count = id_count.flatten().unwrap_or(self.generated_id_count);
             let process = model_node(&self.world, node);
             if let (Some(driver_node), Some(process)) = (self.nodes.get_mut(&node), process) {
-                driver_node.record_controller_event(recorded, process);
+                driver_node.record_controller_event(recorder, process);
             }
         }
         Ok(())
@@ -131,12 +118,12 @@ impl Drive {
     fn with_controller_rng<T>(
         &mut self,
         node: NodeId,
-        act: impl FnOnce(&mut ControllerRng, &mut DriverNode) -> T,
+        action: impl FnOnce(&mut ControllerRng, &mut DriverNode) -> T,
     ) -> Option<T> {
         let driver_node = self.nodes.get_mut(&node)?;
         let result = self.world.with_node(node, |process, _, _| {
             let rng = process.controller_rng_mut()?;
-            Some(act(rng, driver_node))
+            Some(action(rng, driver_node))
         });
         result.flatten()
     }

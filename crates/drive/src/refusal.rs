@@ -12,13 +12,14 @@ pub enum CommandRefusal {
     /// The node is not running, or has had a fatal fault.
     #[error("node {0} is down")]
     Down(NodeId),
+    /// No node listens at the destination address.
     #[error("nobody listens at {0}")]
     NobodyThere(String),
     #[error("message {0} is not in flight")]
     NotInFlight(u64),
     #[error("node {0} has no controller")]
     NoController(NodeId),
-    /// The model does not support this.
+    /// The model does not support the described operation.
     #[error("{0}")]
     Unavailable(String),
     /// The replica or the controller refused the command.
@@ -38,12 +39,13 @@ pub enum CommandRefusal {
 }
 
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
+const UNSUPPORTED_VERSION: &str = "org.apache.kafka.common.errors.UnsupportedVersionException";
 const RUNTIME: &str = "java.lang.RuntimeException";
 const BATCH_TOO_LARGE: &str = "org.apache.kafka.common.errors.RecordBatchTooLargeException";
 const KAFKA_EXCEPTION: &str = "org.apache.kafka.common.KafkaException";
 
 impl CommandRefusal {
-    /// The command refers to something that does not exist.
+    /// Creates a refusal that is reported as an `IllegalArgumentException`.
     pub fn illegal_argument(text: impl Into<String>) -> Self {
         Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }
@@ -66,8 +68,7 @@ impl CommandRefusal {
 
     /// The version cannot represent the request.
     pub(super) fn unsupported_version(error: impl std::fmt::Display) -> Self {
-        let exception = "org.apache.kafka.common.errors.UnsupportedVersionException";
-        CommandRefusal::with_exception(exception, error)
+        CommandRefusal::with_exception(UNSUPPORTED_VERSION, error)
     }
 
     pub(super) fn from_append_error(error: &AppendError) -> Self {
@@ -80,9 +81,7 @@ impl CommandRefusal {
             AppendError::TooManyBatches { .. } => "java.lang.IllegalStateException",
             AppendError::BatchTooLarge { .. } => BATCH_TOO_LARGE,
             AppendError::TooLong { .. } => RUNTIME,
-            AppendError::Unwritable { .. } => {
-                "org.apache.kafka.common.errors.UnsupportedVersionException"
-            }
+            AppendError::Unwritable { .. } => UNSUPPORTED_VERSION,
         };
         CommandRefusal::with_exception(exception, error)
     }

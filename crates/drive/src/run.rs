@@ -2,13 +2,13 @@ use node::Node;
 use quorum_controller::Controller;
 
 use super::driver_node::ProcessStatus;
-use super::flight::InFlight;
 use super::{CommandRefusal, CommandResult, Drive, RunPlan, Until};
 
 /// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
 
 /// The steps of the scheduler so far.
+#[derive(Default)]
 struct Progress {
     steps: Vec<String>,
     condition_met: bool,
@@ -30,12 +30,9 @@ impl Drive {
             )));
         }
         let end = self.now_ms.saturating_add(plan.ms);
-        let mut progress = Progress {
-            steps: Vec::new(),
-            condition_met: false,
-        };
+        let mut progress = Progress::default();
         loop {
-            self.run_until_quiet(plan, &mut progress)?;
+            self.run_until_idle(plan, &mut progress)?;
             if progress.condition_met || self.now_ms >= end {
                 break;
             }
@@ -49,27 +46,24 @@ impl Drive {
         })
     }
 
-    fn run_until_quiet(
+    fn run_until_idle(
         &mut self,
         plan: &RunPlan,
         progress: &mut Progress,
     ) -> Result<(), CommandRefusal> {
         let mut is_first_round = true;
         loop {
-            let before = progress.steps.len();
-            if before > MAX_STEPS {
+            let step_count = progress.steps.len();
+            if step_count > MAX_STEPS {
                 return Err(CommandRefusal::endless(format!(
-                    "{before} steps of a run, the clock shows {} ms",
+                    "{step_count} steps of a run, the clock shows {} ms",
                     self.now_ms
                 )));
             }
-            let undelivered: Vec<(u64, bool)> = self
-                .undelivered
-                .iter()
-                .map(|(id, flight)| (*id, is_dropped(plan, flight)))
-                .collect();
-            for (id, is_dropped) in undelivered {
-                if is_dropped {
+            let ids: Vec<u64> = self.undelivered.keys().copied().collect();
+            for id in ids {
+                let message = &self.undelivered[&id];
+                if plan.drop.iter().any(|filter| filter.matches(message)) {
                     self.take_in_flight(id)?;
                     progress.steps.push(format!("drop {id}"));
                 } else {
@@ -79,7 +73,7 @@ impl Drive {
             }
             for node in self.nodes() {
                 let mut is_due = is_first_round;
-                while let Ok(driver_node) = self.running(node) {
+                while let Ok(driver_node) = self.running_node(node) {
                     let has_message = !driver_node.inbox.is_empty();
                     let replica = self.process(node).map(Node::replica);
                     let woken = replica.is_some_and(|replica| replica.waiting().woken);
@@ -92,23 +86,20 @@ impl Drive {
                     is_due = false;
                     self.poll(node)?;
                     progress.steps.push(format!("poll {node}"));
-                    if self.reached(plan.until.as_ref()) {
+                    if plan.until.as_ref().is_some_and(|until| self.is_met(until)) {
                         progress.condition_met = true;
                         return Ok(());
                     }
                 }
             }
             is_first_round = false;
-            if progress.steps.len() == before {
+            if progress.steps.len() == step_count {
                 return Ok(());
             }
         }
     }
 
-    fn reached(&self, until: Option<&Until>) -> bool {
-        let Some(until) = until else {
-            return false;
-        };
+    fn is_met(&self, until: &Until) -> bool {
         self.nodes.iter().any(|(node, driver_node)| {
             let Some(process) = self
                 .process(*node)
@@ -118,17 +109,13 @@ impl Drive {
             };
             let (replica, role) = (process.replica(), until.role.as_ref());
             let active = process.controller().map(Controller::is_active);
-            until.node.is_none_or(|wanted| wanted == *node)
+            until.node.is_none_or(|expected| expected == *node)
                 && role.is_none_or(|role| role == replica.role().name())
                 && until.min_epoch.is_none_or(|min| min <= replica.epoch())
                 && until
                     .high_watermark
                     .is_none_or(|min| min <= replica.high_watermark().unwrap_or(-1))
-                && until.active.is_none_or(|wanted| active == Some(wanted))
+                && until.active.is_none_or(|expected| active == Some(expected))
         })
     }
-}
-
-fn is_dropped(plan: &RunPlan, flight: &InFlight) -> bool {
-    plan.drop.iter().any(|rule| rule.matches(flight))
 }

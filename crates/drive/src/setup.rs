@@ -16,11 +16,11 @@ pub struct Setup {
     pub quorum: QuorumKind,
     /// The seed for all random numbers.
     pub seed: i64,
-    /// Lines for the configuration of every node.
+    /// The `server.properties` entries of every node.
     pub properties: BTreeMap<String, String>,
-    /// Additional lines for single nodes.
+    /// Per-node overrides of `properties`.
     pub node_properties: BTreeMap<NodeId, BTreeMap<String, String>>,
-    /// The first random numbers of single nodes.
+    /// Per-node values that the random number generator returns first.
     pub draws: BTreeMap<NodeId, Vec<i32>>,
     /// The `--release-version` option of the formatter.
     pub release_version: Option<String>,
@@ -40,9 +40,9 @@ pub struct Setup {
 /// When nodes are started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StartKind {
-    /// Together with the setup.
+    /// All nodes start during the setup.
     AtOnce,
-    /// By a restart command for each node.
+    /// Each node stays down until its first `restart` command.
     WhenTold,
 }
 

@@ -19,6 +19,7 @@ pub struct NodeState {
     pub calls: Vec<Call>,
     /// The results of operations.
     pub operations: Vec<(u64, OperationOutcome)>,
+    /// The random numbers that the node generated.
     pub draws: Vec<(Purpose, Draw)>,
 }
 
@@ -43,6 +44,7 @@ impl NodeState {
 
 /// The purpose of a random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME RandomPurpose"]
 pub enum Purpose {
     /// Timeouts of the replica.
     Raft,
@@ -73,7 +75,7 @@ pub struct ReplicaState {
     pub next_poll_within: i64,
     /// Whether the replica must be polled immediately.
     pub woken: bool,
-    /// The numbers of the waiting messages.
+    /// The ids of the delivered messages that the replica has not handled yet.
     pub inbox: Vec<u64>,
     pub controller: Option<ControllerState>,
 }
@@ -85,7 +87,7 @@ pub struct ControllerState {
     /// The epoch in which the controller claimed leadership.
     pub claim_epoch: Option<i32>,
     pub last_stable_offset: i64,
-    /// The finalized features at that offset.
+    /// The finalized features at `last_stable_offset`.
     pub features: Option<BTreeMap<String, i16>>,
     /// Whether the controller's thread is stopped.
     pub held: bool,

@@ -21,7 +21,7 @@ pub fn cache_directory() -> Option<PathBuf> {
     std::path::absolute(cache.join("kraftsim")).ok()
 }
 
-pub(crate) fn unwritable(error: impl std::error::Error) -> DriverError {
+pub(crate) fn write_error(error: impl std::error::Error) -> DriverError {
     let cache = cache_directory().unwrap_or_default();
     DriverError(format!(
         "{} cannot be written: {error}; XDG_CACHE_HOME names another place",
@@ -30,15 +30,11 @@ pub(crate) fn unwritable(error: impl std::error::Error) -> DriverError {
 }
 
 fn manifest(folder: &Path) -> io::Result<String> {
-    let files = files_below(folder)?.into_iter();
-    files
-        .map(|name| {
-            Ok(format!(
-                "{name} {}\n",
-                fs::metadata(folder.join(&name))?.len()
-            ))
-        })
-        .collect()
+    let line = |name: String| {
+        let size = fs::metadata(folder.join(&name))?.len();
+        Ok(format!("{name} {size}\n"))
+    };
+    files_below(folder)?.into_iter().map(line).collect()
 }
 
 fn is_complete(folder: &Path) -> bool {
@@ -46,12 +42,12 @@ fn is_complete(folder: &Path) -> bool {
     matches!((stored, manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
 }
 
-/// The folder with this name, if it is complete.
+/// The cache folder `name`; `None` if it is missing or does not match its manifest.
 pub(crate) fn find(name: &str) -> Option<PathBuf> {
     Some(cache_directory()?.join(name)).filter(|folder| is_complete(folder))
 }
 
-/// The folder with this name. If it is missing or damaged, `fill` writes it, and it appears atomically.
+/// Returns the cache folder `name`. If it is missing or damaged, `fill` writes a temporary folder that is then renamed.
 pub(crate) fn folder(
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), DriverError>,
@@ -71,22 +67,22 @@ fn folder_in(
     if is_complete(&folder) {
         return Ok(folder);
     }
-    fs::create_dir_all(cache).map_err(unwritable)?;
-    let lock = File::create(cache.join(format!(".{name}.lock"))).map_err(unwritable)?;
+    fs::create_dir_all(cache).map_err(write_error)?;
+    let lock = File::create(cache.join(format!(".{name}.lock"))).map_err(write_error)?;
     // On a file system without locks, several processes fill a folder each, and the first one wins.
     let _ = lock.lock();
     if is_complete(&folder) {
         return Ok(folder);
     }
     if folder.exists() {
-        fs::remove_dir_all(&folder).map_err(unwritable)?;
+        fs::remove_dir_all(&folder).map_err(write_error)?;
     }
-    let staging = TempDir::new_in(cache).map_err(unwritable)?;
+    let staging = TempDir::new_in(cache).map_err(write_error)?;
     fill(staging.path())?;
     let written =
         manifest(staging.path()).and_then(|list| fs::write(staging.path().join(MANIFEST), list));
     match written.and_then(|()| fs::rename(&staging, &folder)) {
-        Err(error) if !is_complete(&folder) => Err(unwritable(error)),
+        Err(error) if !is_complete(&folder) => Err(write_error(error)),
         _ => Ok(folder),
     }
 }
@@ -98,7 +94,7 @@ mod tests {
     #[test]
     fn a_folder_is_filled_once_and_again_after_damage() {
         let cache = tempfile::tempdir().unwrap();
-        let write = |folder: &Path| fs::write(folder.join("A.class"), "code").map_err(unwritable);
+        let write = |folder: &Path| fs::write(folder.join("A.class"), "code").map_err(write_error);
         let fail = |folder: &Path| write(folder).and(Err(DriverError(String::new())));
         assert!(folder_in(cache.path(), "x", fail).is_err());
         assert!(!cache.path().join("x").exists());

@@ -1,6 +1,6 @@
-//! [`ClassFile`]: what a compiled class does, without its debug information (JVM specification, chapter 4).
+//! Parses a Java class file and hashes its content, excluding debug information (JVM specification, chapter 4).
 //!
-//! An edit moves the line numbers of every later class in its source file, and `javac -g` renumbers the constants. Neither is a change.
+//! An edit shifts the line numbers of later classes in the source file, and `javac -g` renumbers the constants. Neither affects the hash.
 
 use bytes::Buf as _;
 use determinism::Digest;
@@ -187,7 +187,7 @@ impl<'a> Parser<'a> {
                 let index = self.rest.try_get_u8().ok()?;
                 self.constant(index.into(), MAX_DEPTH)?;
             }
-            // These name a constant, a field, a method or a class.
+            // These opcodes refer to a constant, a field, a method or a class.
             19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.reference()?,
             // The padding, and the default target.
             TABLE_SWITCH | LOOKUP_SWITCH => _ = self.hash_bytes(7 - offset % 4)?,

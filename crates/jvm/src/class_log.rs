@@ -1,7 +1,7 @@
 //! [`ClassLogs`]: which classes the JVMs have initialized.
 //!
 //! Verification and reflection load classes that never run, but do not initialize them. A JVM writes its log itself, a line at a time,
-//! so the log is complete however the JVM ends.
+//! so the log is complete even if the JVM is killed.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,7 +18,7 @@ pub(crate) struct ClassLogs {
     classes: BTreeSet<String>,
 }
 
-fn class_in(line: &str) -> Option<String> {
+fn parse_class_name(line: &str) -> Option<String> {
     let (_, rest) = line.split_once("Initializing '")?;
     Some(rest.split_once('\'')?.0.replace('/', "."))
 }
@@ -27,7 +27,11 @@ fn read(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
     let mut log = Vec::new();
     file.rewind()?;
     file.read_to_end(&mut log)?;
-    classes.extend(String::from_utf8_lossy(&log).lines().filter_map(class_in));
+    classes.extend(
+        String::from_utf8_lossy(&log)
+            .lines()
+            .filter_map(parse_class_name),
+    );
     Ok(())
 }
 
@@ -42,26 +46,22 @@ impl ClassLogs {
         }
         let (path, lease) = (directory.join("initialized"), Arc::new(()));
         self.open.push((File::create_new(&path)?, lease.clone()));
-        Ok((
-            format!(
-                "-Xlog:class+init=info:file=\"{}\":none:filecount=0",
-                path.display()
-            ),
-            lease,
-        ))
+        let path = path.display();
+        let option = format!("-Xlog:class+init=info:file=\"{path}\":none:filecount=0");
+        Ok((option, lease))
     }
 
-    pub(crate) fn initialized(&mut self) -> Result<BTreeSet<String>, DriverError> {
-        let unknown = |why: &str| {
+    pub(crate) fn initialized_classes(&mut self) -> Result<BTreeSet<String>, DriverError> {
+        let log_error = |reason: &str| {
             DriverError(format!(
-                "it is unknown which classes the JVM has loaded: {why}"
+                "it is unknown which classes the JVM has loaded: {reason}"
             ))
         };
         for (file, _) in &mut self.open {
-            read(file, &mut self.classes).map_err(|error| unknown(&error.to_string()))?;
+            read(file, &mut self.classes).map_err(|error| log_error(&error.to_string()))?;
         }
         if self.classes.is_empty() && !self.open.is_empty() {
-            return Err(unknown("it ignores -Xlog:class+init"));
+            return Err(log_error("it ignores -Xlog:class+init"));
         }
         Ok(self.classes.clone())
     }
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_classes_of_ended_jvms_count_and_verified_ones_do_not() {
+    fn initialized_classes_include_exited_jvms_and_exclude_classes_that_were_only_verified() {
         let mut logs = ClassLogs::default();
         for class in ["a/A", "a/B$C"] {
             let directory = tempfile::tempdir().unwrap();
@@ -83,7 +83,7 @@ mod tests {
             std::fs::write(directory.path().join("initialized"), log).unwrap();
         }
         assert_eq!(
-            Vec::from_iter(logs.initialized().unwrap()),
+            Vec::from_iter(logs.initialized_classes().unwrap()),
             ["a.A", "a.B$C"]
         );
     }

@@ -8,7 +8,7 @@ use node::external::DriverError;
 use releases::Release;
 
 use crate::class_file::ClassFile;
-use crate::entry::{Entry, files_below, has_extension, name_of, unreadable};
+use crate::entry::{Entry, files_below, has_extension, name_of, read_error};
 use crate::{maven, version};
 
 /// The modules without which no controller starts: the beginning of the jar's name, and a class that identifies it without the jar.
@@ -42,7 +42,7 @@ pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
         .collect()
 }
 
-/// What follows the name of a module in the name of its jar.
+/// The version in the file name of `jar`; `None` if the jar does not belong to `module`.
 fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
     let rest = name_of(jar).strip_prefix(module)?.strip_suffix(".jar")?;
     rest.starts_with(|first: char| first.is_ascii_digit())
@@ -53,7 +53,7 @@ fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
 fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     let children = std::fs::read_dir(directory)
         .and_then(|children| children.map(|child| Ok(child?.path())).collect());
-    let mut jars: Vec<PathBuf> = children.map_err(|error| unreadable(directory, &error))?;
+    let mut jars: Vec<PathBuf> = children.map_err(|error| read_error(directory, &error))?;
     let is_code = |stem: &str| {
         !["-sources", "-javadoc", "-test", "-test-fixtures"]
             .iter()
@@ -75,9 +75,9 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     jars.iter().map(|jar| Entry::jar(jar)).collect()
 }
 
-/// A directory of classes or resources. Java would ignore a wrong directory, and the run would silently test the unpatched classes.
+/// Reads a directory of classes or resources. Rejects a wrong layout, which Java would ignore, leaving the patch untested.
 fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
-    let names = files_below(directory).map_err(|error| unreadable(directory, &error))?;
+    let names = files_below(directory).map_err(|error| read_error(directory, &error))?;
     let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
     if !contains("class")
         && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(contains))
@@ -113,7 +113,7 @@ fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
     // A shell expands `~` only at the start of a word.
     let path = match (part.strip_prefix("~"), std::env::home_dir()) {
         (Ok(rest), Some(home)) if !part.exists() => home.join(rest),
-        _ => std::path::absolute(part).map_err(|error| unreadable(part, &error))?,
+        _ => std::path::absolute(part).map_err(|error| read_error(part, &error))?,
     };
     if matches!(name_of(&path), "*" | "*.jar") {
         let jars = Some(jars_in(&path.with_file_name(""))?).filter(|jars| !jars.is_empty());
@@ -165,7 +165,7 @@ fn package_of(file: &str) -> &str {
     file.rsplit_once('/').map_or("", |(package, _)| package)
 }
 
-/// The code of one build. Of several classes with the same name, the first one counts.
+/// The code of one build. Of several classes with the same name, Java loads the first.
 pub(crate) struct ClassPath {
     entries: Vec<Entry>,
     pub(crate) base: Release,
@@ -202,22 +202,19 @@ impl ClassPath {
 
     /// Fails if a compiler has replaced classes since they were read, because the runs would then mix two builds.
     pub(crate) fn check_unchanged(&self) -> Result<(), DriverError> {
-        self.entries
-            .iter()
-            .find(|entry| entry.has_changed())
-            .map_or(Ok(()), |entry| {
-                Err(DriverError(format!(
-                    "{} has changed during the command; repeat it",
-                    entry.path.display()
-                )))
-            })
+        let Some(entry) = self.entries.iter().find(|entry| entry.has_changed()) else {
+            return Ok(());
+        };
+        let path = entry.path.display();
+        let message = format!("{path} has changed during the command; repeat it");
+        Err(DriverError(message))
     }
 
     /// Rejects a directory whose classes are all shadowed by earlier entries: the run would silently test the unpatched classes.
     pub(crate) fn check_order(&self) -> Result<(), DriverError> {
-        let shadowed = self.entries.iter().enumerate().find(|(at, entry)| {
+        let shadowed = self.entries.iter().enumerate().find(|(index, entry)| {
             let is_shadowed = |file: &str| {
-                self.entries[..*at]
+                self.entries[..*index]
                     .iter()
                     .any(|earlier| earlier.files.contains_key(file))
             };
@@ -267,6 +264,7 @@ impl ClassPath {
         digest.value()
     }
 
+    /// The classes that are new or differ from `baseline`. Classes without code are returned only if no other class differs.
     pub(crate) fn changed_classes(
         &self,
         baseline: &ClassPath,
@@ -293,20 +291,20 @@ impl ClassPath {
             .collect();
         let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
         for (name, (entry, file)) in self.classes() {
-            let before = match old.get(&name) {
+            let old_class = match old.get(&name) {
                 // Installations choose their own Log4j, and loading it says nothing about a patch.
                 _ if file.starts_with("org/apache/logging/") => continue,
-                Some((other, file_before))
-                    if other.files[*file_before].checksum == entry.files[file].checksum =>
+                Some((other, old_file))
+                    if other.files[*old_file].checksum == entry.files[file].checksum =>
                 {
                     continue;
                 }
-                Some((other, file_before)) => ClassFile::parse(&other.read(file_before)?),
+                Some((other, old_file)) => ClassFile::parse(&other.read(old_file)?),
                 None if new_modules.contains(entry.path.as_os_str()) => continue,
                 None => None,
             };
             match ClassFile::parse(&entry.read(file)?) {
-                Some(class) if before.as_ref() == Some(&class) => continue,
+                Some(class) if old_class.as_ref() == Some(&class) => continue,
                 Some(class) if !class.has_code => without_code.insert(name),
                 _ => with_code.insert(name),
             };

@@ -119,7 +119,7 @@ pub(crate) fn step(target: Target, step: &Step) -> Vec<u8> {
     out.0
 }
 
-/// The same command, whose reply also has what Kafka logs.
+/// Copies `command` and sets the flag that makes the JVM include Kafka's log messages in its reply.
 pub(crate) fn with_logging(command: &[u8]) -> Vec<u8> {
     [&[command[0] | LOGGING_FLAG], &command[1..]].concat()
 }

@@ -19,7 +19,7 @@ pub(crate) fn name_of(path: &Path) -> &str {
         .unwrap_or_default()
 }
 
-/// Whether this is a jar that only writes logs. Kafka runs without it.
+/// Whether `path` is the jar of a logging backend, which Kafka does not need to run.
 pub(crate) fn is_logging_backend(path: &Path) -> bool {
     let name = name_of(path);
     let is_binding = name.contains("slf4j") && !name.starts_with("slf4j-api");
@@ -32,7 +32,7 @@ pub(crate) fn has_extension(path: impl AsRef<Path>, extension: &str) -> bool {
         .is_some_and(|actual| actual == extension)
 }
 
-pub(crate) fn unreadable(path: &Path, error: &io::Error) -> DriverError {
+pub(crate) fn read_error(path: &Path, error: &io::Error) -> DriverError {
     DriverError(format!("{} cannot be read: {error}", path.display()))
 }
 
@@ -75,7 +75,7 @@ pub(crate) struct Member {
 
 /// An entry of the JVM's class path.
 pub(crate) struct Entry {
-    /// It is absolute, so that it does not depend on the working directory of the JVM.
+    /// The absolute path, which does not depend on the working directory of the JVM.
     pub(crate) path: PathBuf,
     pub(crate) files: BTreeMap<String, Member>,
     modified: Option<SystemTime>,
@@ -101,10 +101,8 @@ impl Entry {
                         checksum: header.uncompressed_size_hint() << 32 | u64::from(header.crc32()),
                         in_jar: Some((header.wayfinder(), header.compression_method())),
                     };
-                    files.insert(
-                        String::from_utf8_lossy(header.file_path().as_ref()).into_owned(),
-                        member,
-                    );
+                    let name = String::from_utf8_lossy(header.file_path().as_ref()).into_owned();
+                    files.insert(name, member);
                 }
             }
             Ok(files)
@@ -118,15 +116,12 @@ impl Entry {
         Ok(Entry::new(path, files))
     }
 
-    /// The files with these names below a directory.
+    /// Creates an entry for the directory `path`, whose files have the relative paths `names`.
     pub(crate) fn directory(path: &Path, names: Vec<String>) -> Result<Self, DriverError> {
         let member = |name: String| {
             let (file, mut crc) = (path.join(&name), flate2::Crc::new());
-            crc.update(
-                &File::open(&file)
-                    .and_then(read_limited)
-                    .map_err(|error| unreadable(&file, &error))?,
-            );
+            let content = File::open(&file).and_then(read_limited);
+            crc.update(&content.map_err(|error| read_error(&file, &error))?);
             let checksum = u64::from(crc.amount()) << 32 | u64::from(crc.sum());
             let in_jar = None;
             Ok((name, Member { checksum, in_jar }))
@@ -184,6 +179,6 @@ impl Entry {
                 read_limited(flate2::read::DeflateDecoder::new(file.reader()))
             }
         };
-        read().map_err(|error| unreadable(&self.path.join(name), &error))
+        read().map_err(|error| read_error(&self.path.join(name), &error))
     }
 }

@@ -12,21 +12,21 @@ use crate::command;
 use crate::launch::Launcher;
 use crate::levels::Levels;
 use crate::mirror::Tree;
-use crate::process::{Connect, Process, Shared, Slot, lock};
+use crate::process::{Connect, Process, SharedState, Slot, lock};
 
-/// The class path of a build of Kafka. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
+/// The class path of a build of Kafka. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] kills its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
     /// Empty if recorded replies stand in for the JVMs.
     launcher: OnceLock<&'static Launcher>,
     levels: OnceLock<Levels>,
-    shared: Shared,
+    shared: SharedState,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
 }
 
 impl Jars {
-    /// Reads a class path. Unless they are cached, it compiles the Java side and asks a JVM for the feature levels.
+    /// Reads a class path. Also compiles the Java bridge and queries the build's feature levels, unless both are cached.
     ///
     /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version such as `4.4.0`, and no file has
     /// that name, Maven fetches the release once.
@@ -55,7 +55,7 @@ impl Jars {
             base,
             launcher: OnceLock::new(),
             levels: OnceLock::new(),
-            shared: Shared {
+            shared: SharedState {
                 connect,
                 failure: OnceLock::new(),
                 notes: Mutex::default(),
@@ -79,7 +79,7 @@ impl Jars {
         self.base
     }
 
-    /// A release with the name of `release`, whose tool, controllers and feature levels are those of these jars.
+    /// A release with the name of `release`, whose storage tool, controllers and feature levels are those of these jars.
     pub fn bind(&'static self, release: Release) -> Release {
         let bound = release.bound_to(Box::leak(Box::new(Runner(self))));
         let build = self
@@ -90,7 +90,7 @@ impl Jars {
         build.map_or(bound, |build| bound.with_build(build))
     }
 
-    /// Fails if any run could not be simulated. All results with these jars are unknown then.
+    /// Fails if any run could not be simulated. An error invalidates all results obtained with these jars.
     pub fn check(&self) -> Result<(), DriverError> {
         self.shared.check()?;
         let launcher = self.launcher.get();
@@ -102,7 +102,7 @@ impl Jars {
         !lock(&self.slots).is_empty()
     }
 
-    /// Notes for the user about the runs so far, which no verdict includes.
+    /// Informational messages about the runs so far, such as features that were not tested.
     pub fn notes(&self) -> Vec<String> {
         lock(&self.shared.notes).iter().cloned().collect()
     }
@@ -142,10 +142,10 @@ impl Jars {
     fn process(&'static self) -> Process {
         let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
         // A locked slot is in use by another thread.
-        let own = slots
+        let thread_slot = slots
             .iter()
             .find(|slot| slot.try_lock().is_ok_and(|slot| slot.owner == owner));
-        let slot = own
+        let slot = thread_slot
             .or_else(|| slots.iter().find(|slot| Arc::strong_count(slot) == 1))
             .cloned();
         let slot = slot.unwrap_or_else(|| {
@@ -170,7 +170,7 @@ impl Driver for Jars {
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
         let (mut tool, tree) = (self.process(), Tree::read(disk, &format.directories)?);
-        tool.log_as(format.properties);
+        tool.enable_logging(format.properties);
         tool.execute(command::format(tool.target(disk), format, &tree), disk)
     }
 
@@ -180,7 +180,7 @@ impl Driver for Jars {
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
         let (mut process, tree) = (self.process(), Tree::read(disk, &start.directories)?);
-        process.log_as(start.properties);
+        process.enable_logging(start.properties);
         let outputs = process.execute(command::start(process.target(disk), start, &tree), disk)?;
         Ok((Box::new(process), outputs))
     }

@@ -1,4 +1,4 @@
-//! [`Jvm`]: exchanges frames with a running JVM, and says why it has failed.
+//! [`Jvm`]: exchanges frames with a running JVM, and diagnoses its failures.
 
 use std::io::{self, BufRead as _, BufReader, PipeReader, PipeWriter, Read, Write};
 use std::process::{Child, Command, ExitStatus};
@@ -74,19 +74,19 @@ fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Res
     Ok((Box::new(commands), Box::new(replies)))
 }
 
-/// A running JVM. It is killed when this is dropped, and exits by itself when its standard input closes.
+/// A running JVM. The process is killed on drop, and exits by itself when its standard input closes.
 pub(crate) struct Jvm {
     child: Child,
     commands: Box<dyn Write + Send>,
     replies: BufReader<Box<dyn Read + Send>>,
-    /// Receives the end of its output when it has exited.
+    /// Receives the tail of the JVM's output after the JVM has exited.
     output: mpsc::Receiver<Vec<u8>>,
     /// The environment variables that supplied JVM options.
     variables: Vec<&'static str>,
     failure: Option<DriverError>,
-    /// The files of its nodes.
+    /// The temporary directory with the files of the JVM's nodes.
     _directory: TempDir,
-    /// Other holders of these leases can see from them that the JVM is still running.
+    /// Tokens whose reference counts show their other holders that the JVM is still running.
     _leases: Vec<Arc<()>>,
 }
 
@@ -97,26 +97,26 @@ impl Jvm {
         directory: TempDir,
         leases: Vec<Arc<()>>,
     ) -> Result<Self, DriverError> {
-        let failed = |error: io::Error| match error.kind() {
+        let start_error = |error: io::Error| match error.kind() {
             io::ErrorKind::NotFound => {
                 DriverError(format!("java does not start: {error}; {NEEDS_JDK}"))
             }
             _ => DriverError(format!("java does not start: {error}")),
         };
-        let (reader, writer) = io::pipe().map_err(failed)?;
-        let (commands, replies) = connect(&mut java, options, writer).map_err(failed)?;
+        let (reader, writer) = io::pipe().map_err(start_error)?;
+        let (commands, replies) = connect(&mut java, options, writer).map_err(start_error)?;
         let ((sender, output), echo) = (mpsc::channel(), options.shows_output().then(io::stderr));
         std::thread::Builder::new()
             .spawn(move || sender.send(tail_output(reader, echo)))
-            .map_err(failed)?;
-        // Ctrl-C is for kraftsim, which then shuts the run down cleanly. A suspended JVM would not notice that, so it gets the signal
-        // too.
+            .map_err(start_error)?;
+        // A separate process group keeps Ctrl-C from the JVM, so that kraftsim can shut down cleanly. A JVM that a debugger may have
+        // suspended stays in the group, because it would not notice the shutdown.
         #[cfg(unix)]
         if !options.has_debugger() {
             std::os::unix::process::CommandExt::process_group(&mut java, 0);
         }
         Ok(Jvm {
-            child: java.spawn().map_err(failed)?,
+            child: java.spawn().map_err(start_error)?,
             commands,
             replies: BufReader::with_capacity(1 << 16, replies),
             output,
@@ -149,40 +149,36 @@ impl Jvm {
     }
 
     fn kill(&mut self) -> io::Result<ExitStatus> {
-        // It may have exited already.
+        // The JVM may have exited already.
         let _ = self.child.kill();
         self.child.wait()
     }
 
     /// Kills the JVM after a failed transfer, and collects what is known about the reason.
     fn diagnose(&mut self, error: &io::Error) -> DriverError {
-        let (status, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.kill()) {
-            (Ok(mut printed), Ok(status)) => {
+        let (status, output) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.kill()) {
+            (Ok(mut output), Ok(status)) => {
                 // A socket may have been reset, which leaves nothing to add.
-                let _ = self.replies.read_to_end(&mut printed);
-                (status.to_string(), printed)
+                let _ = self.replies.read_to_end(&mut output);
+                (status.to_string(), output)
             }
             _ => (error.to_string(), self.replies.buffer().to_vec()),
         };
-        let printed = String::from_utf8_lossy(&printed);
-        let mut parts = vec![reason(&printed)];
+        let output = String::from_utf8_lossy(&output);
+        let mut parts = vec![reason(&output)];
         if parts[0].is_empty() {
             "it printed no reason; a machine that is short of memory kills processes, and --jobs limits the JVMs".clone_into(&mut parts[0]);
-        } else if printed.contains("UnsupportedClassVersionError") {
+        } else if output.contains("UnsupportedClassVersionError") {
             parts.push(NEEDS_JDK.to_owned());
-        } else if printed.contains("OutOfMemoryError") || printed.contains("object heap") {
+        } else if output.contains("OutOfMemoryError") || output.contains("object heap") {
             parts.push("-Xmx in KRAFTSIM_JAVA_OPTS sets the size of the heap".to_owned());
         }
         if !self.variables.is_empty() {
-            parts.push(format!(
-                "it has options from {}",
-                self.variables.join(" and ")
-            ));
+            let variables = self.variables.join(" and ");
+            parts.push(format!("it has options from {variables}"));
         }
-        DriverError(format!(
-            "the JVM has failed ({status}): {}",
-            parts.join("; ")
-        ))
+        let details = parts.join("; ");
+        DriverError(format!("the JVM has failed ({status}): {details}"))
     }
 }
 
@@ -205,7 +201,7 @@ impl Drop for Jvm {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_reason_has_every_line_but_notices_and_frames() {
+    fn the_failure_reason_omits_notices_and_stack_frames() {
         let output = "Picked up JAVA_TOOL_OPTIONS: -ea\nfirst\n\tat a.B.c(B.java:1)\n#\n# second\n";
         assert_eq!(super::reason(output), "first; second");
     }

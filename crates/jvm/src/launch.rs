@@ -1,4 +1,4 @@
-//! [`Launcher`]: compiles the Java side, and starts the JVMs of one build.
+//! Compiles the bridge, the Java code that drives Kafka's classes, and starts the JVMs of one build.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -57,23 +57,14 @@ fn sources_digest() -> Digest {
 fn compile(directory: &Path) -> Result<(), DriverError> {
     let mut javac = Command::new(jdk_tool("javac"));
     javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
-    javac
-        .args([
-            "--release",
-            "17",
-            "-encoding",
-            "UTF-8",
-            "-proc:none",
-            "-d",
-            ".",
-        ])
-        .current_dir(directory);
+    javac.args(["--release", "17", "-encoding", "UTF-8", "-proc:none"]);
+    javac.args(["-d", "."]).current_dir(directory);
     // The compiler must not wait for a debugger that is meant for Kafka.
     for variable in JAVA_VARIABLES {
         javac.env_remove(variable);
     }
     for (name, source) in SOURCES {
-        std::fs::write(directory.join(name), source).map_err(cache::unwritable)?;
+        std::fs::write(directory.join(name), source).map_err(cache::write_error)?;
         javac.arg(name);
     }
     let output = javac
@@ -82,27 +73,27 @@ fn compile(directory: &Path) -> Result<(), DriverError> {
     if output.status.success() {
         return Ok(());
     }
-    let printed = [output.stdout, output.stderr].concat();
+    let compiler_output = [output.stdout, output.stderr].concat();
     Err(DriverError(format!(
         "javac fails: {}; {NEEDS_JDK}",
-        reason(&String::from_utf8_lossy(&printed))
+        reason(&String::from_utf8_lossy(&compiler_output))
     )))
 }
 
-/// Each running JVM with a debugger holds a clone.
-static DEBUGGED: Mutex<Option<Arc<()>>> = Mutex::new(None);
+/// A token that each running JVM with a debugger clones. Its reference count shows whether the debugger's port is in use.
+static DEBUGGER_LEASE: Mutex<Option<Arc<()>>> = Mutex::new(None);
 
-/// Everything that determines the JVMs of one build.
+/// Starts JVMs with the class path and options of one Kafka build.
 pub(crate) struct Launcher {
     pub(crate) class_path: ClassPath,
-    /// The compiled Java side.
+    /// The compiled bridge.
     bridge: PathBuf,
     options: Options,
     class_logs: Mutex<ClassLogs>,
 }
 
 impl Launcher {
-    /// Reads a class path. The Java side is compiled once for each user and version of the sources.
+    /// Reads a class path. The bridge is compiled once for each user and version of the sources.
     pub(crate) fn new(class_path: &Path) -> Result<Self, DriverError> {
         Ok(Launcher {
             class_path: ClassPath::read(class_path)?,
@@ -127,7 +118,7 @@ impl Launcher {
     }
 
     pub(crate) fn loaded_classes(&self) -> Result<BTreeSet<String>, DriverError> {
-        let mut classes = lock(&self.class_logs).initialized()?;
+        let mut classes = lock(&self.class_logs).initialized_classes()?;
         let files = self.class_path.classes();
         classes.retain(|class| files.contains_key(class));
         Ok(classes)
@@ -143,7 +134,7 @@ impl Launcher {
             .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
     }
 
-    /// A short run of another main class. It has none of the user's options, which are meant for the nodes.
+    /// The command that runs the helper class `main`. It omits the user's JVM options, which are meant for the nodes.
     pub(crate) fn program(&self, main: &str) -> Result<Command, DriverError> {
         let mut java = Command::new(jdk_tool("java"));
         java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
@@ -162,22 +153,22 @@ impl Launcher {
         let directory = in_memory
             .or_else(|_| TempDir::with_prefix("kraftsim-"))
             .map_err(|error| DriverError(format!("the JVM has no temporary directory: {error}")))?;
-        let unwritable = |error: io::Error| {
+        let write_error = |error: io::Error| {
             let path = directory.path().display();
             DriverError(format!(
                 "the JVM's temporary files in {path} cannot be written: {error}"
             ))
         };
         let classes = self.class_path.kafka_files().join("\n");
-        std::fs::write(directory.path().join("classes"), classes).map_err(unwritable)?;
+        std::fs::write(directory.path().join("classes"), classes).map_err(write_error)?;
         let (class_log, log_lease) = lock(&self.class_logs)
             .add(directory.path())
-            .map_err(unwritable)?;
+            .map_err(write_error)?;
         let mut leases = vec![log_lease];
         let mut arguments = self.options.arguments();
         if self.options.has_debugger() {
-            let mut debugged = lock(&DEBUGGED);
-            let lease = debugged.get_or_insert_default();
+            let mut debugger_lease = lock(&DEBUGGER_LEASE);
+            let lease = debugger_lease.get_or_insert_default();
             if Arc::strong_count(lease) > 1 {
                 arguments = arguments.into_iter().map(options::on_free_port).collect();
             }

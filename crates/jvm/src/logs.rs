@@ -1,10 +1,10 @@
-//! [`Logs`]: what Kafka logs during a run.
+//! Collects the messages that real Kafka nodes log during a run.
 
 use std::cell::RefCell;
 
 use determinism::Time;
 
-/// Beyond this, the older half of the entries is dropped.
+/// The size limit of all messages. When it is exceeded, the older half of the entries is dropped.
 const MAX_BYTES: usize = 64 << 20;
 
 /// One log message.
@@ -13,7 +13,7 @@ const MAX_BYTES: usize = 64 << 20;
 pub struct LogEntry {
     /// The simulated time.
     pub at: Time,
-    /// Whether it is a fault, an uncaught exception or an endless loop.
+    /// Whether the message reports a fault, an uncaught exception or an endless loop.
     pub is_fault: bool,
     /// The level, the message and the logger. A stack trace follows on further lines.
     pub text: String,

@@ -36,41 +36,33 @@ fn fetch(version: &str, folder: &Path) -> Result<(), DriverError> {
          <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>{version}</version>\
          </dependency></dependencies></project>\n"
     );
-    std::fs::write(folder.join("pom.xml"), pom).map_err(cache::unwritable)?;
-    let failed = |why: &str| {
+    std::fs::write(folder.join("pom.xml"), pom).map_err(cache::write_error)?;
+    let fetch_error = |reason: &str| {
         DriverError(format!(
-            "Kafka {version} cannot be fetched: {why}, or name the directory `libs` of a download"
+            "Kafka {version} cannot be fetched: {reason}, or name the directory `libs` of a download"
         ))
     };
     let output = Command::new(if cfg!(windows) { "mvn.cmd" } else { "mvn" })
-        .args([
-            "--quiet",
-            "--batch-mode",
-            "--update-snapshots",
-            "dependency:copy-dependencies",
-            "-DoutputDirectory=libs",
-        ])
+        .args(["--quiet", "--batch-mode", "--update-snapshots"])
+        .args(["dependency:copy-dependencies", "-DoutputDirectory=libs"])
         .current_dir(folder)
         .output()
-        .map_err(|error| failed(&format!("mvn does not start: {error}; install Maven")))?;
-    if output.status.success()
-        && folder
-            .join(format!("libs/kafka-raft-{version}.jar"))
-            .is_file()
-    {
+        .map_err(|error| fetch_error(&format!("mvn does not start: {error}; install Maven")))?;
+    let raft_jar = folder.join(format!("libs/kafka-raft-{version}.jar"));
+    if output.status.success() && raft_jar.is_file() {
         return Ok(());
     }
-    let printed = [output.stdout, output.stderr].concat();
-    let printed = String::from_utf8_lossy(&printed);
-    let errors = printed
+    let maven_log = [output.stdout, output.stderr].concat();
+    let maven_log = String::from_utf8_lossy(&maven_log);
+    let errors = maven_log
         .lines()
         .filter_map(|line| Some(line.split_once("[ERROR]")?.1.trim()));
     // An empty line separates the reason from general advice.
     let mut lines: Vec<&str> = errors.take_while(|line| !line.is_empty()).take(4).collect();
     if lines.is_empty() {
-        lines.extend(printed.lines().take(4));
+        lines.extend(maven_log.lines().take(4));
     }
-    Err(failed(&format!(
+    Err(fetch_error(&format!(
         "mvn gives no jars ({}): {}; check the version and Maven's settings",
         output.status,
         lines.join(" ")

@@ -69,7 +69,7 @@ impl Operation {
     }
 }
 
-/// Checks that a real file, whose size is -1 if it is missing, is on the simulated disk as well.
+/// Checks that the simulated file has the same `size` as the real file. A size of -1 means that the file does not exist.
 pub(crate) fn compare(disk: &mut dyn Disk, path: &str, size: i64) -> Result<(), DriverError> {
     let simulated = disk.size(path).ok().flatten();
     if simulated == u64::try_from(size).ok() {

@@ -22,9 +22,9 @@ const OPTIONS: &[&str] = &[
     // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
     "-XX:+UnlockExperimentalVMOptions",
     "-XX:hashCode=2",
-    // Compiled code would omit the stack trace that names the place of a fault.
+    // Compiled code would omit the stack trace that shows the location of a fault.
     "-XX:-OmitStackTraceInFastThrow",
-    // `Determinism` replaces the salt of these classes, which code that was compiled earlier would keep.
+    // `Determinism.java` replaces the hash salt of `ImmutableCollections`. Delay JIT compilation, which would inline the old salt.
     "-XX:CompileCommand=quiet",
     "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,70.0",
     // The JVM's own messages go to standard output by default.
@@ -50,11 +50,8 @@ fn is_debugger(option: &str) -> bool {
 impl Options {
     pub(crate) fn from_environment() -> Self {
         let names = JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]);
-        Options(
-            names
-                .filter_map(|name| Some((name, std::env::var(name).ok()?)))
-                .collect(),
-        )
+        let variables = names.filter_map(|name| Some((name, std::env::var(name).ok()?)));
+        Options(variables.collect())
     }
 
     /// The names of the variables that are set.
@@ -99,7 +96,7 @@ impl Options {
     }
 }
 
-/// An option for a JVM that starts while another one has the debugger's address.
+/// Rewrites a debugger option to listen on a free port, for use when another JVM holds the configured one. Other options are unchanged.
 pub(crate) fn on_free_port(option: &str) -> &str {
     if is_debugger(option) && option.contains("server=y") {
         "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0"
@@ -113,16 +110,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_default_gives_way_to_a_conflicting_option_in_any_variable() {
+    fn user_options_override_conflicting_defaults() {
         for variable in JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]) {
             let defaults = |user_options: &str| {
                 let options = Options(vec![(variable, user_options.to_owned())]);
-                ["-XX:+UseSerialGC", "-Xms"].map(|prefix| {
-                    options
-                        .arguments()
-                        .iter()
-                        .any(|option| option.starts_with(prefix))
-                })
+                let arguments = options.arguments();
+                ["-XX:+UseSerialGC", "-Xms"]
+                    .map(|prefix| arguments.iter().any(|option| option.starts_with(prefix)))
             };
             assert_eq!(defaults("-ea"), [true, true]);
             assert_eq!(defaults("-ea -XX:+UseG1GC"), [false, true]);

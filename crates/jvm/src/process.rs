@@ -16,15 +16,15 @@ use crate::{logs, mirror};
 pub(crate) type Connect =
     dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;
 
-/// What all processes of one build share.
-pub(crate) struct Shared {
+/// The state that all processes of one Kafka build share.
+pub(crate) struct SharedState {
     /// Starts a JVM.
     pub(crate) connect: Box<Connect>,
     pub(crate) failure: OnceLock<DriverError>,
     pub(crate) notes: Mutex<BTreeSet<String>>,
 }
 
-impl Shared {
+impl SharedState {
     pub(crate) fn check(&self) -> Result<(), DriverError> {
         self.failure.get().cloned().map_or(Ok(()), Err)
     }
@@ -34,12 +34,11 @@ impl Shared {
     }
 }
 
-/// Holds a JVM, and is empty after an endless loop has killed it. All processes of a run share one, so that they share its compiled
-/// code.
+/// Holds one JVM, which is replaced after an endless loop. All processes of a run use the same slot, to share JIT-compiled code.
 pub(crate) struct Slot {
     pub(crate) owner: ThreadId,
     pub(crate) pipe: Option<Box<dyn Pipe>>,
-    /// The number of JVMs that were started here.
+    /// The number of JVMs that were started in this slot.
     pub(crate) generation: u32,
     pub(crate) next_id: u32,
 }
@@ -49,19 +48,19 @@ pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(crate) struct Process {
-    shared: &'static Shared,
+    shared: &'static SharedState,
     slot: Arc<Mutex<Slot>>,
     id: u32,
     /// The slot's generation when this process last ran; `None` before its first command, and after it has hung.
     generation: Option<u32>,
-    /// All frames that it has received. They alone determine its state, so they rebuild it in another JVM.
+    /// All frames sent to the process. Replaying them rebuilds its state in another JVM.
     history: Vec<Vec<u8>>,
-    /// Its node id, if its log is being recorded.
+    /// The node id, if the log of the process is being recorded.
     logged_node: Option<i32>,
 }
 
 impl Process {
-    pub(crate) fn new(shared: &'static Shared, slot: Arc<Mutex<Slot>>) -> Self {
+    pub(crate) fn new(shared: &'static SharedState, slot: Arc<Mutex<Slot>>) -> Self {
         let id = {
             let mut slot = lock(&slot);
             slot.next_id += 1;
@@ -77,8 +76,8 @@ impl Process {
         }
     }
 
-    /// Turns on its log, if this thread records logs.
-    pub(crate) fn log_as(&mut self, properties: &BTreeMap<String, String>) {
+    /// Enables logging under the `node.id` in `properties`, if this thread records logs.
+    pub(crate) fn enable_logging(&mut self, properties: &BTreeMap<String, String>) {
         let id = || properties.get("node.id")?.trim().parse().ok();
         self.logged_node = logs::is_recording().then(|| id().unwrap_or(-1));
     }
@@ -102,7 +101,7 @@ impl Process {
         let (mut outputs, mut result) = (Vec::new(), Ok(()));
         let mut is_command = true;
         loop {
-            let pipe = slot.pipe.as_mut().expect("it was revived");
+            let pipe = slot.pipe.as_mut().expect("`ensure_running` started a JVM");
             let mut reply = Reader(match self.logged_node {
                 Some(_) if is_command => pipe.exchange(&command::with_logging(&frame))?,
                 _ => pipe.exchange(&frame)?,
@@ -117,7 +116,7 @@ impl Process {
                     Item::End => return Ok(outputs),
                     Item::Confirm => break command::disk_result(&result),
                     Item::Log(entry) => logs::add(self.logged_node, entry),
-                    Item::Failure(what) => return Err(DriverError(what)),
+                    Item::Failure(message) => return Err(DriverError(message)),
                     Item::Hang(stack) => {
                         (slot.pipe, self.generation) = (None, None);
                         self.history.clear();
@@ -127,7 +126,7 @@ impl Process {
                     Item::Disk(operation) => {
                         result = operation.apply(disk);
                         match &result {
-                            Err(error) if !confirms_writes => return Err(refused(error)),
+                            Err(error) if !confirms_writes => return Err(disk_error(error)),
                             Err(DiskError::Crash) => outputs.push(Output::Crashed),
                             _ => {}
                         }
@@ -135,10 +134,10 @@ impl Process {
                     Item::Listing(files) => files
                         .iter()
                         .try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
-                    Item::NewerVersion(api, used) => {
-                        let limit = "so newer versions are not tested";
+                    Item::NewerVersion(api, version) => {
+                        let limitation = "so newer versions are not tested";
                         self.shared.note(format!(
-                            "{api} requests are sent in version {used}, {limit}"
+                            "{api} requests are sent in version {version}, {limitation}"
                         ));
                     }
                     Item::Note(note) => self.shared.note(note),
@@ -166,11 +165,11 @@ impl Process {
     }
 }
 
-fn refused(error: &DiskError) -> DriverError {
+fn disk_error(error: &DiskError) -> DriverError {
     DriverError(format!("the simulated disk refuses an operation: {error}"))
 }
 
-/// The stack is left out, because the moment at which it was taken is not deterministic.
+/// The fault for a step that hangs. It omits the stack trace, whose sampling time is not deterministic.
 fn endless_loop_fault() -> Output {
     Output::Fault(Fault {
         severity: Severity::Endless,

@@ -23,7 +23,7 @@ const FIXTURE: &str = concat!(
 );
 const SCENARIO: &str = "version 2\nstrict\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until working within 20s
 register-broker 101\nrun until answered within 5s\ncrash all\ntry lose-unsynced all\nstart all\nrun until working within 20s\n";
-/// The items END, and FAILURE and HANG with the text `x`.
+/// Encoded reply items. `FAILURE` and `HANG` carry the message `x`.
 const END: &[u8] = &[0];
 const FAILURE: &[u8] = &[4, 2, b'x', 0];
 const HANG: &[u8] = &[6, 2, b'x'];
@@ -48,11 +48,11 @@ impl<F: FnMut(&[u8]) -> Result<Bytes, DriverError> + Send> Pipe for FnPipe<F> {
     }
 }
 
-fn play(jars: &'static Jars) -> Option<ScenarioOutcome> {
-    play_text(SCENARIO, jars)
+fn run_default_scenario(jars: &'static Jars) -> Option<ScenarioOutcome> {
+    run_scenario(SCENARIO, jars)
 }
 
-fn play_text(text: &str, jars: &'static Jars) -> Option<ScenarioOutcome> {
+fn run_scenario(text: &str, jars: &'static Jars) -> Option<ScenarioOutcome> {
     let scenario = scenario::parse(text)
         .unwrap()
         .with_jars(&[jars.bind(Release::V4_4_0)]);
@@ -74,21 +74,19 @@ fn record(directory: &Path) {
         })))
     };
     let jars = Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect));
-    assert!(play(jars).is_some());
+    assert!(run_default_scenario(jars).is_some());
     jars.shut_down();
-    let mut file = flate2::write::GzEncoder::new(
-        std::fs::File::create(FIXTURE).unwrap(),
-        flate2::Compression::best(),
-    );
+    let file = std::fs::File::create(FIXTURE).unwrap();
+    let mut file = flate2::write::GzEncoder::new(file, flate2::Compression::best());
     file.write_all(&lock(&recorded)).unwrap();
 }
 
 fn exchanges() -> Exchanges {
-    let mut all = Vec::new();
+    let mut recording = Vec::new();
     flate2::read::GzDecoder::new(std::fs::File::open(FIXTURE).unwrap())
-        .read_to_end(&mut all)
+        .read_to_end(&mut recording)
         .unwrap();
-    let mut rest = Bytes::from(all);
+    let mut rest = Bytes::from(recording);
     std::iter::from_fn(|| {
         let (command, length) = (rest.try_get_u64().ok()?, rest.get_u64());
         Some((command, rest.split_to(length as usize)))
@@ -97,7 +95,7 @@ fn exchanges() -> Exchanges {
 }
 
 /// Fake jars that replay `exchanges`. Also returns the digests of the commands that each JVM received.
-fn replaying(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>>) {
+fn replay_jars(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>>) {
     let received = Arc::new(Mutex::new(Vec::new()));
     let shared = received.clone();
     let rest = Arc::new(Mutex::new(exchanges.into_iter()));
@@ -109,19 +107,13 @@ fn replaying(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>>)
             let next = lock(&rest)
                 .next()
                 .filter(|(command, _)| *command == digest(frame));
-            let differs = || {
-                DriverError(
-                    "a command differs from the recorded one; this file says how to record again"
-                        .to_owned(),
-                )
-            };
-            next.map(|(_, reply)| reply).ok_or_else(differs)
+            let message = "a command differs from the recording; see KRAFTSIM_RECORD_JARS";
+            let (_, reply) = next.ok_or_else(|| DriverError(message.to_owned()))?;
+            Ok(reply)
         })))
     };
-    (
-        Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect)),
-        received,
-    )
+    let jars = Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect));
+    (jars, received)
 }
 
 #[test]
@@ -129,8 +121,8 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
     if let Some(directory) = std::env::var_os("KRAFTSIM_RECORD_JARS") {
         record(Path::new(&directory));
     }
-    let (jars, received) = replaying(exchanges());
-    let outcome = play(jars).unwrap();
+    let (jars, received) = replay_jars(exchanges());
+    let outcome = run_default_scenario(jars).unwrap();
     jars.check().unwrap();
     assert_eq!(outcome.verdict(), Verdict::Held, "{:?}", outcome.failures);
     assert_eq!(outcome.activations.len(), 2);
@@ -138,24 +130,26 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
 }
 
 #[test]
-fn a_reply_that_is_not_understood_leaves_no_verdict() {
-    let all = exchanges();
-    for at in [0, all.len() / 3, all.len() / 2] {
-        let truncated = all[at].1.slice(..all[at].1.len() - END.len());
+fn a_malformed_or_failed_reply_is_a_driver_error() {
+    let recording = exchanges();
+    for index in [0, recording.len() / 3, recording.len() / 2] {
+        let truncated = recording[index]
+            .1
+            .slice(..recording[index].1.len() - END.len());
         for reply in [
             Bytes::from_static(FAILURE),
             Bytes::from_static(&[99]),
             truncated,
         ] {
-            let mut changed = all.clone();
-            changed[at].1 = reply;
-            let (jars, received) = replaying(changed);
-            play(jars);
-            assert!(jars.check().is_err(), "reply {at}");
-            let steps = lock(&received).concat().len() - at;
+            let mut changed = recording.clone();
+            changed[index].1 = reply;
+            let (jars, received) = replay_jars(changed);
+            run_default_scenario(jars);
+            assert!(jars.check().is_err(), "reply {index}");
+            let steps = lock(&received).concat().len() - index;
             assert!(
                 steps <= 4,
-                "only the commands that drop three processes follow reply {at}"
+                "only the commands that drop three processes follow reply {index}"
             );
         }
     }
@@ -163,37 +157,40 @@ fn a_reply_that_is_not_understood_leaves_no_verdict() {
 
 #[test]
 fn an_endless_loop_is_a_violation() {
-    let mut all = exchanges();
-    all[THIRD_START].1 = Bytes::from_static(HANG);
+    let mut recording = exchanges();
+    recording[THIRD_START].1 = Bytes::from_static(HANG);
     let (until_start, _) = SCENARIO.split_once("run until").unwrap();
-    let outcome = play_text(until_start, replaying(all).0).unwrap();
+    let outcome = run_scenario(until_start, replay_jars(recording).0).unwrap();
     let mut violations = outcome.unexpected_violations();
     assert!(violations.any(|violation| violation.id == "EXIT-1"));
 }
 
 #[test]
 fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
-    let mut all = exchanges();
-    let at = all.len() / 3;
-    all[at].1 = Bytes::from_static(HANG);
-    let (jars, received) = replaying(all);
-    // The recording has no replies for what follows, so the run has no outcome.
-    play(jars);
+    let mut recording = exchanges();
+    let index = recording.len() / 3;
+    recording[index].1 = Bytes::from_static(HANG);
+    let (jars, received) = replay_jars(recording);
+    // The recording has no replies for the commands after the hang, so the run has no outcome.
+    run_default_scenario(jars);
     assert_eq!(jars.notes().len(), 1);
     let received = lock(&received);
-    assert_eq!(received[0].len(), at + 1);
+    assert_eq!(received[0].len(), index + 1);
     assert!(received[0].contains(&received[1][0]));
 }
 
 #[test]
 fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
     let failures = |reply: Option<&'static [u8]>| {
-        let mut all = exchanges();
+        let mut recording = exchanges();
         if let Some(reply) = reply {
-            all[THIRD_START].1 = Bytes::from_static(reply);
+            recording[THIRD_START].1 = Bytes::from_static(reply);
         }
         let text = "version 2\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
-        play_text(text, replaying(all).0).unwrap().failures.len()
+        run_scenario(text, replay_jars(recording).0)
+            .unwrap()
+            .failures
+            .len()
     };
     assert_eq!((failures(None), failures(Some(HANG))), (0, 1));
 }

@@ -30,12 +30,12 @@ pub(crate) enum Item {
     Listing(Vec<(String, i64)>),
     /// An API, and the version to which kraftsim pinned it although the build supports a newer version.
     NewerVersion(String, i64),
-    /// Something that the bridge leaves untested in this build.
+    /// A message for the user about a part of the build that is not tested.
     Note(String),
     Output(Output),
 }
 
-/// The rest of a frame. Every method returns `None` if the frame is malformed.
+/// Decodes the remaining bytes of a frame. Every method returns `None` if the frame is malformed.
 pub(crate) struct Reader(pub(crate) Bytes);
 
 impl Reader {
@@ -130,8 +130,8 @@ impl Reader {
                 frame: self.blob()?,
             },
             7 => {
-                let (token, sized) = (self.int()?, self.blob()?);
-                let frame = sized.slice(sized.len().min(4)..);
+                let (token, length_prefixed) = (self.int()?, self.blob()?);
+                let frame = length_prefixed.slice(length_prefixed.len().min(4)..);
                 Output::Response { token, frame }
             }
             8 => Output::Registration(self.blob()?),
@@ -159,8 +159,8 @@ impl Reader {
                     .get(self.int::<usize>()?)?,
                 exception: Some(self.string()?)
                     .filter(|name| !name.is_empty())
-                    .map(interned),
-                place: interned(self.string()?),
+                    .map(intern),
+                place: intern(self.string()?),
                 message: self.string()?,
             }),
             16 => Output::State(self.state()?),
@@ -263,19 +263,19 @@ impl Reader {
     }
 }
 
-/// Kafka uses -1 for a number that it does not know.
+/// Maps a negative number, Kafka's sentinel for an unknown value, to `None`.
 fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
 /// The journal stores exception names and locations as `&'static str`. A build has few, so each is leaked once.
-fn interned(name: String) -> &'static str {
+fn intern(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
-    let known = names
+    let static_name = names
         .get(name.as_str())
         .copied()
         .unwrap_or_else(|| name.leak());
-    names.insert(known);
-    known
+    names.insert(static_name);
+    static_name
 }

@@ -1,4 +1,4 @@
-//! The modelled release that is nearest to a build.
+//! Maps the version of a Kafka build to the nearest release that the simulator models.
 
 use node::external::DriverError;
 use releases::Release;
@@ -14,25 +14,23 @@ pub(crate) fn base_of(version: &str) -> Result<Release, DriverError> {
     })
 }
 
-fn numbers(version: &str) -> Option<(u32, u32, u32)> {
+fn parse_version(version: &str) -> Option<(u32, u32, u32)> {
     let mut parts = version.split(['.', '-']).map(str::parse);
-    Some((
-        parts.next()?.ok()?,
-        parts.next()?.ok()?,
-        parts.next()?.ok()?,
-    ))
+    let mut next = || parts.next()?.ok();
+    Some((next()?, next()?, next()?))
 }
 
 /// The newest modelled release that is not newer than this version.
 fn nearest(version: &str) -> Option<Release> {
-    let wanted = match numbers(version)? {
+    let target = match parse_version(version)? {
         // Confluent's builds have the major version plus four, and their own patch numbers.
         (major, minor, _) if version.ends_with("-ccs") => (major.checked_sub(4)?, minor, u32::MAX),
-        wanted => wanted,
+        target => target,
     };
-    let mut all = Release::ALL.into_iter();
-    all.rfind(|release| numbers(release.name()).is_some_and(|known| known <= wanted))
-        .filter(|_| (wanted.0, wanted.1) >= OLDEST_LINE)
+    let mut releases = Release::ALL.into_iter();
+    releases
+        .rfind(|release| parse_version(release.name()).is_some_and(|candidate| candidate <= target))
+        .filter(|_| (target.0, target.1) >= OLDEST_LINE)
 }
 
 #[cfg(test)]

@@ -1,5 +1,8 @@
 //! Describes a stop, a point at which the debugger can pause: its command, events, output and state changes.
 
+use std::collections::BTreeSet;
+
+use engine::describe::visible;
 use engine::playback::look;
 use engine::run::Run;
 use records::NodeId;
@@ -7,44 +10,45 @@ use scenario::action::Nodes;
 use scenario::command::Command;
 use scenario::verbs::looking::Looking;
 
-use super::play::Play;
+use super::replay::Replay;
 
-/// All lines about a stop.
-pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
+/// The lines of the detail panel for the stop with index `stop`.
+pub(super) fn lines(replay: &Replay, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
-    if play.begins_command(stop) {
-        lines.extend(preceding_comments(play, stop));
-        let command = play.statement(stop).command.value.to_string();
-        lines.push(format!("> {}", play.shown(&command)));
+    if replay.begins_command(stop) {
+        lines.extend(preceding_comments(replay, stop));
+        let command = replay.statement(stop).command.value.to_string();
+        lines.push(format!("> {}", replay.redact(&command)));
     }
-    lines.extend(play.entries(stop).iter().map(|entry| play.describe(entry)));
-    lines.extend(differences(play, stop));
+    lines.extend(
+        replay
+            .entries(stop)
+            .iter()
+            .map(|entry| replay.describe(entry)),
+    );
+    lines.extend(differences(replay, stop));
     // The output of a waiting command only repeats its events.
-    let takes_time = matches!(play.statement(stop).command.value, Command::Timing(_));
-    if play.ends_command(stop) && !takes_time {
-        let printed = &play.history.outcome().printed[play.stops()[stop].statement];
+    let takes_time = matches!(replay.statement(stop).command.value, Command::Timing(_));
+    if replay.ends_command(stop) && !takes_time {
+        let printed = &replay.history.outcome().printed[replay.stops()[stop].statement];
         lines.extend(printed.iter().map(|line| format!("| {line}")));
     }
-    if stop + 1 == play.stops().len() {
-        let verdict = format!("The run has {}", play.judgement);
-        lines.extend(
-            verdict
-                .lines()
-                .map(|line| engine::describe::visible(line).into_owned()),
-        );
+    if stop + 1 == replay.stops().len() {
+        let verdict = format!("The run has {}", replay.judgement);
+        lines.extend(verdict.lines().map(|line| visible(line).into_owned()));
     }
     lines
 }
 
 /// The comments between the previous command with a stop and this command. Lines of the same comment are one paragraph.
-fn preceding_comments(play: &Play, stop: usize) -> Vec<String> {
+fn preceding_comments(replay: &Replay, stop: usize) -> Vec<String> {
     let from = stop
         .checked_sub(1)
-        .map_or(0, |before| play.line(before) + 1);
+        .map_or(0, |before| replay.line(before) + 1);
     let mut paragraphs: Vec<String> = Vec::new();
     let mut continues = false;
-    for line in play.text.lines().take(play.line(stop)).skip(from) {
-        let line = play.shown(line);
+    for line in replay.text.lines().take(replay.line(stop)).skip(from) {
+        let line = replay.redact(line);
         let comment = line.trim_start().strip_prefix('#').map(str::trim);
         match (comment, paragraphs.last_mut()) {
             (Some(comment), Some(last)) if continues && !comment.starts_with("Source:") => {
@@ -60,23 +64,18 @@ fn preceding_comments(play: &Play, stop: usize) -> Vec<String> {
 }
 
 /// The new lines of the metadata image and of the files, for each node of the stop.
-fn differences(play: &Play, stop: usize) -> Vec<String> {
-    let Some(before) = play.state_before(stop) else {
+fn differences(replay: &Replay, stop: usize) -> Vec<String> {
+    let Some(before) = replay.state_before(stop) else {
         return Vec::new();
     };
-    let after = play.history.state(stop);
-    let mut nodes: Vec<NodeId> = play
-        .entries(stop)
-        .iter()
-        .filter_map(|entry| entry.node)
-        .collect();
-    nodes.sort_unstable();
-    nodes.dedup();
+    let after = replay.history.state(stop);
+    let entries = replay.entries(stop).iter();
+    let nodes: BTreeSet<NodeId> = entries.filter_map(|entry| entry.node).collect();
     let mut lines = Vec::new();
     for node in nodes {
-        for show in [Looking::Image, Looking::Files] {
-            let old_lines = query_output(&before, &show(Nodes::one(node)));
-            let new = query_output(&after, &show(Nodes::one(node))).into_iter();
+        for query in [Looking::Image, Looking::Files] {
+            let old_lines = query_output(&before, &query(Nodes::one(node)));
+            let new = query_output(&after, &query(Nodes::one(node))).into_iter();
             let new = new.filter(|line| !old_lines.contains(line));
             lines.extend(new.map(|line| format!("+ node {node}: {line}")));
         }

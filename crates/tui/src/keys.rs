@@ -1,4 +1,4 @@
-//! The keys, and what each of them does.
+//! Maps key presses to debugger actions.
 
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
 use terminal::Exit;
@@ -54,17 +54,17 @@ const SYMBOLS: &[(&str, &str)] = &[
 ];
 
 /// Handles a key press. Returns the exit status if the key quits the program.
-pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
+pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     stepper.message.clear();
-    let asked_to_quit = std::mem::take(&mut stepper.asked_to_quit);
+    let quit_pending = std::mem::take(&mut stepper.quit_pending);
     if key.modifiers.contains(KeyModifiers::CONTROL) && key.code == KeyCode::Char('c') {
         return Some(Exit::Interrupted);
     }
-    if asked_to_quit && matches!(key.code, KeyCode::Char('q' | 'y')) {
+    if quit_pending && matches!(key.code, KeyCode::Char('q' | 'y')) {
         return Some(Exit::Held);
     }
     match &mut stepper.mode {
-        Mode::Run => return press_in_run(stepper, key),
+        Mode::Run => return handle_main_view_key(stepper, key),
         Mode::Page { lines, from, .. } => {
             let last = lines.len().saturating_sub(1);
             match key.code {
@@ -77,7 +77,7 @@ pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         }
         Mode::Text { line } => {
             let line = *line;
-            let last = stepper.play.text.lines().count().saturating_sub(1);
+            let last = stepper.replay.text.lines().count().saturating_sub(1);
             let select = |line| Mode::Text { line };
             stepper.mode = match key.code {
                 KeyCode::Up => select(line.saturating_sub(1)),
@@ -109,7 +109,7 @@ pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     None
 }
 
-fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
+fn handle_main_view_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     if let KeyCode::Char(digit) = key.code
         && let Some(digit) = digit.to_digit(10)
     {
@@ -117,7 +117,7 @@ fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         return None;
     }
     let times = std::mem::take(&mut stepper.repeat_count).max(1);
-    let nodes = stepper.play.lanes.nodes().count();
+    let nodes = stepper.replay.lanes.nodes().count();
     match key.code {
         KeyCode::Right => stepper.forward(times),
         KeyCode::Left => stepper.back(times),
@@ -128,14 +128,14 @@ fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         KeyCode::Down => stepper.node = (stepper.node + 1) % nodes,
         KeyCode::Up => stepper.node = (stepper.node + nodes - 1) % nodes,
         KeyCode::Enter => stepper.mode = event_details(stepper),
-        KeyCode::Char(letter) => return press_letter(stepper, letter, times),
+        KeyCode::Char(letter) => return handle_letter(stepper, letter, times),
         _ => {}
     }
     None
 }
 
-fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
-    let line = stepper.play.line(stepper.cursor);
+fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
+    let line = stepper.replay.line(stepper.cursor);
     match letter {
         'n' => (0..times).for_each(|_| stepper.next_of_node()),
         'N' => (0..times).for_each(|_| stepper.previous_of_node()),
@@ -150,7 +150,7 @@ fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exi
         'z' => stepper.undo(),
         '?' => stepper.mode = help(),
         'q' if stepper.has_unsaved_changes() => {
-            stepper.asked_to_quit = true;
+            stepper.quit_pending = true;
             "the changes are not saved: w writes them, q quits without them"
                 .clone_into(&mut stepper.message);
         }
@@ -162,14 +162,14 @@ fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exi
 
 fn event_details(stepper: &Stepper) -> Mode {
     Mode::Page {
-        title: stepper.play.headline(stepper.cursor).1,
-        lines: super::changes::lines(&stepper.play, stepper.cursor),
+        title: stepper.replay.headline(stepper.cursor).1,
+        lines: super::changes::lines(&stepper.replay, stepper.cursor),
         from: 0,
     }
 }
 
 fn help() -> Mode {
-    let line = |(key, what): &(&str, &str)| format!("{key:<10} {what}");
+    let line = |(key, description): &(&str, &str)| format!("{key:<10} {description}");
     let mut lines: Vec<String> = KEYS.iter().map(line).collect();
     lines.push(String::new());
     lines.extend(SYMBOLS.iter().map(line));

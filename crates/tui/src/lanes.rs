@@ -1,4 +1,4 @@
-//! [`Lanes`]: the role and the epoch of every node at every moment.
+//! Tracks the role and epoch of every node over a run. A lane is the node's column in the event list.
 
 use std::fmt;
 

@@ -1,13 +1,13 @@
 //! Shows a scenario event by event in the terminal.
 //!
-//! Reading order: `play` (a finished run), `lanes`, `log_row` and `changes` (the displayed data), `stepper` (the UI state), `keys` (key
+//! Reading order: `replay` (a finished run), `lanes`, `log_row` and `changes` (the displayed data), `stepper` (the UI state), `keys` (key
 //! bindings), `view` (rendering).
 
 mod changes;
 mod keys;
 mod lanes;
 mod log_row;
-mod play;
+mod replay;
 mod stepper;
 #[cfg(test)]
 mod tests;
@@ -24,7 +24,7 @@ use ratatui::DefaultTerminal;
 use ratatui::crossterm::event::{self, Event, KeyEventKind};
 use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
 
-use crate::keys::press;
+use crate::keys::handle_key;
 use crate::stepper::Stepper;
 
 /// The interval at which signals are checked.
@@ -50,7 +50,7 @@ pub fn run(
             return Ok(Exit::BadInput);
         }
     };
-    // After this, a panic restores the terminal, too.
+    // `try_init` also installs a panic hook that restores the terminal.
     let result =
         ratatui::try_init().and_then(|mut terminal| event_loop(&mut terminal, &mut stepper));
     let restored = ratatui::try_restore();
@@ -60,8 +60,9 @@ pub fn run(
 }
 
 /// The verdict that the debugger shows for a scenario. This needs no terminal.
+#[deprecated = "RENAME verdict"]
 pub fn judge(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario::Problem> {
-    Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.play.judgement)
+    Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.replay.judgement)
 }
 
 fn terminal_error(error: &io::Error) -> Diagnosis {
@@ -92,7 +93,7 @@ fn event_loop(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Resu
         }
         if let Event::Key(key) = event::read()?
             && key.kind != KeyEventKind::Release
-            && let Some(exit) = press(stepper, key)
+            && let Some(exit) = handle_key(stepper, key)
         {
             return Ok(exit);
         }

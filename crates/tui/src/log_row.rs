@@ -13,7 +13,7 @@ pub(super) struct LogRow {
     pub(super) start: i64,
     pub(super) end: i64,
     /// The high watermark, if a process runs and knows it.
-    pub(super) committed: Option<i64>,
+    pub(super) high_watermark: Option<i64>,
     /// The checkpoints on disk, the oldest first.
     pub(super) checkpoints: Vec<OffsetAndEpoch>,
     epochs: LeaderEpochs,
@@ -38,7 +38,7 @@ impl LogRow {
                 node,
                 start: log.start_offset(),
                 end: log.end_offset(),
-                committed: replica.high_watermark(),
+                high_watermark: replica.high_watermark(),
                 checkpoints,
                 epochs: log.epochs().clone(),
             };
@@ -52,7 +52,7 @@ impl LogRow {
             node,
             start: batches.first().map_or(0, Batch::base_offset),
             end: batches.last().map_or(0, Batch::next_offset),
-            committed: None,
+            high_watermark: None,
             checkpoints,
             epochs: LeaderEpochs::from_entries(epochs),
         }
@@ -64,9 +64,9 @@ impl LogRow {
         self.epochs.epoch_at(offset).filter(|_| is_inside)
     }
 
-    /// The symbol after an offset.
+    /// The symbol after `offset`: `|` at the high watermark, `:` at the end of a snapshot, and otherwise a space.
     pub(super) fn mark(&self, offset: i64) -> &'static str {
-        if self.committed == Some(offset + 1) {
+        if self.high_watermark == Some(offset + 1) {
             "|"
         } else if self.checkpoints.iter().any(|id| id.offset == offset + 1) {
             ":"

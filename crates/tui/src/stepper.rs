@@ -13,12 +13,12 @@ use scenario::verbs::time::Timing;
 use scenario::{Place, Problem, check, parse, parse_command};
 use tui_input::Input;
 
-use super::play::Play;
+use super::replay::Replay;
 
-/// What a prompt asks for.
+/// The kind of input that a prompt reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Prompt {
-    /// A command for this moment.
+    /// A scenario command to execute at the current event.
     Command,
     /// The new text of a line, counted from 0.
     Line(usize),
@@ -28,7 +28,7 @@ pub(super) enum Prompt {
     File,
 }
 
-/// What covers the lower part of the screen.
+/// The view that is displayed below the header.
 pub(super) enum Mode {
     /// The logs and the changes.
     Run,
@@ -49,7 +49,7 @@ pub(super) struct Stepper {
     path: PathBuf,
     /// The name of the file without its directory.
     pub(super) name: String,
-    pub(super) play: Play,
+    pub(super) replay: Replay,
     /// The index of the current stop, a point at which the debugger can pause.
     pub(super) cursor: usize,
     /// The selected node, by its position in the lanes.
@@ -60,54 +60,50 @@ pub(super) struct Stepper {
     pub(super) message: String,
     /// The repeat count for the next key.
     pub(super) repeat_count: usize,
-    load: Loader,
+    loader: Loader,
     /// The undo history: earlier texts, with their stops.
     undo_stack: Vec<(String, usize)>,
     /// The last saved text.
-    written: String,
+    saved_text: String,
     /// Whether the last key tried to quit with unsaved changes.
-    pub(super) asked_to_quit: bool,
+    pub(super) quit_pending: bool,
 }
 
 impl Stepper {
     pub(super) fn new(source: &ScenarioText, secrets: Secrets) -> Result<Self, Problem> {
-        let mut load = Loader::beside(&source.path);
-        let play = Play::of(&source.text, secrets, &mut load)?;
-        let message = if play.judgement.passed() {
+        let mut loader = Loader::beside(&source.path);
+        let replay = Replay::new(&source.text, secrets, &mut loader)?;
+        let message = if replay.judgement.passed() {
             ""
         } else {
             "this run fails; its last event says why"
         };
+        let file_name = source.path.file_name().unwrap_or_default();
         Ok(Stepper {
-            written: play.text.clone(),
-            asked_to_quit: false,
+            saved_text: replay.text.clone(),
+            quit_pending: false,
             path: source.path.clone(),
-            name: source
-                .path
-                .file_name()
-                .unwrap_or_default()
-                .display()
-                .to_string(),
-            play,
+            name: file_name.display().to_string(),
+            replay,
             cursor: 0,
             node: 0,
             shows_messages: false,
             mode: Mode::Run,
             message: message.to_owned(),
             repeat_count: 0,
-            load,
+            loader,
             undo_stack: Vec::new(),
         })
     }
 
     /// Whether a stop is in the list of events.
     pub(super) fn is_visible(&self, stop: usize) -> bool {
-        self.shows_messages || self.play.has_more_than_messages(stop)
+        self.shows_messages || self.replay.has_more_than_messages(stop)
     }
 
     /// The visible stops after the current one.
     pub(super) fn later_stops(&self) -> impl Iterator<Item = usize> {
-        (self.cursor + 1..self.play.stops().len()).filter(move |stop| self.is_visible(*stop))
+        (self.cursor + 1..self.replay.stops().len()).filter(move |stop| self.is_visible(*stop))
     }
 
     /// The stops in the list before the current one, the nearest first.
@@ -132,70 +128,68 @@ impl Stepper {
     }
 
     pub(super) fn go_to_end(&mut self) {
-        self.cursor = self.play.stops().len() - 1;
+        self.cursor = self.replay.stops().len() - 1;
     }
 
     pub(super) fn selected(&self) -> NodeId {
-        let mut nodes = self.play.lanes.nodes();
+        let mut nodes = self.replay.lanes.nodes();
         nodes.nth(self.node).expect("a scenario has nodes")
     }
 
-    /// Returns the previous run. The new one may lack the selected node.
-    fn replace_play(&mut self, play: Play) -> Play {
-        self.node = self.node.min(play.lanes.nodes().count().saturating_sub(1));
-        std::mem::replace(&mut self.play, play)
+    /// Replaces the run, clamps the node selection to the new run, and returns the previous run.
+    fn replace_replay(&mut self, replay: Replay) -> Replay {
+        self.node = self
+            .node
+            .min(replay.lanes.nodes().count().saturating_sub(1));
+        std::mem::replace(&mut self.replay, replay)
     }
 
     pub(super) fn next_of_node(&mut self) {
         let node = self.selected();
-        let found = self
+        let target = self
             .later_stops()
-            .find(|stop| self.play.concerns(*stop, node));
-        self.jump_to(found, &format!("later event of node {node}"));
+            .find(|stop| self.replay.involves_node(*stop, node));
+        self.jump_to(target, &format!("later event of node {node}"));
     }
 
     pub(super) fn previous_of_node(&mut self) {
         let node = self.selected();
-        let found = self
+        let target = self
             .earlier_stops()
-            .find(|stop| self.play.concerns(*stop, node));
-        self.jump_to(found, &format!("earlier event of node {node}"));
+            .find(|stop| self.replay.involves_node(*stop, node));
+        self.jump_to(target, &format!("earlier event of node {node}"));
     }
 
     pub(super) fn next_role(&mut self) {
-        let found = self
+        let target = self
             .later_stops()
-            .find(|stop| self.play.lanes.changes_at(*stop));
-        self.jump_to(found, "later role change");
+            .find(|stop| self.replay.lanes.changes_at(*stop));
+        self.jump_to(target, "later role change");
     }
 
     pub(super) fn next_violation(&mut self) {
-        let found = self
+        let target = self
             .later_stops()
-            .find(|stop| self.play.has_violation(*stop));
-        self.jump_to(found, "later violation");
+            .find(|stop| self.replay.has_violation(*stop));
+        self.jump_to(target, "later violation");
     }
 
-    fn jump_to(&mut self, found: Option<usize>, wanted: &str) {
-        match found {
+    fn jump_to(&mut self, target: Option<usize>, description: &str) {
+        match target {
             Some(stop) => self.cursor = stop,
-            None => self.message = format!("there is no {wanted}"),
+            None => self.message = format!("there is no {description}"),
         }
     }
 
     pub(super) fn open_prompt(&mut self, prompt: Prompt) {
         let text = match prompt {
-            Prompt::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
+            Prompt::Line(line) => self.replay.text.lines().nth(line).unwrap_or_default(),
             _ => "",
         };
         // Editing the masked line would replace the password by its mask.
         if let Prompt::Line(line) = prompt
-            && self
-                .play
-                .shown(&self.play.text)
-                .lines()
-                .nth(line)
-                .is_some_and(|shown| shown != text)
+            && let Some(masked) = self.replay.redact(&self.replay.text).lines().nth(line)
+            && masked != text
         {
             "this line may contain a password; --show-secrets lets you edit it"
                 .clone_into(&mut self.message);
@@ -206,13 +200,13 @@ impl Stepper {
 
     /// Executes the input of a prompt. After an error, the prompt stays open.
     pub(super) fn submit(&mut self, prompt: Prompt, text: &str) {
-        let done = match prompt {
+        let result = match prompt {
             Prompt::Command => self.command(text),
             Prompt::Line(line) => self.replace_line(line, text),
             Prompt::Condition => self.run_until(text),
             Prompt::File => self.write(text),
         };
-        match done {
+        match result {
             Ok(mode) => self.mode = mode,
             Err(message) => self.message = message,
         }
@@ -222,47 +216,47 @@ impl Stepper {
     /// `after step`.
     fn command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| describe(&problem))?;
-        let stop = self.play.stops()[self.cursor].clone();
-        let statement = self.play.statement(self.cursor);
+        let stop = self.replay.stops()[self.cursor].clone();
+        let statement = self.replay.statement(self.cursor);
         // Time can pass between the last event of a `run` and the next line.
         let interrupts = matches!(
             (&statement.command.value, &command),
             (Command::Timing(Timing::RunFor(_)), Command::Action(_))
         );
-        let goes_after = self.play.ends_command(self.cursor) && !interrupts;
-        let (position, line) = if goes_after {
+        let inserts_after = self.replay.ends_command(self.cursor) && !interrupts;
+        let (position, line) = if inserts_after {
             (statement.expected.span.end, text.trim().to_owned())
         } else {
             let start = statement.command.span.start;
-            let begin = self.play.text[..start]
+            let begin = self.replay.text[..start]
                 .rfind('\n')
                 .map_or(0, |index| index + 1);
             (begin, format!("after step {} {}", stop.step, text.trim()))
         };
-        let (before, after) = self.play.text.split_at(position);
+        let (before, after) = self.replay.text.split_at(position);
         let newline = if before.is_empty() || before.ends_with('\n') {
             ""
         } else {
             "\n"
         };
-        let changed = format!("{before}{newline}{line}\n{after}");
-        if let Command::Looking(looking) = command {
-            let changed = if goes_after {
-                changed
+        let new_text = format!("{before}{newline}{line}\n{after}");
+        if let Command::Looking(query) = command {
+            let new_text = if inserts_after {
+                new_text
             } else {
-                format!("{}\n{}\n", self.play.text, text)
+                format!("{}\n{}\n", self.replay.text, text)
             };
-            check_text(&changed)?;
-            let run = self.play.history.state_with_journal(self.cursor);
+            check_text(&new_text)?;
+            let run = self.replay.history.state_with_journal(self.cursor);
             return Ok(Mode::Page {
                 title: text.trim().to_owned(),
-                lines: look(&run, &looking),
+                lines: look(&run, &query),
                 from: 0,
             });
         }
-        self.apply_edit(&changed)?;
-        let stops = self.play.stops();
-        self.cursor = if goes_after {
+        self.apply_edit(&new_text)?;
+        let stops = self.replay.stops();
+        self.cursor = if inserts_after {
             let added = stops
                 .iter()
                 .position(|later| later.statement > stop.statement);
@@ -271,21 +265,21 @@ impl Stepper {
             // The command has become a part of the current stop.
             self.cursor.min(stops.len() - 1)
         };
-        let number = Place::of(&self.play.text, position + newline.len()).line;
-        self.message = format!("line {number} is new: {}", self.play.shown(&line));
+        let number = Place::of(&self.replay.text, position + newline.len()).line;
+        self.message = format!("line {number} is new: {}", self.replay.redact(&line));
         Ok(Mode::Run)
     }
 
     /// Replaces a line. An empty text removes it.
     fn replace_line(&mut self, line: usize, text: &str) -> Result<Mode, String> {
-        let mut lines: Vec<&str> = self.play.text.lines().collect();
+        let mut lines: Vec<&str> = self.replay.text.lines().collect();
         if text.trim().is_empty() {
             lines.remove(line);
         } else {
             lines[line] = text;
         }
-        let changed = lines.join("\n") + "\n";
-        self.apply_edit(&changed)?;
+        let new_text = lines.join("\n") + "\n";
+        self.apply_edit(&new_text)?;
         self.go_to_line(line);
         self.message = format!("line {} is changed", line + 1);
         Ok(Mode::Run)
@@ -293,25 +287,25 @@ impl Stepper {
 
     /// Runs the changed scenario. If it cannot run, nothing changes.
     fn apply_edit(&mut self, text: &str) -> Result<(), String> {
-        let play = Play::of(text, self.play.secrets, &mut self.load);
-        let play = play.map_err(|problem| {
+        let replay = Replay::new(text, self.replay.secrets, &mut self.loader);
+        let replay = replay.map_err(|problem| {
             let line = Place::of(text, problem.span.start).line;
             format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
-        let before = self.replace_play(play);
+        let before = self.replace_replay(replay);
         self.undo_stack.push((before.text, self.cursor));
         Ok(())
     }
 
     pub(super) fn undo(&mut self) {
-        let Some((text, at)) = self.undo_stack.pop() else {
+        let Some((text, cursor)) = self.undo_stack.pop() else {
             "nothing was changed".clone_into(&mut self.message);
             return;
         };
-        match Play::of(&text, self.play.secrets, &mut self.load) {
-            Ok(play) => {
-                self.replace_play(play);
-                self.cursor = at;
+        match Replay::new(&text, self.replay.secrets, &mut self.loader) {
+            Ok(replay) => {
+                self.replace_replay(replay);
+                self.cursor = cursor;
             }
             Err(problem) => self.message = describe(&problem),
         }
@@ -319,10 +313,10 @@ impl Stepper {
 
     /// Goes to the first event of the command on this line, or of the next command.
     pub(super) fn go_to_line(&mut self, line: usize) {
-        let stops = 0..self.play.stops().len();
-        let mut begins = stops.filter(|stop| self.play.begins_command(*stop));
-        let found = begins.find(|stop| self.play.line(*stop) >= line);
-        self.cursor = found.unwrap_or(self.play.stops().len() - 1);
+        let stops = 0..self.replay.stops().len();
+        let mut first_stops = stops.filter(|stop| self.replay.begins_command(*stop));
+        let target = first_stops.find(|stop| self.replay.line(*stop) >= line);
+        self.cursor = target.unwrap_or(self.replay.stops().len() - 1);
     }
 
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
@@ -331,8 +325,8 @@ impl Stepper {
         let Command::Judging(Judging::Expect(condition, _)) = command else {
             return Err(format!("`{text}` is not a condition"));
         };
-        check_text(&format!("{}\n{line}\n", self.play.text))?;
-        match self.play.history.next_where(&condition, self.cursor) {
+        check_text(&format!("{}\n{line}\n", self.replay.text))?;
+        match self.replay.history.next_where(&condition, self.cursor) {
             Some(stop) => {
                 self.cursor = stop;
                 self.message = format!("`{condition}` holds now");
@@ -343,7 +337,7 @@ impl Stepper {
     }
 
     pub(super) fn has_unsaved_changes(&self) -> bool {
-        self.play.text != self.written
+        self.replay.text != self.saved_text
     }
 
     /// Writes the scenario to a new file, with its output.
@@ -351,16 +345,16 @@ impl Stepper {
         if name.trim().is_empty() {
             return Err("type a file name, or press Esc to cancel".to_owned());
         }
-        let printed = &self.play.history.outcome().printed;
-        let text = self.play.scenario.bless(&self.play.text, printed);
+        let printed = &self.replay.history.outcome().printed;
+        let text = self.replay.scenario.bless(&self.replay.text, printed);
         let path = Path::new(name.trim());
-        let moved = moved(&text, &self.path, path);
-        let written = moved.and_then(|text| write_new(path, &text, "this key"));
-        written.map_err(|error| {
+        let new_text = moved(&text, &self.path, path);
+        let result = new_text.and_then(|text| write_new(path, &text, "this key"));
+        result.map_err(|error| {
             let lines = error.to_string();
             lines.lines().map(str::trim).collect::<Vec<_>>().join("; ")
         })?;
-        self.written.clone_from(&self.play.text);
+        self.saved_text.clone_from(&self.replay.text);
         self.message = format!("the scenario is in {}", path.display());
         Ok(Mode::Run)
     }

@@ -7,11 +7,12 @@ use expect_test::expect;
 use files::scenarios::ScenarioText;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
+use ratatui::buffer::Cell;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use scenario::parse;
 use terminal::Exit;
 
-use super::keys::press;
+use super::keys::handle_key;
 use super::stepper::{Mode, Stepper};
 use super::view::draw;
 
@@ -40,7 +41,7 @@ fn stepper_for_file(path: &str, text: String) -> Stepper {
 }
 
 fn key(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
-    press(stepper, KeyEvent::new(code, KeyModifiers::NONE))
+    handle_key(stepper, KeyEvent::new(code, KeyModifiers::NONE))
 }
 
 fn type_text(stepper: &mut Stepper, letters: &str) {
@@ -49,7 +50,7 @@ fn type_text(stepper: &mut Stepper, letters: &str) {
     }
 }
 
-/// Writes a line after a key, and presses Enter.
+/// Opens a prompt with the key `letter`, types `text`, and presses Enter.
 fn submit(stepper: &mut Stepper, letter: char, text: &str) {
     key(stepper, KeyCode::Char(letter));
     type_text(stepper, text);
@@ -60,11 +61,7 @@ fn screen(stepper: &Stepper, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal.draw(|frame| draw(frame, stepper)).unwrap();
     let cells = terminal.backend().buffer().content.chunks(width.into());
-    let lines = cells.map(|row| {
-        row.iter()
-            .map(ratatui::buffer::Cell::symbol)
-            .collect::<String>()
-    });
+    let lines = cells.map(|row| row.iter().map(Cell::symbol).collect::<String>());
     lines
         .map(|line| line.trim_end().to_owned() + "\n")
         .collect()
@@ -85,9 +82,9 @@ fn the_documentation_shows_the_screen() {
     let path = "../../docs/debugging.md";
     let mut page = std::fs::read_to_string(path).unwrap();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
-        let shown = page.find(" 05-an-interrupted").unwrap();
-        let end = shown + page[shown..].find("```").unwrap();
-        page.replace_range(shown..end, &screen);
+        let start = page.find(" 05-an-interrupted").unwrap();
+        let end = start + page[start..].find("```").unwrap();
+        page.replace_range(start..end, &screen);
         std::fs::write(path, &page).unwrap();
     }
     assert!(
@@ -122,7 +119,7 @@ fn the_text_marks_the_current_and_the_selected_line() {
 }
 
 #[test]
-fn a_screen_that_is_too_small_says_so() {
+fn a_small_terminal_shows_the_required_size() {
     expect![[r"
         This needs 60x16 characters; the
         terminal has 40x10.
@@ -143,7 +140,7 @@ fn forward_and_back_end_in_the_same_state() {
     let mut stepper = stepper(TEXT);
     key(&mut stepper, KeyCode::Char('m'));
     let first = screen(&stepper, 100, 30);
-    let stops = stepper.play.stops().len();
+    let stops = stepper.replay.stops().len();
     for _ in 1..stops {
         key(&mut stepper, KeyCode::Right);
     }
@@ -161,14 +158,14 @@ fn forward_and_back_end_in_the_same_state() {
 fn jumps_find_the_node_the_role_and_the_violation() {
     let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
     key(&mut stepper, KeyCode::Char('v'));
-    assert!(stepper.play.has_violation(stepper.cursor));
+    assert!(stepper.replay.has_violation(stepper.cursor));
     key(&mut stepper, KeyCode::Home);
     key(&mut stepper, KeyCode::Char('r'));
-    assert!(stepper.play.lanes.changes_at(stepper.cursor));
+    assert!(stepper.replay.lanes.changes_at(stepper.cursor));
     key(&mut stepper, KeyCode::Down);
     let node = stepper.selected();
     key(&mut stepper, KeyCode::Char('n'));
-    assert!(stepper.play.concerns(stepper.cursor, node));
+    assert!(stepper.replay.involves_node(stepper.cursor, node));
     let first_match = stepper.cursor;
     key(&mut stepper, KeyCode::Char('n'));
     assert!(stepper.cursor > first_match);
@@ -177,37 +174,31 @@ fn jumps_find_the_node_the_role_and_the_violation() {
 }
 
 #[test]
-fn an_added_command_acts_at_this_moment() {
+fn an_inserted_command_runs_at_the_current_event() {
     let mut stepper = stepper(TEXT);
     submit(&mut stepper, 'u', "claimed 1");
-    let time = stepper.play.stops()[stepper.cursor].at;
+    let time = stepper.replay.stops()[stepper.cursor].at;
     submit(&mut stepper, ':', "crash 1");
-    assert!(
-        stepper.message.starts_with("line 7 is new: after step "),
-        "{}",
-        stepper.message
-    );
-    assert_eq!(stepper.play.stops()[stepper.cursor].at, time);
-    let state = stepper.play.history.state(stepper.cursor);
+    let status = &stepper.message;
+    assert!(status.starts_with("line 7 is new: after step "), "{status}");
+    assert_eq!(stepper.replay.stops()[stepper.cursor].at, time);
+    let state = stepper.replay.history.state(stepper.cursor);
     assert!(!state.is_up(stepper.selected()));
     assert_eq!(
-        stepper.play.history.outcome().hash,
-        hash(&stepper.play.text)
+        stepper.replay.history.outcome().hash,
+        hash(&stepper.replay.text)
     );
-    let changed = stepper.play.text.clone();
+    let changed = stepper.replay.text.clone();
     key(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
-        stepper.play.text.lines().count() + 1,
+        stepper.replay.text.lines().count() + 1,
         changed.lines().count()
     );
     // After the last event of a command, the new command is the next line.
     key(&mut stepper, KeyCode::End);
     submit(&mut stepper, ':', "restart 2");
-    assert!(
-        stepper.play.text.ends_with("run 2s\nrestart 2\n"),
-        "{}",
-        stepper.play.text
-    );
+    let text = &stepper.replay.text;
+    assert!(text.ends_with("run 2s\nrestart 2\n"), "{text}");
 }
 
 #[test]
@@ -216,18 +207,15 @@ fn a_line_is_edited_and_a_mistake_changes_nothing() {
     key(&mut stepper, KeyCode::Char('e'));
     type_text(&mut stepper, " with 4.3.9");
     key(&mut stepper, KeyCode::Enter);
-    assert!(
-        stepper.message.starts_with("line 4: "),
-        "{}",
-        stepper.message
-    );
+    let status = &stepper.message;
+    assert!(status.starts_with("line 4: "), "{status}");
     assert!(matches!(stepper.mode, Mode::Prompt(..)));
-    assert!(!stepper.play.text.contains("4.3.9"));
+    assert!(!stepper.replay.text.contains("4.3.9"));
     key(&mut stepper, KeyCode::Backspace);
     type_text(&mut stepper, "1");
     key(&mut stepper, KeyCode::Enter);
     assert_eq!(stepper.message, "line 4 is changed");
-    assert!(stepper.play.text.contains("format all with 4.3.1\n"));
+    assert!(stepper.replay.text.contains("format all with 4.3.1\n"));
     assert!(matches!(stepper.mode, Mode::Run));
 }
 
@@ -235,18 +223,14 @@ fn a_line_is_edited_and_a_mistake_changes_nothing() {
 fn a_query_does_not_change_the_scenario() {
     let mut stepper = stepper(TEXT);
     key(&mut stepper, KeyCode::End);
-    let text = stepper.play.text.clone();
+    let text = stepper.replay.text.clone();
     submit(&mut stepper, ':', "log 1");
     let Mode::Page { lines, .. } = &stepper.mode else {
         panic!("{}", stepper.message);
     };
-    assert!(
-        lines
-            .iter()
-            .any(|line| line.contains("leader 1, voters {1, 2, 3}")),
-        "{lines:?}"
-    );
-    assert_eq!(stepper.play.text, text);
+    let page = lines.join("\n");
+    assert!(page.contains("leader 1, voters {1, 2, 3}"), "{page}");
+    assert_eq!(stepper.replay.text, text);
     key(&mut stepper, KeyCode::Esc);
     submit(&mut stepper, ':', "files 7");
     assert!(stepper.message.contains('7'), "{}", stepper.message);
@@ -268,7 +252,7 @@ fn control_c_and_q_quit() {
     let mut stepper = stepper(TEXT);
     let control_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
     key(&mut stepper, KeyCode::Char(':'));
-    assert_eq!(press(&mut stepper, control_c), Some(Exit::Interrupted));
+    assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
     key(&mut stepper, KeyCode::Esc);
     assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
 }

@@ -28,15 +28,15 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     }
     let has_prompt = matches!(stepper.mode, Mode::Prompt(..));
     let error = Some(&stepper.message).filter(|message| has_prompt && !message.is_empty());
-    let error = wrapped(error.into_iter(), area.width);
-    let [head, body, foot] = split_rows(area, [1, 0, 1 + u16::from(!error.is_empty())]);
-    draw_header(frame, head, stepper);
+    let error = wrap_lines(error.into_iter(), area.width);
+    let [header, body, footer] = split_rows(area, [1, 0, 1 + u16::from(!error.is_empty())]);
+    draw_header(frame, header, stepper);
     match &stepper.mode {
         Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
         Mode::Page { title, lines, from } => {
             let [top, rest] = split_rows(body, [1, 0]);
             frame.render_widget(title_bar(title, top.width), top);
-            let lines = wrapped(lines.iter().skip(*from), rest.width);
+            let lines = wrap_lines(lines.iter().skip(*from), rest.width);
             frame.render_widget(Paragraph::new(lines), rest);
         }
         Mode::Text { line } => draw_text(frame, body, stepper, *line),
@@ -46,7 +46,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     let error_area = Rect::new(area.x, area.bottom() - 1 - height, area.width, height);
     frame.render_widget(Clear, error_area);
     frame.render_widget(Paragraph::new(error).bold(), error_area);
-    draw_footer(frame, foot, stepper);
+    draw_footer(frame, footer, stepper);
 }
 
 /// Splits an area from top to bottom. The part with the height 0 gets the rest.
@@ -66,12 +66,12 @@ fn title_bar(title: &str, width: u16) -> Line<'static> {
 }
 
 fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let (play, at) = (&stepper.play, stepper.cursor);
+    let (replay, cursor) = (&stepper.replay, stepper.cursor);
     let number = stepper.earlier_stops().count() + 1;
     let count = number + stepper.later_stops().count();
     let right = format!(" event {number} of {count} ");
-    let command = play.shown(&play.statement(at).command.value.to_string());
-    let left = format!(" {}:{}  {command}", stepper.name, play.line(at) + 1);
+    let command = replay.redact(&replay.statement(cursor).command.value.to_string());
+    let left = format!(" {}:{}  {command}", stepper.name, replay.line(cursor) + 1);
     frame.render_widget(Line::from(left).reversed(), area);
     let width = (right.chars().count() as u16).min(area.width);
     let right_area = Rect {
@@ -83,17 +83,17 @@ fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 }
 
 fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let nodes = stepper.play.lanes.nodes().count();
+    let nodes = stepper.replay.lanes.nodes().count();
     let log_rows = nodes.min(usize::from(area.height / 5)) as u16;
     let rest = area.height - (log_rows + 1);
     let [top, middle, bottom] = split_rows(area, [rest / 2 + rest % 2, log_rows + 1, 0]);
     events::draw(frame, top, stepper);
     logs::draw(frame, middle, stepper);
     let [title, bottom] = split_rows(bottom, [1, 0]);
-    let time = stepper.play.stops()[stepper.cursor].at;
+    let time = stepper.replay.stops()[stepper.cursor].at;
     frame.render_widget(title_bar(&format!("at {time}"), title.width), title);
-    let lines = changes::lines(&stepper.play, stepper.cursor);
-    let mut lines = wrapped(lines.iter(), bottom.width);
+    let lines = changes::lines(&stepper.replay, stepper.cursor);
+    let mut lines = wrap_lines(lines.iter(), bottom.width);
     let capacity = usize::from(bottom.height);
     if lines.len() > capacity {
         let more = lines.len() - (capacity - 1);
@@ -104,7 +104,7 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 }
 
 /// Breaks long lines between words. Columns in short lines stay as they are.
-fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<'static>> {
+fn wrap_lines<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<'static>> {
     let options = textwrap::Options::new(usize::from(width) - 1)
         .word_splitter(textwrap::WordSplitter::NoHyphenation);
     let parts = lines.flat_map(|line| textwrap::wrap(line, &options));
@@ -114,10 +114,10 @@ fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<
 fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
     let [top, rest] = split_rows(area, [1, 0]);
     frame.render_widget(title_bar("The scenario", top.width), top);
-    let text = stepper.play.shown(&stepper.play.text);
+    let text = stepper.replay.redact(&stepper.replay.text);
     let capacity = usize::from(rest.height);
     let from = selected.saturating_sub(capacity / 2);
-    let current = stepper.play.line(stepper.cursor);
+    let current = stepper.replay.line(stepper.cursor);
     let lines = text
         .lines()
         .enumerate()
@@ -167,15 +167,15 @@ fn draw_prompt(frame: &mut Frame, area: Rect, prompt: Prompt, input: &Input) {
     };
     let indent = label.len() as u16;
     let capacity = area.width - indent;
-    let hidden = input.visual_scroll(usize::from(capacity) - 1);
+    let scroll_offset = input.visual_scroll(usize::from(capacity) - 1);
     frame.render_widget(Line::from(label).bold(), area);
-    let place = Rect {
+    let input_area = Rect {
         x: area.x + indent,
         width: capacity,
         ..area
     };
-    let text = Paragraph::new(input.value()).scroll((0, hidden as u16));
-    frame.render_widget(text, place);
-    let column = input.visual_cursor().saturating_sub(hidden) as u16;
-    frame.set_cursor_position((place.x + column, place.y));
+    let text = Paragraph::new(input.value()).scroll((0, scroll_offset as u16));
+    frame.render_widget(text, input_area);
+    let column = input.visual_cursor().saturating_sub(scroll_offset) as u16;
+    frame.set_cursor_position((input_area.x + column, input_area.y));
 }

@@ -7,11 +7,12 @@ use engine::playback::{Files, Options, run};
 use engine::run::BugOverrides;
 use releases::Release;
 use scenario::{Problem, parse};
-use serde::{Deserialize, Serialize};
+use serde::Deserialize;
+use serde_json::json;
 
 use crate::{Embedding, Recording, Report};
 
-/// A request of the page to run a scenario.
+/// A request from the HTML report to run a scenario.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Request {
@@ -33,34 +34,29 @@ struct Request {
 }
 
 /// Runs a scenario. The request and the response are JSON. The response is a [`Recording`], or `{"problem": …, "line": …}`.
+#[deprecated = "RENAME handle_request"]
 pub fn answer(request: &str) -> String {
     let request = match serde_json::from_str::<Request>(request) {
         Ok(request) => request,
-        Err(error) => return failure(error.to_string(), None),
+        Err(error) => return error_response(&error.to_string(), None),
     };
     run_request(&request).unwrap_or_else(|problem| {
         let line = (problem.span.end > 0).then(|| problem.place(&request.text).line);
         let hint = problem.suggestion.map(|hint| format!(" ({hint})"));
         let text = problem.message + &hint.unwrap_or_default();
-        failure(text, line)
+        error_response(&text, line)
     })
 }
 
-fn failure(problem: String, line: Option<usize>) -> String {
-    #[derive(Serialize)]
-    struct Failure {
-        problem: String,
-        line: Option<usize>,
-    }
-    serde_json::to_string(&Failure { problem, line }).expect("a failure is valid JSON")
+fn error_response(problem: &str, line: Option<usize>) -> String {
+    json!({ "problem": problem, "line": line }).to_string()
 }
 
 fn run_request(request: &Request) -> Result<String, Problem> {
-    let release = match request.release.as_deref().map(str::parse::<Release>) {
-        None => None,
-        Some(Ok(release)) => Some(release),
-        Some(Err(error)) => return Err(Problem::new(0..0, error.to_string())),
-    };
+    let release = request.release.as_deref().map(str::parse::<Release>);
+    let release = release
+        .transpose()
+        .map_err(|error| Problem::new(0..0, error.to_string()))?;
     let options = Options {
         release,
         quirks: BugOverrides {
@@ -69,8 +65,8 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         },
         ..crate::options()
     };
-    let known = options.quirks.rules(Release::ALL[0]);
-    known.map_err(|error| Problem::new(0..0, error.to_string()))?;
+    let rules = options.quirks.rules(Release::ALL[0]);
+    rules.map_err(|error| Problem::new(0..0, error.to_string()))?;
     let mut loaded = BTreeMap::new();
     let mut run = |text: &str| {
         let scenario = parse(text)?;
@@ -98,7 +94,7 @@ fn run_request(request: &Request) -> Result<String, Problem> {
         embedding: Embedding::Verbatim,
         ..Report::default()
     };
-    let text = serde_json::to_string(&recording.on_page(&report, 1));
+    let text = serde_json::to_string(&recording.to_page_run(&report, 1));
     text.map_err(|error| Problem::new(0..0, error.to_string()))
 }
 

@@ -32,9 +32,10 @@ struct InternedBatch {
     has_records: bool,
 }
 
+/// The structured content of a batch that the page's scripts use.
 #[derive(Serialize)]
 #[serde(untagged, rename_all_fields = "camelCase")]
-enum Facts {
+enum BatchAttributes {
     Control {
         control: bool,
         voters: Option<Vec<i32>>,
@@ -45,7 +46,7 @@ enum Facts {
 }
 
 impl InternedBatch {
-    fn facts(&self) -> Option<Facts> {
+    fn facts(&self) -> Option<BatchAttributes> {
         let control = self.batch.is_control();
         if control {
             let records = self.batch.control_records().unwrap_or_default();
@@ -55,13 +56,13 @@ impl InternedBatch {
                 }
                 _ => None,
             });
-            return Some(Facts::Control { control, voters });
+            return Some(BatchAttributes::Control { control, voters });
         }
         let records = self.batch.records().map_while(Result::ok);
         let mut decoded = records.filter_map(|record| VersionedRecord::decode(&record.value?).ok());
         let ends_transaction = self.has_records
             && decoded.any(|entry| matches!(entry.record, MetadataRecord::EndTransaction(_)));
-        ends_transaction.then_some(Facts::Data { ends_transaction })
+        ends_transaction.then_some(BatchAttributes::Data { ends_transaction })
     }
 }
 
@@ -73,7 +74,7 @@ impl Batches {
         }
     }
 
-    /// The index of the batch.
+    /// Adds the batch if it is new, and returns its index.
     pub(crate) fn intern(&mut self, batch: &Batch) -> usize {
         let next = self.list.len();
         let index = *self.indexes.entry(batch.bytes().clone()).or_insert(next);
@@ -98,20 +99,20 @@ impl Batches {
             }];
         }
         let reader = read_batches_with("", bytes, 0, Checksum::Ignore);
-        let found: Vec<Batch> = reader.map_while(Result::ok).collect();
+        let batches: Vec<Batch> = reader.map_while(Result::ok).collect();
         let capacity = self.budget.map_or(usize::MAX, |budget| {
             MAX_LISTED_BATCHES.min(budget.batches.saturating_sub(self.list.len()))
         });
-        let (older, newer) = found.split_at(found.len().saturating_sub(capacity));
+        let (older, newer) = batches.split_at(batches.len().saturating_sub(capacity));
         let size = |batches: &[Batch]| batches.iter().map(Batch::size).sum::<usize>();
         let mut parts: Vec<Value> = Vec::new();
         if !older.is_empty() {
             parts.push(self.omit(size(older), Omission::Records));
         }
         parts.extend(newer.iter().map(|batch| Value::from(self.intern(batch))));
-        let end = size(&found);
+        let end = size(&batches);
         if end < bytes.len() {
-            parts.push((-signed(bytes.len() - end)).into());
+            parts.push((-to_i64(bytes.len() - end)).into());
         }
         parts
     }
@@ -123,24 +124,24 @@ impl Batches {
         }
     }
 
-    fn omit(&mut self, bytes: usize, why: Omission) -> Value {
-        self.omissions.insert(why);
+    fn omit(&mut self, bytes: usize, reason: Omission) -> Value {
+        self.omissions.insert(reason);
         Value::from_iter([("omitted", bytes)])
     }
 
-    /// Redacts the batches that fit the budget, and returns what is left out. The smallest come first: those are the ones that
-    /// elections and activations write.
+    /// Redacts the batches that fit the budget, and returns the omissions. Small batches have priority, because elections and
+    /// controller activations write small batches.
     pub(crate) fn finish(&mut self) -> BTreeSet<Omission> {
         if let Some(budget) = self.budget {
             let mut by_size: Vec<&mut InternedBatch> = self.list.iter_mut().collect();
-            by_size.sort_by_key(|interned| interned.batch.size());
+            by_size.sort_by_key(|entry| entry.batch.size());
             let mut total = 0;
-            for interned in by_size {
-                total += interned.batch.size();
+            for entry in by_size {
+                total += entry.batch.size();
                 if total > budget.decoded_bytes {
                     self.omissions.insert(Omission::Records);
-                } else if let Some(batch) = redact::batch(&interned.batch) {
-                    *interned = InternedBatch {
+                } else if let Some(batch) = redact::batch(&entry.batch) {
+                    *entry = InternedBatch {
                         batch,
                         has_records: true,
                     };
@@ -157,7 +158,7 @@ impl Batches {
         let fields = self
             .list
             .first()
-            .map_or_else(Vec::new, |interned| interned.batch.header_fields());
+            .map_or_else(Vec::new, |entry| entry.batch.header_fields());
         fields
             .into_iter()
             .map(|field| (field.bytes.start, field.bytes.len(), field.name))
@@ -193,7 +194,7 @@ impl Batches {
     pub(crate) fn facts(&self) -> BTreeMap<usize, impl Serialize> {
         let indexed = self.list.iter().enumerate();
         indexed
-            .filter_map(|(index, interned)| Some((index, interned.facts()?)))
+            .filter_map(|(index, entry)| Some((index, entry.facts()?)))
             .collect()
     }
 
@@ -239,7 +240,7 @@ impl Batches {
 }
 
 /// Converts a count or an index, which always fits.
-pub(crate) fn signed(count: usize) -> i64 {
+pub(crate) fn to_i64(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
 

@@ -5,11 +5,11 @@ use engine::observer::{JournalEntry, JournalEvent};
 /// The number of batches listed per file, or per log that a node opens. The newest are kept.
 pub(crate) const MAX_LISTED_BATCHES: usize = 200;
 
-/// What one run may add to a report.
+/// The limits on the data that one run adds to a report.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Budget {
     pub(crate) events: usize,
-    /// Files are no longer split into batches when the run has this many.
+    /// The number of batches after which files are no longer split into batches.
     pub(crate) batches: usize,
     /// The size of the batches that are decoded. Their fields take about twenty times as much as JSON.
     pub(crate) decoded_bytes: usize,
@@ -38,9 +38,9 @@ impl Budget {
             end += burst.len();
             selected.extend(end - burst.len().min(MAX_LISTED_BATCHES)..end);
         }
-        for dropped in 0..MAX_IMPORTANCE {
+        for threshold in 0..MAX_IMPORTANCE {
             if selected.len() > self.events {
-                selected.retain(|index| importance(&journal[*index].what) > dropped);
+                selected.retain(|index| importance(&journal[*index].what) > threshold);
             }
         }
         selected.extend(required);
@@ -80,10 +80,10 @@ mod tests {
             }
             .select(&journal, required)
         };
-        let find = |wanted: fn(&JournalEvent) -> bool| {
+        let find = |predicate: fn(&JournalEvent) -> bool| {
             journal
                 .iter()
-                .position(|entry| wanted(&entry.what))
+                .position(|entry| predicate(&entry.what))
                 .expect("it happens")
         };
         let events = [

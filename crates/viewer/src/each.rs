@@ -2,8 +2,9 @@
 
 use serde::{Serialize, Serializer};
 
-/// Serializes a list item by item, so that a long list is never in memory as JSON.
+/// Serializes a slice as a sequence, mapping each item with `F` on the fly so that the mapped list is never held in memory.
 #[derive(Debug)]
+#[deprecated = "RENAME MappedSlice"]
 pub struct Each<'a, T, F>(pub &'a [T], pub F);
 
 impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {

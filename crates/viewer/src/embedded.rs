@@ -1,4 +1,4 @@
-//! The loaded files of a run, which the page needs to run the scenario again. Share links contain them too.
+//! Embeds the files that a scenario loads into its HTML report, so that the page can rerun the scenario.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ pub enum Embedding {
     Verbatim,
 }
 
-/// Something that a report leaves out of a run, and tells its reader.
+/// A kind of content that a report omits. The report shows a notice for each omission.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Omission {
     Secrets,
@@ -44,7 +44,7 @@ impl Omission {
 }
 
 /// For each path of a `load` command: the names of its files, and their contents as base64.
-pub(crate) type Encoded<'a> = BTreeMap<&'a str, Vec<(&'a str, String)>>;
+pub(crate) type EncodedFiles<'a> = BTreeMap<&'a str, Vec<(&'a str, String)>>;
 
 impl Embedding {
     /// Encodes all files or none, because a run on a subset would mislead.
@@ -52,7 +52,7 @@ impl Embedding {
         self,
         loaded: &BTreeMap<String, Files>,
         max_bytes: usize,
-    ) -> Result<Encoded<'_>, Omission> {
+    ) -> Result<EncodedFiles<'_>, Omission> {
         let sizes = loaded
             .values()
             .flatten()
@@ -60,7 +60,7 @@ impl Embedding {
         if sizes.sum::<usize>() > max_bytes {
             return Err(Omission::LargeFiles);
         }
-        let mut encoded = Encoded::new();
+        let mut encoded = EncodedFiles::new();
         for (path, files) in loaded {
             let list = encoded.entry(path).or_default();
             for (name, content) in files {

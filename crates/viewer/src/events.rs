@@ -1,4 +1,4 @@
-//! The events of a run as data, in a compact form: a run can have a hundred thousand of them.
+//! Encodes the events of a run as compact JSON for the HTML report. A run can have a hundred thousand events.
 
 use std::collections::BTreeMap;
 
@@ -9,20 +9,20 @@ use serde::Serialize;
 use serde_json::{Value, json};
 use world::{STOP_LIMIT, TraceEvent};
 
-use crate::batches::{Batches, signed};
+use crate::batches::{Batches, to_i64};
 
 /// Converts events one after the other. An event is `[microseconds, node, kind, …]`; node 0 means the whole cluster.
 ///
 /// To need less space, the time is counted from the event before, and the kind is an index in [`Self::names`], like the last text
 /// of a message, a disk operation or a callback. The script `runs.js` reverses this.
 #[derive(Debug, Default)]
-pub(crate) struct Events {
+pub(crate) struct EventEncoder {
     previous_micros: u64,
     indexes: BTreeMap<String, usize>,
     names: Vec<String>,
 }
 
-impl Events {
+impl EventEncoder {
     pub(crate) fn encode(&mut self, entry: &JournalEntry, batches: &mut Batches) -> Value {
         let at = entry.at.as_micros();
         let delta =
@@ -32,7 +32,7 @@ impl Events {
             event.extend(details);
         }
         if let Some(facts) = facts(entry) {
-            event.resize(FACTS_INDEX, Value::Null);
+            event.resize(ATTRIBUTES_INDEX, Value::Null);
             event.push(json!(facts));
         }
         let has_name = matches!(
@@ -59,16 +59,16 @@ impl Events {
             self.names.push(name.clone());
             next
         });
-        signed(index)
+        to_i64(index)
     }
 }
 
-/// The index of the typed content in an event. The page reads this, and never the texts before it.
-const FACTS_INDEX: usize = 5;
+/// The position of the structured attributes in an encoded event. Scripts use them instead of parsing the display text.
+const ATTRIBUTES_INDEX: usize = 5;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
-enum Facts {
+enum EventAttributes {
     Next(i64),
     Exit(&'static str),
     Command(&'static str),
@@ -87,12 +87,12 @@ enum Facts {
         writes: String,
     },
     #[serde(untagged)]
-    Action(ActionFacts),
+    Action(ActionAttributes),
 }
 
 #[derive(Serialize)]
 #[serde(tag = "action", rename_all = "camelCase")]
-enum ActionFacts {
+enum ActionAttributes {
     Start {
         nodes: Option<Vec<i32>>,
         release: Option<&'static str>,
@@ -107,17 +107,17 @@ enum ActionFacts {
     Reconfigure,
 }
 
-fn facts(entry: &JournalEntry) -> Option<Facts> {
+fn facts(entry: &JournalEntry) -> Option<EventAttributes> {
     Some(match (&entry.what, &entry.data) {
-        (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => Facts::Commit {
+        (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => EventAttributes::Commit {
             first: *first,
             next: last.saturating_add(1),
         },
         (
             JournalEvent::Callback(_, Callback::LoadSnapshot(id) | Callback::LoadBootstrap(id)),
             _,
-        ) => Facts::Next(id.offset),
-        (_, EventData::Activation(decision)) => Facts::Activation {
+        ) => EventAttributes::Next(id.offset),
+        (_, EventData::Activation(decision)) => EventAttributes::Activation {
             log_is_empty: decision.log_is_empty,
             aborts: decision.aborted_transaction,
             records: decision.records,
@@ -125,11 +125,11 @@ fn facts(entry: &JournalEntry) -> Option<Facts> {
             writes: decision.writes(),
         },
         (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => {
-            Facts::Action(action(command)?)
+            EventAttributes::Action(action(command)?)
         }
-        (_, EventData::Exit(Some(reason))) => Facts::Exit(reason.name()),
+        (_, EventData::Exit(Some(reason))) => EventAttributes::Exit(reason.name()),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
-            Facts::Command(match kind {
+            EventAttributes::Command(match kind {
                 CommandKind::Connectivity => "connectivity",
                 CommandKind::Wipe => "wipe",
                 CommandKind::AddVoter => "add-voter",
@@ -137,41 +137,41 @@ fn facts(entry: &JournalEntry) -> Option<Facts> {
                 _ => return None,
             })
         }
-        (_, EventData::Violation(id, _)) => Facts::Invariant(id),
+        (_, EventData::Violation(id, _)) => EventAttributes::Invariant(id),
         _ => return None,
     })
 }
 
-/// The commands from which the page finds clean stops and phases. The journal has them in the scenario language.
-fn action(command: &str) -> Option<ActionFacts> {
+/// Parses a scenario command into the attributes from which the page derives clean shutdowns and phases; `None` for other commands.
+fn action(command: &str) -> Option<ActionAttributes> {
     let Ok(Command::Action(action)) = parse_command(command) else {
         return None;
     };
     Some(match action {
-        Action::Process(ProcessAction::Start(nodes, release)) => ActionFacts::Start {
+        Action::Process(ProcessAction::Start(nodes, release)) => ActionAttributes::Start {
             nodes: node_ids(&nodes),
             release: release.map(releases::Release::name),
         },
-        Action::Process(ProcessAction::Stop(nodes, limit)) => ActionFacts::Stop {
+        Action::Process(ProcessAction::Stop(nodes, limit)) => ActionAttributes::Stop {
             nodes: node_ids(&nodes),
             limit: limit.unwrap_or(STOP_LIMIT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
             | ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, .. }),
-        ) => ActionFacts::Kill {
+        ) => ActionAttributes::Kill {
             nodes: node_ids(&nodes),
         },
         Action::Client(
             ClientAction::UpdateFeature { .. }
             | ClientAction::AddVoter(_)
             | ClientAction::RemoveVoter { .. },
-        ) => ActionFacts::Reconfigure,
+        ) => ActionAttributes::Reconfigure,
         _ => return None,
     })
 }
 
-/// `None` if a node is selected by its role.
+/// The ids of the selected nodes; `None` if a node is selected by its role.
 fn node_ids(nodes: &Nodes) -> Option<Vec<i32>> {
     let node_ids = nodes.0.iter().map(|selector| match selector.value {
         NodeSelector::Number(id) => Some(id.0),
@@ -181,8 +181,8 @@ fn node_ids(nodes: &Nodes) -> Option<Vec<i32>> {
 }
 
 /// The kind of an event and its details.
-fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
-    match what {
+fn details(event: &JournalEvent, batches: &mut Batches) -> Value {
+    match event {
         JournalEvent::Started(release) => json!(["start", release]),
         JournalEvent::Refused(reason) => json!(["refuse", reason]),
         JournalEvent::Ended(reason) => json!(["end", reason]),

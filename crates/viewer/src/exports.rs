@@ -25,9 +25,9 @@ pub extern "C" fn input(length: usize) -> *const u8 {
 #[unsafe(no_mangle)]
 pub extern "C" fn run() -> usize {
     let request = INPUT.take();
-    let answer = crate::answer(&String::from_utf8_lossy(&request));
-    let length = answer.len();
-    OUTPUT.set(answer);
+    let response = crate::answer(&String::from_utf8_lossy(&request));
+    let length = response.len();
+    OUTPUT.set(response);
     length
 }
 

@@ -1,10 +1,10 @@
 use serde::Serialize;
 
-/// A table of the page whose cells open runs.
+/// A result table in the HTML report. Clicking a cell opens its run.
 #[derive(Clone, Debug, Serialize)]
 pub struct Grid {
     pub title: String,
-    /// What the rows, the columns and the cells mean.
+    /// A legend that explains the rows, columns and cells.
     pub note: &'static str,
     pub columns: Vec<String>,
     pub rows: Vec<GridRow>,
@@ -24,7 +24,7 @@ pub struct GridCell {
     pub text: &'static str,
     /// A caption below `text`, such as a version; empty if there is none.
     pub below: &'static str,
-    /// More about the result, on one line.
+    /// A one-line description of the result.
     pub detail: String,
     /// The index of the run on the page.
     pub run: usize,

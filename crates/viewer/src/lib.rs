@@ -108,6 +108,7 @@ pub fn has_simulator() -> bool {
 
 /// A scenario that the reader of a playground can run.
 #[derive(Clone, Debug, Serialize)]
+#[deprecated = "RENAME PlaygroundScenario"]
 pub struct Exercise {
     /// The name of the scenario file.
     pub file: String,
@@ -133,11 +134,14 @@ pub fn write(
 impl Report<'_> {
     /// Writes the page with these runs.
     pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
-        let loading = runs.iter().filter(|run| !run.loaded.is_empty()).count();
-        let runs: Vec<_> = runs.iter().map(|run| run.on_page(self, loading)).collect();
+        let runs_with_files = runs.iter().filter(|run| !run.loaded.is_empty()).count();
+        let runs: Vec<_> = runs
+            .iter()
+            .map(|run| run.to_page_run(self, runs_with_files))
+            .collect();
         let summaries: Vec<_> = runs.iter().map(PageRun::summary).collect();
-        let about = about(summaries.as_slice(), self.grids, self.made_by);
-        write_page(out, self.verdict, &about, |out| {
+        let page_index = page_index(summaries.as_slice(), self.grids, self.made_by);
+        write_page(out, self.verdict, &page_index, |out| {
             runs.iter().enumerate().try_for_each(|(number, run)| {
                 write!(out, "<script type=\"text/plain\" id=\"run-{number}\">")?;
                 write_compressed(out, run)?;
@@ -148,14 +152,14 @@ impl Report<'_> {
 }
 
 /// Writes a page without runs. The page makes them from the scenarios, so this build must include the simulator: see [`has_simulator`].
-pub fn write_playground(out: &mut impl Write, exercises: &[Exercise]) -> io::Result<()> {
-    write_page(out, None, &about(exercises, &[], None), |_| Ok(()))
+pub fn write_playground(out: &mut impl Write, scenarios: &[Exercise]) -> io::Result<()> {
+    write_page(out, None, &page_index(scenarios, &[], None), |_| Ok(()))
 }
 
 fn write_page<W: Write>(
     out: &mut W,
     verdict: Option<&Verdict>,
-    about: &impl Serialize,
+    page_index: &impl Serialize,
     mut runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut rest = PAGE;
@@ -168,7 +172,7 @@ fn write_page<W: Write>(
         match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
             "/*RESULT*/" => verdict.map_or(Ok(()), |verdict| verdict.write_html(out))?,
-            "/*ABOUT*/" => write_json(out, about)?,
+            "/*ABOUT*/" => write_json(out, page_index)?,
             "/*RUNS*/" => runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
             _ => SCRIPTS
@@ -179,9 +183,9 @@ fn write_page<W: Write>(
     out.write_all(rest.as_bytes())
 }
 
-/// What the page needs before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
+/// The data that the page loads before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
 #[derive(Serialize)]
-struct About<'a, R> {
+struct PageIndex<'a, R> {
     runs: &'a [R],
     releases: Vec<&'a str>,
     quirks: Vec<(&'a str, &'a str)>,
@@ -189,8 +193,12 @@ struct About<'a, R> {
     made_by: Option<&'a str>,
 }
 
-fn about<'a, R>(runs: &'a [R], grids: &'a [Grid], made_by: Option<&'a str>) -> About<'a, R> {
-    About {
+fn page_index<'a, R>(
+    runs: &'a [R],
+    grids: &'a [Grid],
+    made_by: Option<&'a str>,
+) -> PageIndex<'a, R> {
+    PageIndex {
         runs,
         releases: Release::ALL.map(Release::name).into(),
         quirks: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
@@ -210,26 +218,8 @@ fn write_compressed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()
 
 /// Writes JSON without `<`, so that no text of a run can end its script element. JSON contains `<` only in strings.
 fn write_json(out: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
-    serde_json::to_writer(TagEscaper(out), value)?;
-    Ok(())
-}
-
-struct TagEscaper<W>(W);
-
-impl<W: Write> Write for TagEscaper<W> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let mut parts = bytes.split(|byte| *byte == b'<');
-        self.0.write_all(parts.next().unwrap_or_default())?;
-        for part in parts {
-            self.0.write_all(b"\\u003c")?;
-            self.0.write_all(part)?;
-        }
-        Ok(bytes.len())
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.0.flush()
-    }
+    let json = serde_json::to_string(value)?;
+    out.write_all(json.replace('<', "\\u003c").as_bytes())
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! A run as data for the page. The events are in order, in a compact form that allows a hundred thousand of them.
+//! Serializes a run as the JSON that the HTML report reads.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,14 +15,14 @@ use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
 
-use crate::batches::{Batches, signed};
+use crate::batches::{Batches, to_i64};
 use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
-use crate::events::Events;
-use crate::saved::{Obstacle, Saved};
+use crate::events::EventEncoder;
+use crate::saved::{Download, DownloadError};
 use crate::{Each, Report, Status};
 
-/// A run of a scenario, in the format that the page reads. The events are in the form of `Events`. An event refers to a batch by
+/// A run of a scenario, in the format that the page reads. `EventEncoder` encodes the events. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
 #[derive(Clone, Copy, Debug)]
 pub struct Recording<'a> {
@@ -32,7 +32,7 @@ pub struct Recording<'a> {
     pub text: &'a str,
     pub scenario: &'a Scenario,
     pub outcome: &'a ScenarioOutcome,
-    /// The page keeps the release and the bugs of these options when it changes the run.
+    /// The options of the run. The page reuses their release and bug overrides when it reruns the scenario.
     pub options: &'a Options,
     /// The files of each `load` command, by path. The page needs them to run the scenario again.
     pub loaded: &'a BTreeMap<String, Files>,
@@ -40,13 +40,13 @@ pub struct Recording<'a> {
 
 impl<'a> Recording<'a> {
     /// Applies the limits of a page. `runs` is the number of its runs that load files.
-    pub(crate) fn on_page(self, report: &Report<'_>, runs: usize) -> PageRun<'a> {
+    pub(crate) fn to_page_run(self, report: &Report<'_>, runs: usize) -> PageRun<'a> {
         let failed = report
             .verdict
             .is_some_and(|verdict| verdict.status == Status::Failed);
         PageRun {
             recording: self,
-            held: !failed && has_passed(self.scenario, self.outcome),
+            passed: !failed && has_passed(self.scenario, self.outcome),
             embedding: report.embedding,
             budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(runs)),
         }
@@ -55,14 +55,15 @@ impl<'a> Recording<'a> {
 
 impl Serialize for Recording<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.on_page(&Report::default(), 1).serialize(serializer)
+        self.to_page_run(&Report::default(), 1)
+            .serialize(serializer)
     }
 }
 
 /// A recording with the limits of its page.
 pub(crate) struct PageRun<'a> {
     recording: Recording<'a>,
-    held: bool,
+    passed: bool,
     embedding: Embedding,
     budget: Option<Budget>,
 }
@@ -71,12 +72,13 @@ pub(crate) struct PageRun<'a> {
 struct Summary<'a> {
     file: &'a str,
     title: Option<&'a str>,
-    held: bool,
+    #[serde(rename = "held")]
+    passed: bool,
     events: usize,
 }
 
 #[derive(Serialize)]
-struct Choices<'a> {
+struct RunOptions<'a> {
     release: Option<&'a str>,
     with: &'a [String],
     without: &'a [String],
@@ -100,8 +102,8 @@ struct Selection(Vec<usize>);
 
 impl Selection {
     /// How many of the first `entries` of the journal are selected.
-    fn before(&self, entries: usize) -> usize {
-        self.0.partition_point(|at| *at < entries)
+    fn count_before(&self, entries: usize) -> usize {
+        self.0.partition_point(|index| *index < entries)
     }
 }
 
@@ -120,8 +122,8 @@ impl Serialize for PageRun<'_> {
             Some(budget) => budget.select(&outcome.journal, &cause),
             None => (0..outcome.journal.len()).collect(),
         });
-        for at in &mut cause {
-            *at = selection.before(*at);
+        for index in &mut cause {
+            *index = selection.count_before(*index);
         }
         let mut map = serializer.serialize_map(None)?;
         map.serialize_entry("file", file)?;
@@ -129,15 +131,22 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("text", text)?;
         let has_scenario = !scenario.lines.is_empty() || loaded.is_empty();
         let saved = if !has_scenario {
-            Saved::Obstacle(Obstacle::NoScenario)
+            Download::Unavailable(DownloadError::NoScenario)
         } else if loaded.is_empty() {
-            Saved::of(text, scenario, options, outcome, self.embedding, self.held)
+            Download::of(
+                text,
+                scenario,
+                options,
+                outcome,
+                self.embedding,
+                self.passed,
+            )
         } else {
-            Saved::Obstacle(Obstacle::LoadsFiles)
+            Download::Unavailable(DownloadError::LoadsFiles)
         };
         map.serialize_entry("saved", &saved)?;
-        map.serialize_entry("choices", &choices(options))?;
-        map.serialize_entry("held", &self.held)?;
+        map.serialize_entry("choices", &run_options(options))?;
+        map.serialize_entry("held", &self.passed)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
         write_nodes(&mut map, outcome)?;
@@ -147,7 +156,7 @@ impl Serialize for PageRun<'_> {
             .zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
             let Place { line, .. } = Place::of(text, statement.command.span.start);
-            (selection.before(*first_event), line, printed)
+            (selection.count_before(*first_event), line, printed)
         });
         let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
         let files = self.embedding.encode(loaded, max_bytes);
@@ -166,7 +175,7 @@ impl Serialize for PageRun<'_> {
             .map(|activation| activation.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
         map.serialize_entry("cause", &cause)?;
-        let mut omissions = self.history(&mut map, &selection)?;
+        let mut omissions = self.write_history(&mut map, &selection)?;
         let is_masked = self.embedding == Embedding::Redacted && !loaded.is_empty();
         if has_scenario {
             omissions.extend(files.err().or(is_masked.then_some(Omission::Secrets)));
@@ -184,33 +193,30 @@ impl PageRun<'_> {
         Summary {
             file: self.recording.file,
             title: outcome.title.as_deref(),
-            held: self.held,
+            passed: self.passed,
             events: outcome.journal.len(),
         }
     }
 
-    /// Writes the events, the changes, and the batches to which both refer. Returns what it leaves out.
-    fn history<M: SerializeMap>(
+    /// Writes the events, the changes, and the batches to which both refer. Returns the omissions.
+    fn write_history<M: SerializeMap>(
         &self,
         map: &mut M,
         selection: &Selection,
     ) -> Result<BTreeSet<Omission>, M::Error> {
         let outcome = self.recording.outcome;
         let batches = RefCell::new(Batches::with_budget(self.budget));
-        let events = RefCell::new(Events::default());
-        map.serialize_entry(
-            "events",
-            &Each(&selection.0, |at: &usize| {
-                events
-                    .borrow_mut()
-                    .encode(&outcome.journal[*at], &mut batches.borrow_mut())
-            }),
-        )?;
+        let events = RefCell::new(EventEncoder::default());
+        let encode_event = |index: &usize| {
+            let entry = &outcome.journal[*index];
+            events.borrow_mut().encode(entry, &mut batches.borrow_mut())
+        };
+        map.serialize_entry("events", &Each(&selection.0, encode_event))?;
         // Step numbers are delta-encoded to save space.
         let previous = Cell::new(0);
-        let with_step = &selection.0[..selection.before(outcome.steps.len())];
-        let steps = Each(with_step, |at: &usize| {
-            outcome.steps[*at] - previous.replace(outcome.steps[*at])
+        let with_step = &selection.0[..selection.count_before(outcome.steps.len())];
+        let steps = Each(with_step, |index: &usize| {
+            outcome.steps[*index] - previous.replace(outcome.steps[*index])
         });
         map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
@@ -237,13 +243,9 @@ impl PageRun<'_> {
 
 /// Writes the ids of all nodes, of broker-only nodes, and of a live node's peers, whose state is unknown.
 fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
-    let ids = |is_wanted: fn(&FinalNodeState) -> bool| -> Vec<i32> {
-        outcome
-            .left
-            .iter()
-            .filter(|state| is_wanted(state))
-            .map(|state| state.node.0)
-            .collect()
+    let ids = |predicate: fn(&FinalNodeState) -> bool| -> Vec<i32> {
+        let states = outcome.left.iter().filter(|state| predicate(state));
+        states.map(|state| state.node.0).collect()
     };
     map.serialize_entry("nodes", &ids(|_| true))?;
     let only_brokers = ids(|state| {
@@ -264,8 +266,8 @@ fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Resul
 }
 
 /// The options in the form of a request to the simulator.
-fn choices(options: &Options) -> Choices<'_> {
-    Choices {
+fn run_options(options: &Options) -> RunOptions<'_> {
+    RunOptions {
         release: options.release.map(Release::name),
         with: &options.quirks.with,
         without: &options.quirks.without,
@@ -281,17 +283,17 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
             repeatable.attribute_status(&mut judgement, status, run.outcome.events);
         }
     }
-    let violations = judgement.violations().map(|judged| {
-        let violation = &judged.violation;
+    let violations = judgement.violations().map(|entry| {
+        let violation = &entry.violation;
         ViolationJson {
-            known_bugs: judged.causes.clone(),
+            known_bugs: entry.causes.clone(),
             id: violation.id,
             at: violation.at.as_micros(),
             node: violation.node.map(|node| node.0),
             what: violation.message(),
             rule: violation.sentence,
             source: violation.source,
-            expected: judgement.status(judged) == judge::Status::Expected,
+            expected: judgement.status(entry) == judge::Status::Expected,
         }
     });
     violations.collect()
@@ -329,7 +331,7 @@ fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
 
 /// Encodes a change with the index of the last event before its end, or -1 if it precedes all events.
 fn encode_change(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
-    let event = signed(selection.before(change.entries)) - 1;
+    let event = to_i64(selection.count_before(change.entries)) - 1;
     let node = change.node.0;
     match &change.what {
         Changed::File { path, kept, rest } => {

@@ -59,17 +59,17 @@ pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
 
 /// The file without secrets. `None` if they cannot be removed without changing how a controller interprets the file.
 pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
-    let kept_if =
+    let keep_if =
         |is_understood: bool| (is_understood || is_blank(content)).then(|| content.clone());
     match kind_of(path) {
         _ if has_batches(path) => batches(content),
-        FileKind::QuorumState => kept_if(QuorumStateFile::parse(path, content).is_ok()),
-        FileKind::LeaderEpochs => kept_if(leader_epochs::parse(path, content).is_ok()),
-        FileKind::PartitionMetadata => kept_if(PartitionMetadata::parse(path, content).is_ok()),
+        FileKind::QuorumState => keep_if(QuorumStateFile::parse(path, content).is_ok()),
+        FileKind::LeaderEpochs => keep_if(leader_epochs::parse(path, content).is_ok()),
+        FileKind::PartitionMetadata => keep_if(PartitionMetadata::parse(path, content).is_ok()),
         FileKind::MetaProperties => meta_properties(content),
         FileKind::Unknown if path.bytes().all(|byte| byte.is_ascii_digit()) => records(content),
-        // These hold only numbers.
-        FileKind::Index | FileKind::Producers if is_named_by_offset(path) => kept_if(true),
+        // Indexes and producer snapshots hold only numbers.
+        FileKind::Index | FileKind::Producers if is_named_by_offset(path) => keep_if(true),
         _ => Some(vec![MASK; content.len()].into()),
     }
 }
@@ -85,8 +85,8 @@ fn is_blank(bytes: &[u8]) -> bool {
 
 fn batches(content: &Bytes) -> Option<Bytes> {
     let mut redacted = Vec::with_capacity(content.len());
-    for found in read_batches("", content, 0).map_while(Result::ok) {
-        redacted.extend_from_slice(batch(&found)?.bytes());
+    for original in read_batches("", content, 0).map_while(Result::ok) {
+        redacted.extend_from_slice(batch(&original)?.bytes());
     }
     let rest = &content[redacted.len()..];
     let is_torn_header =
@@ -95,7 +95,7 @@ fn batches(content: &Bytes) -> Option<Bytes> {
     (is_blank(rest) || is_torn_header).then(|| redacted.into())
 }
 
-/// The input of the command `write`, which is named by an offset: records, each after its length.
+/// Redacts an input file of the scenario command `write`, which holds length-prefixed records. `None` if a record is unreadable.
 fn records(mut content: &[u8]) -> Option<Bytes> {
     let mut redacted = Vec::new();
     while !content.is_empty() {
@@ -110,7 +110,7 @@ fn records(mut content: &[u8]) -> Option<Bytes> {
     Some(redacted.into())
 }
 
-/// People edit this file, so comments are masked. Returns `None` if it has a key that Kafka does not write.
+/// Blanks the comments of `meta.properties`, which operators may have edited. `None` if it has a key that Kafka does not write.
 fn meta_properties(content: &Bytes) -> Option<Bytes> {
     let mut redacted = content.to_vec();
     for line in redacted.split_mut(|byte| matches!(byte, b'\n' | b'\r')) {

@@ -2,7 +2,7 @@
 
 use crate::{Embedding, Grid, Verdict};
 
-/// What a page has besides its runs.
+/// The page-level content and options of an HTML report.
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Report<'a> {

@@ -15,14 +15,16 @@ use crate::embedded::Embedding;
 /// The text of the file, or the reason why there is none.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Saved {
+pub(crate) enum Download {
     Text(String),
-    Obstacle(Obstacle),
+    #[serde(rename = "obstacle")]
+    Unavailable(DownloadError),
 }
 
+/// The reason why a run cannot be offered as a scenario file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Obstacle {
+pub(crate) enum DownloadError {
     /// The scenario reads files, which an empty folder does not have.
     LoadsFiles,
     /// The run is that of a live node.
@@ -33,43 +35,43 @@ pub(crate) enum Obstacle {
     Options,
 }
 
-impl Saved {
-    /// For a run that loaded no files. `shown` is the text of `executed` as the page shows it.
+impl Download {
+    /// Builds the download for a run that loaded no files. `displayed_text` is the text of `original` as the page shows it.
     pub(crate) fn of(
-        shown: &str,
-        executed: &Scenario,
+        displayed_text: &str,
+        original: &Scenario,
         options: &Options,
         outcome: &ScenarioOutcome,
         embedding: Embedding,
         passed: bool,
     ) -> Self {
         // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
-        let keeps_output = (executed.has_transcript() || !passed) && !outcome.mismatches.is_empty();
+        let keeps_output = (original.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
-            Saved::Text(if keeps_output {
+            Download::Text(if keeps_output {
                 text.to_owned()
             } else {
                 in_current_version(scenario, text, outcome)
                     .unwrap_or_else(|| scenario.bless(text, &outcome.printed))
             })
         };
-        let complete = with_options(executed, options);
+        let standalone = with_options(original, options);
         if options.variation.varied.is_empty()
-            && let Ok(scenario) = parse(shown)
-            && scenario == complete
-            && scenario == *executed
+            && let Ok(scenario) = parse(displayed_text)
+            && scenario == standalone
+            && scenario == *original
         {
-            return file(&scenario, shown, outcome);
+            return file(&scenario, displayed_text, outcome);
         }
-        let unmasked = complete.to_string();
+        let unmasked = standalone.to_string();
         let text = match embedding {
             Embedding::Redacted => without_secrets(&unmasked),
             Embedding::Verbatim => unmasked.clone(),
         };
         match reproduce(&text, outcome) {
             Some((scenario, outcome)) => file(&scenario, &text, &outcome),
-            None if text == unmasked => Saved::Obstacle(Obstacle::Options),
-            None => Saved::Obstacle(Obstacle::Secrets),
+            None if text == unmasked => Download::Unavailable(DownloadError::Options),
+            None => Download::Unavailable(DownloadError::Secrets),
         }
     }
 }
@@ -112,12 +114,12 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
         });
     // Options apply after the declarations at the top.
     let mut end = 0;
-    for (at, line) in lines.iter().enumerate() {
+    for (index, line) in lines.iter().enumerate() {
         if let ScenarioLine::Statement(statement) = line {
             if !matches!(statement.command.value, Command::Declaration(_)) {
                 break;
             }
-            end = at + 1;
+            end = index + 1;
         }
     }
     lines.splice(end..end, added);
@@ -146,20 +148,20 @@ fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
 }
 
 fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
-    let forced = || options.quirks.with.iter().chain(&options.quirks.without);
+    let overridden_bugs = || options.quirks.with.iter().chain(&options.quirks.without);
     lines.retain_mut(|line| {
         let ScenarioLine::Statement(statement) = line else {
             return true;
         };
         match &mut statement.command.value {
             Command::Declaration(Declaration::With(id) | Declaration::Without(id)) => {
-                return !forced().any(|bug| *bug == id.value);
+                return !overridden_bugs().any(|bug| *bug == id.value);
             }
             Command::Declaration(Declaration::Wire(_)) => return options.wire.is_none(),
             Command::Timing(Timing::Repeat(_, body)) => override_lines(body, options),
             command => {
                 if let Some(release) = options.release {
-                    start_on(command, release);
+                    override_release(command, release);
                 }
             }
         }
@@ -167,18 +169,18 @@ fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
     });
 }
 
-/// `--kafka` overrides the releases that commands name, so a `release` line cannot replace it.
-fn start_on(command: &mut Command, release: Release) {
+/// Makes `command` start its nodes on `release`. Unlike `--kafka`, a `release` line would not override a command's own release.
+fn override_release(command: &mut Command, release: Release) {
     match command {
-        Command::Action(Action::Process(ProcessAction::Start(_, named)))
+        Command::Action(Action::Process(ProcessAction::Start(_, target)))
         | Command::Timing(
-            Timing::Restart(_, named) | Timing::Roll(_, named) | Timing::RollUntil(_, named, _),
-        ) => *named = Some(release),
+            Timing::Restart(_, target) | Timing::Roll(_, target) | Timing::RollUntil(_, target, _),
+        ) => *target = Some(release),
         Command::Timing(Timing::Upgrade(_, to)) => *to = release,
         Command::Timing(
             Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
         ) => {
-            start_on(inner, release);
+            override_release(inner, release);
         }
         _ => {}
     }
@@ -195,13 +197,13 @@ mod tests {
         let text = "controllers 1 2 3\nrelease 3.9.2\nwithout KAFKA-20839\nformat all\nstart 1 2\n\
                     at 1s start 3 on 4.0.2\nrun 4s\nrepeat 2\nrestart 1\nend\nupgrade 2 to 4.1.2\nrun 4s\n";
         let request = json!({ "text": text, "release": "4.4.0", "with": ["KAFKA-20839"] });
-        let answer: Value =
+        let response: Value =
             serde_json::from_str(&crate::answer(&request.to_string())).expect("it is JSON");
-        let saved = answer["saved"]["text"].as_str().expect("there is a file");
+        let saved = response["saved"]["text"].as_str().expect("there is a file");
         let scenario = parse(saved).expect("it is a scenario");
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
         let outcome = outcome.expect("it runs");
-        assert_eq!(answer["hash"], format!("{:016x}", outcome.hash));
+        assert_eq!(response["hash"], format!("{:016x}", outcome.hash));
         assert_eq!(outcome.mismatches, []);
         assert!(saved.contains("\nwith KAFKA-20839\n") && !saved.contains("without"));
     }

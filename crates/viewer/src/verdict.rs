@@ -55,15 +55,15 @@ impl Verdict {
         write!(
             out,
             r#"<section id="result" class="{class}" aria-label="Result"><h1><strong>{label}</strong> {}</h1>"#,
-            escaped(&self.headline)
+            escape_html(&self.headline)
         )?;
         if !self.details.is_empty() {
-            write!(out, "<pre>{}</pre>", escaped(&self.details.join("\n")))?;
+            write!(out, "<pre>{}</pre>", escape_html(&self.details.join("\n")))?;
         }
         if !self.not_checked.is_empty() {
             write!(out, "<h2>Not checked</h2><ul>")?;
             for line in &self.not_checked {
-                write!(out, "<li>{}</li>", escaped(line))?;
+                write!(out, "<li>{}</li>", escape_html(line))?;
             }
             write!(out, "</ul>")?;
         }
@@ -71,8 +71,8 @@ impl Verdict {
     }
 }
 
-/// For the content of an element; not for attributes.
-fn escaped(text: &str) -> String {
+/// Escapes text for the content of an HTML element. The result is not safe in attributes.
+fn escape_html(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;")
 }
 

@@ -16,7 +16,7 @@ pub(super) struct Cache {
 }
 
 impl Cache {
-    /// The name of the file must identify everything that decides a run.
+    /// Opens or creates the cache file. The caller must derive `path` from every input that affects a run.
     pub(super) fn open(path: &Path) -> Self {
         let _ = path.parent().map(fs::create_dir_all);
         let bytes = disk::regular::read(path, MAX_SHARD_BYTES).unwrap_or_default();
@@ -35,10 +35,9 @@ impl Cache {
 
     /// Appends with one write, so that concurrent commands do not interleave. The leading newline terminates a torn line.
     pub(super) fn add(&self, seed: u64, build_run: &BuildRun) {
-        if let (Some(mut file), Ok(line)) = (
-            self.file.as_ref(),
-            serde_json::to_string(&(seed, build_run)),
-        ) {
+        if let Some(mut file) = self.file.as_ref()
+            && let Ok(line) = serde_json::to_string(&(seed, build_run))
+        {
             let _ = file.write_all(format!("\n{line}").as_bytes());
         }
     }

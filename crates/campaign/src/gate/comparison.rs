@@ -1,7 +1,8 @@
-//! [`Gate`]: runs seeds on the baseline, and gives the verdict when all have run.
+//! Reruns each seed on a baseline build, and then decides which failures the patch introduced.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Instant;
 
@@ -14,13 +15,13 @@ use super::probe::{Probe, Translation};
 use super::tally::tally;
 use crate::build_run::distinct;
 use crate::campaign::Campaign;
-use crate::compared::{BASELINE, Change, ComparedFailure};
+use crate::compared_failure::{BASELINE, Change, ComparedFailure};
 use crate::jobs::Jobs;
 use crate::result::{BuildRun, SeedResult, ViolationRecord};
 use crate::summary::Summary;
 
 /// The shrinking budget in events, for a possibly new failure and for a known one. A real node runs a few thousand events a second.
-const EFFORT: [u64; 2] = [60_000, 10_000];
+const SHRINK_BUDGET_EVENTS: [u64; 2] = [60_000, 10_000];
 
 /// A patched build and the baseline build that replaces it. Both arrays are `[patched, baseline]`.
 #[derive(Clone, Copy, Debug)]
@@ -32,7 +33,7 @@ pub struct Replacement {
 }
 
 impl Replacement {
-    /// `bind(name, jars)` must return the release `name`, bound to the jars of the release `jars`.
+    /// Pairs two builds. `bind(name, jars)` must return the release `name`, bound to the jars of the release `jars`.
     pub fn new(
         patched: Release,
         baseline: Release,
@@ -54,7 +55,7 @@ pub struct Gate {
 }
 
 impl Gate {
-    /// `baseline` is the campaign with the replaced releases. The name of `cache` must identify its jars, its options and this program.
+    /// Creates a gate that runs `baseline`. The `cache` path must be unique to the baseline's jars, options and kraftsim version.
     pub fn new(baseline: Campaign, replacements: Vec<Replacement>, cache: Option<&Path>) -> Self {
         Gate {
             baseline,
@@ -63,8 +64,8 @@ impl Gate {
         }
     }
 
-    /// Adds the run of the baseline to a result, whose verdict then waits for [`Self::conclude`].
-    pub(crate) fn add_to(&self, result: &mut SeedResult, campaign: &Campaign) {
+    /// Runs the seed of `result` on the baseline, unless the run is cached, and attaches the run for [`Self::conclude`].
+    pub(crate) fn run_baseline(&self, result: &mut SeedResult, campaign: &Campaign) {
         let mut build_run = self.cache.get(result.seed).unwrap_or_else(|| {
             let SeedResult {
                 hash, violations, ..
@@ -79,12 +80,12 @@ impl Gate {
         result.baseline = Some(build_run);
     }
 
-    /// Classifies each failure, and fails the seeds whose failure the patch introduced. Reproduction stops at about `until`.
+    /// Classifies each failure, and fails the seeds whose failure the patch introduced. Reproduction stops at about `deadline`.
     pub fn conclude(
         &self,
         campaign: &Campaign,
         summary: &mut Summary,
-        (jobs, until): (&Jobs, Option<Instant>),
+        (jobs, deadline): (&Jobs, Option<Instant>),
     ) {
         let diverged = ratio(summary.diverged, summary.ran());
         let mut failures = tally(summary.pending.iter());
@@ -98,21 +99,21 @@ impl Gate {
                 Reverse(failure.seeds),
             )
         });
-        let mut decided: Vec<ComparedFailure> = Vec::new();
+        let mut verdicts: Vec<ComparedFailure> = Vec::new();
         for group in failures.chunk_by(|first, second| stage(first) == stage(second)) {
             let results = jobs.map(group.to_vec(), |mut failure| {
-                let cause = decided
+                let cause = verdicts
                     .iter()
                     .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
-                let is_settled = cause.is_some_and(|cause| {
+                let is_consequence = cause.is_some_and(|cause| {
                     cause.result == Change::Introduced && failure.baseline_seeds == 0
                         || failure.build() == BASELINE
                 });
-                if !is_settled {
-                    self.search(campaign, &mut failure, diverged, until);
+                if !is_consequence {
+                    self.search(campaign, &mut failure, diverged, deadline);
                 }
                 // Following another failure does not prove causation, so an unexplained failure stays undecided.
-                if is_settled
+                if is_consequence
                     || failure.follows.is_some()
                         && failure.result != Change::Introduced
                         && !failure.is_open()
@@ -121,24 +122,22 @@ impl Gate {
                 }
                 failure
             });
-            decided.extend(
-                results
-                    .into_iter()
-                    .zip(group)
-                    .map(|(result, undecided)| result.unwrap_or_else(|| undecided.clone())),
-            );
+            for (result, undecided) in results.into_iter().zip(group) {
+                verdicts.push(result.unwrap_or_else(|| undecided.clone()));
+            }
         }
-        decided.sort_by_key(|failure| (failure.result, !failure.is_open()));
-        summary.settle(|result| apply(&decided, result));
-        summary.compared = decided;
+        verdicts.sort_by_key(|failure| (failure.result, !failure.is_open()));
+        summary.resolve_pending(|result| apply_verdicts(&verdicts, result));
+        summary.compared = verdicts;
     }
 
+    /// Classifies `failure`, if necessary by reproducing it on both builds. `diverged` is the fraction of seeds whose runs differ.
     fn search(
         &self,
         campaign: &Campaign,
         failure: &mut ComparedFailure,
         diverged: f64,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) {
         let (build, common) = (failure.build(), failure.common_seeds);
         let mut campaigns = [campaign, &self.baseline];
@@ -153,17 +152,18 @@ impl Gate {
         // Shrinking may use 20% of the remaining time, and the whole search 70%. The rest is left for other failures.
         let start = Instant::now();
         let has_used_percent = |percent| {
-            until.is_some_and(|until| {
-                start.elapsed() >= until.saturating_duration_since(start) * percent / 100
+            deadline.is_some_and(|deadline| {
+                start.elapsed() >= deadline.saturating_duration_since(start) * percent / 100
             })
         };
         let probe = LazyCell::new(|| {
-            let effort = EFFORT[usize::from(is_known || failure.baseline_seeds > 0)];
+            let event_budget =
+                SHRINK_BUDGET_EVENTS[usize::from(is_known || failure.baseline_seeds > 0)];
             Probe::from_seed(
                 campaigns,
                 &self.translation(build),
                 (failure.example_seed, &failure.signature),
-                (effort, &|| has_used_percent(20)),
+                (event_budget, &|| has_used_percent(20)),
             )
         });
         let mut was_first = false;
@@ -172,8 +172,8 @@ impl Gate {
             diverged,
             is_known,
         }
-        .decide(|schedule, is_needed| {
-            if has_used_percent(70) && !is_needed
+        .decide(|schedule, is_mandatory| {
+            if has_used_percent(70) && !is_mandatory
                 || campaigns
                     .iter()
                     .any(|campaign| campaign.has_driver_failure())
@@ -182,13 +182,10 @@ impl Gate {
             }
             let position = |build| {
                 let judgement = probe.as_ref()?.run(build, schedule)?;
-                Some(
-                    distinct(&judgement)
-                        .into_iter()
-                        .position(|violation| signature(violation) == failure.signature),
-                )
+                let mut signatures = distinct(&judgement).into_iter().map(signature);
+                Some(signatures.position(|name| name == failure.signature))
             };
-            // If the baseline cannot run this path, that counts as a pass there, but only for a failure that is new.
+            // If the baseline cannot run the reproducer of a new failure, the round counts as a pass on the baseline.
             let other =
                 position(1).or((!is_known && failure.baseline_seeds == 0).then_some(None))?;
             let suspected = position(0)?;
@@ -219,9 +216,9 @@ impl Gate {
 }
 
 /// Keeps only the violations that the patch introduced, and lists the shared and the fixed ones.
-pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
+pub(super) fn apply_verdicts(verdicts: &[ComparedFailure], result: &mut SeedResult) {
     let has_change = |change, record: &ViolationRecord| {
-        decided
+        verdicts
             .iter()
             .any(|failure| failure.result == change && failure.signature == record.signature)
     };
@@ -229,13 +226,10 @@ pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
         let records = result
             .violations
             .iter()
-            .chain(result.on_baseline())
+            .chain(result.baseline_violations())
             .filter(|record| has_change(change, record));
-        Vec::from_iter(
-            records
-                .map(ViolationRecord::label)
-                .collect::<std::collections::BTreeSet<_>>(),
-        )
+        let labels: BTreeSet<_> = records.map(ViolationRecord::label).collect();
+        Vec::from_iter(labels)
     };
     (result.shared, result.fixed) = (labels(Change::Shared), labels(Change::Fixed));
     let mut introduced = result.violations.clone();

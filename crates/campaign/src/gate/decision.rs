@@ -4,15 +4,15 @@
     reason = "no run depends on these probabilities"
 )]
 
-use crate::compared::{Attempts, Change};
+use crate::compared_failure::{Attempts, Change};
 
-/// The significance level for a failure that the other build has never shown, and that resembles nothing known.
+/// The significance level for a failure that the other build has never shown, and that matches no known bug.
 const ALPHA_NEW: f64 = 0.02;
 /// The significance level for other failures. It is stricter because each campaign tests about a dozen of them repeatedly.
 const ALPHA_KNOWN: f64 = 0.0005;
 /// Above this probability, a difference between the seeds of the builds is not worth a search.
 const MAX_P_TO_SEARCH: f64 = 0.13;
-/// The number of rounds before a search can say that the other build lacks a failure.
+/// The number of rounds before a search can conclude that the other build lacks a failure.
 const MIN_ROUNDS: u64 = 4;
 const MAX_ROUNDS: u64 = 200;
 
@@ -29,7 +29,7 @@ pub(super) struct Evidence {
 
 impl Evidence {
     /// Returns [`Change::Introduced`] if the failure is specific to the suspected build. `round(schedule, is_needed)` runs both
-    /// builds and returns whether each failed, or `None` if it cannot run. `is_needed` asks it to ignore the time limit.
+    /// builds and returns whether each failed, or `None` if it cannot run. A mandatory round ignores the time limit.
     pub(super) fn decide(
         self,
         mut round: impl FnMut(u64, bool) -> Option<[bool; 2]>,
@@ -114,7 +114,7 @@ fn sign_test(more: u64, fewer: u64) -> f64 {
         .sum()
 }
 
-/// Fisher's exact test, one-sided: the probability that at most so many of the failed runs fall to the other build.
+/// Fisher's exact test, one-sided: the probability that the other build has at most its observed share of the failed runs.
 fn fisher_test(attempts: Attempts) -> f64 {
     let runs = attempts.runs;
     let all = attempts.failed + attempts.failed_on_other_build;

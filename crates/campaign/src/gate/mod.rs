@@ -1,8 +1,8 @@
-//! Compares a build of Kafka with a baseline.
+//! Compares a patched build of Kafka with a baseline build.
 //!
-//! A patch that changes the timing moves the bugs of both builds to other seeds, so no seed has a verdict by itself. Reading order:
-//! `build_run` (what a seed shows on one build), `tally` (all seeds, by failure), `decision` (the statistics), `probe` (further runs around
-//! one failure), [`Gate`] (puts them together), `cache` (the seeds of the baseline).
+//! A patch that changes timing makes existing bugs appear under different seeds, so failures are compared statistically over all seeds.
+//! [`Gate`] drives the comparison: `tally` groups the failures, `probe` reproduces one failure, `decision` tests for significance, and
+//! `cache` stores the baseline's results.
 
 mod cache;
 mod comparison;

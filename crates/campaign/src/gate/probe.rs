@@ -1,4 +1,5 @@
 //! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
+//! The suspected build is the build on which the failure was observed.
 
 use engine::judge::{Accepted, Judgement};
 use engine::playback::Options;
@@ -30,17 +31,22 @@ pub(super) struct Translation {
 }
 
 impl<'a> Probe<'a> {
-    /// Shrinks the failure of a seed for about `effort` events.
+    /// Shrinks the failure of a seed for about `event_budget` events.
     pub(super) fn from_seed(
         [suspected, other]: [&'a Campaign; 2],
         translation: &Translation,
         (seed, target): (u64, &str),
-        (effort, is_over): (u64, &(dyn Fn() -> bool + Sync)),
+        (event_budget, should_stop): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
         if let Some(paths) = suspected.upgrades() {
             let checker = paths.checker(&Accepted::All);
             let path = checker
-                .shrink_to(paths.verdict(seed, &Accepted::All), target, effort, is_over)
+                .shrink_to(
+                    paths.verdict(seed, &Accepted::All),
+                    target,
+                    event_budget,
+                    should_stop,
+                )
                 .path;
             let translated = path.on_releases(&translation.releases);
             return Some(Probe::Path(checker, Box::new([Some(path), translated])));
@@ -50,19 +56,20 @@ impl<'a> Probe<'a> {
         let violation = outcome
             .all_violations()
             .find(|violation| signature(violation) == target)?;
-        // The scenario of a seed waits for the epochs and offsets of its own run, so a wait can fail under any other schedule.
+        // Skip cluster-wide violations: the scenario waits for the epochs and offsets of the original run, so under another schedule
+        // a wait could time out without any bug.
         let scenarios = violation.node.and_then(|_| {
             let is_endless = violation.breach.exit_reason() == Some(ExitReason::EndlessLoop);
-            let first_of = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
-                (0..count).find(|at| !is_endless && !is_over() && fails(*at))
+            let find_first = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
+                (0..count).find(|index| !is_endless && !should_stop() && fails(*index))
             };
             let original = outcome.scenario_with_all_violations();
             let shrunk = shrink_until(
                 &original,
                 TrialEnd::like(violation),
                 &Given::new(),
-                &first_of,
-                effort,
+                &find_first,
+                event_budget,
             )
             .ok()??
             .scenario;
@@ -70,7 +77,7 @@ impl<'a> Probe<'a> {
                 .ok()?
                 .with_jars(&translation.bindings);
             // Every run with a real node records this skip.
-            let ran_real_node = play(&translated)?
+            let ran_real_node = run_scenario(&translated)?
                 .checks()
                 .skipped()
                 .any(|skip| skip == Skip::RealNode);
@@ -82,7 +89,9 @@ impl<'a> Probe<'a> {
     /// Runs one schedule; `None` if this build cannot run the reproducer.
     pub(super) fn run(&self, build: usize, schedule: u64) -> Option<Judgement> {
         match self {
-            Probe::Faults(_, _, Some(scenarios)) => play(&scenarios[build].with_schedule(schedule)),
+            Probe::Faults(_, _, Some(scenarios)) => {
+                run_scenario(&scenarios[build].with_schedule(schedule))
+            }
             Probe::Faults(explorations, seed, None) => {
                 let outcome = explorations[build].seed_under(*seed, schedule);
                 Some(Judgement::of(
@@ -100,7 +109,7 @@ impl<'a> Probe<'a> {
     }
 }
 
-fn play(scenario: &Scenario) -> Option<Judgement> {
+fn run_scenario(scenario: &Scenario) -> Option<Judgement> {
     let attempt = judge_attempt(scenario, &Options::default(), &mut |_| Err(String::new()));
     attempt.ok().map(|(judgement, _)| judgement)
 }

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::compared::{Attempts, BASELINE, Change, ComparedFailure, PATCHED};
+use crate::compared_failure::{Attempts, BASELINE, Change, ComparedFailure, PATCHED};
 use crate::result::SeedResult;
 
-/// The failures of these seeds, all of them undecided.
+/// Returns one undecided failure for each violation signature in `results`.
 pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<ComparedFailure> {
     let mut occurrences = BTreeMap::<&str, Vec<_>>::new();
     for result in results {
-        let builds = [&result.violations[..], result.on_baseline()];
+        let builds = [&result.violations[..], result.baseline_violations()];
         for (build, violations) in builds.into_iter().enumerate() {
             for (position, violation) in violations.iter().enumerate() {
                 let is_common = builds[1 - build]
@@ -36,11 +36,11 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
         let &((.., example_seed), violation, earlier) =
             examples.iter().min_by_key(|(rank, ..)| *rank)?;
         let first = earlier.first().unwrap_or(violation);
-        let ranks_on = |wanted| {
+        let ranks_on = |selected_build| {
             examples
                 .iter()
                 .map(|(rank, ..)| *rank)
-                .filter(move |(build, ..)| *build == wanted)
+                .filter(move |(build, ..)| *build == selected_build)
         };
         Some(ComparedFailure {
             signature: signature.to_owned(),

@@ -2,7 +2,7 @@ use determinism::Rng;
 use engine::judge::Accepted;
 
 use super::cache::Cache;
-use super::comparison::apply;
+use super::comparison::apply_verdicts;
 use super::decision::Evidence;
 use super::tally::tally;
 use crate::result::BuildRun;
@@ -10,7 +10,7 @@ use crate::{Change, SeedResult, Summary, ViolationRecord};
 
 /// Counts the campaigns, out of 1,000 with 200 seeds each, that classify a failure as introduced. The failure rates are per
 /// thousand runs, as `[patched, baseline]`.
-fn alarms(seed_rates: [u64; 2], search_rates: [u64; 2], is_known: bool) -> usize {
+fn count_regressions(seed_rates: [u64; 2], search_rates: [u64; 2], is_known: bool) -> usize {
     let mut rng = Rng::from_seed(1);
     let mut campaign = || {
         let runs: Vec<_> = (0..200)
@@ -45,23 +45,26 @@ fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Chang
 #[test]
 fn a_failure_of_both_builds_is_rarely_called_introduced() {
     for rate in [2, 10, 40, 200] {
-        for repeats in [0, 50, 300, 900] {
-            let [known, new] =
-                [true, false].map(|is_known| alarms([rate; 2], [repeats; 2], is_known));
-            assert!(known <= 3 && new <= 12, "{rate} {repeats}: {known} {new}");
+        for reproduction_rate in [0, 50, 300, 900] {
+            let [known, new] = [true, false]
+                .map(|is_known| count_regressions([rate; 2], [reproduction_rate; 2], is_known));
+            assert!(
+                known <= 3 && new <= 12,
+                "{rate} {reproduction_rate}: {known} {new}"
+            );
         }
     }
 }
 
 #[test]
 fn new_and_more_frequent_failures_are_introduced() {
-    assert!(alarms([20, 0], [100, 0], false) > 960);
-    assert!(alarms([20, 0], [900, 0], true) > 960);
-    assert!(alarms([200, 20], [500, 500], true) > 960);
+    assert!(count_regressions([20, 0], [100, 0], false) > 960);
+    assert!(count_regressions([20, 0], [900, 0], true) > 960);
+    assert!(count_regressions([200, 20], [500, 500], true) > 960);
 }
 
 #[test]
-fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_changed() {
+fn an_unreproduced_failure_is_undecided_unless_few_runs_diverge() {
     let decide = |diverged, round| decide_new([1, 0, 0], diverged, round);
     assert_eq!(decide(1.0, Some([false, false])), Change::Undecided);
     assert_eq!(decide(0.01, Some([false, false])), Change::Introduced);
@@ -120,7 +123,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
     assert_eq!(rows, [(2, 2, None), (1, 0, Some("a")), (2, 0, None)]);
     assert_eq!(summary.failed, 0);
     failures[2].result = Change::Introduced;
-    summary.settle(|result| apply(&failures, result));
+    summary.resolve_pending(|result| apply_verdicts(&failures, result));
     assert_eq!(
         (summary.ran(), summary.failed, summary.distinct.len()),
         (5, 2, 1)

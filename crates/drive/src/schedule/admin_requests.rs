@@ -42,8 +42,8 @@ pub(super) fn names<'a>() -> impl Iterator<Item = &'a str> {
 }
 
 pub(super) fn api(operation: &str) -> Option<ControllerApi> {
-    let found = OPERATIONS.into_iter().find(|(name, _)| *name == operation);
-    found.map(|(_, api)| api)
+    let entry = OPERATIONS.into_iter().find(|(name, _)| *name == operation);
+    entry.map(|(_, api)| api)
 }
 
 fn decode(
@@ -76,24 +76,24 @@ pub(super) fn read_partial(
     json: &Value,
     line: Line,
 ) -> Result<Option<ControllerRequest>, Exception> {
-    let forms = ClientForms::of(line);
+    let client_rules = ClientForms::of(line);
     let (api, version) = match operation {
         "allocateProducerIds" => (ControllerApi::AllocateProducerIds, 0),
         "alterPartition" => (ControllerApi::AlterPartition, 2),
         "alterPartitionReassignments" => (
             ControllerApi::AlterPartitionReassignments,
-            (forms.fixed_replication_factor == FixedReplicationFactor::Known).into(),
+            (client_rules.fixed_replication_factor == FixedReplicationFactor::Known).into(),
         ),
         "assignReplicasToDirs" => (ControllerApi::AssignReplicasToDirs, 0),
         "electLeaders" if !json["electionType"].is_null() => (ControllerApi::ElectLeaders, 2),
         "processBrokerHeartbeat" => (ControllerApi::BrokerHeartbeat, 2),
         _ => return Ok(None),
     };
-    let complete = with_defaults(wire::schema(Api::from(api).request()), json);
-    let mut request = decode(api, &complete, version)?.into_request().ok();
+    let full_request = with_defaults(wire::schema(Api::from(api).request()), json);
+    let mut request = decode(api, &full_request, version)?.into_request().ok();
     // The Java driver passes every request as version 0, in which older releases identify topics by name.
     if let Some(ControllerRequest::AlterPartition(request)) = &mut request
-        && forms.alter_partition_topics == TopicNaming::ByName
+        && client_rules.alter_partition_topics == TopicNaming::ByName
     {
         request.form = AlterPartitionForm::ByName;
         for (index, topic) in request.topics.iter_mut().enumerate() {
@@ -140,21 +140,21 @@ pub(super) fn read(
     let request = match decode(api, request, version)?.into_request() {
         Ok(request) => request,
         Err(unmodelled) => {
-            let what = format!("a {kind} with {}", unmodelled.0);
+            let description = format!("a {kind} with {}", unmodelled.0);
             return Ok(ControllerOperation::Refused(CommandRefusal::Unavailable(
-                what,
+                description,
             )));
         }
     };
-    Ok(match refusal_of_driver(&request) {
+    Ok(match driver_rejection(&request) {
         Some(text) => ControllerOperation::Refused(CommandRefusal::illegal_argument(text)),
         None => ControllerOperation::Request(request),
     })
 }
 
 /// Why the Java driver cannot pass a request to the controller.
-fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
-    fn repeats<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
+fn driver_rejection(request: &ControllerRequest) -> Option<&'static str> {
+    fn has_duplicate<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
         let mut seen = BTreeSet::new();
         keys.any(|key| !seen.insert(key))
     }
@@ -176,13 +176,13 @@ fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
                 .then_some("only a filter can have the codes of ANY and MATCH");
         }
         ControllerRequest::CreateConfiguredTopics(request) => {
-            repeats(request.topics.iter().map(|topic| &topic.topic.name))
+            has_duplicate(request.topics.iter().map(|topic| &topic.topic.name))
         }
         ControllerRequest::CreatePartitions(request) => {
-            repeats(request.topics.iter().map(|topic| &topic.topic))
+            has_duplicate(request.topics.iter().map(|topic| &topic.topic))
         }
         ControllerRequest::AlterConfigs(request) => {
-            repeats(request.resources.iter().map(|resource| &resource.0))
+            has_duplicate(request.resources.iter().map(|resource| &resource.0))
         }
         _ => false,
     };

@@ -1,5 +1,4 @@
-//! Converts requests and responses to the JSON of Kafka's own converters, with the same descriptions that define
-//! their bytes.
+//! Converts requests and responses to the JSON format of Kafka's generated converters, using the schemas of the wire encoding.
 
 use files::json::{ByteStrings, Fields, Secrets};
 use raft::message::{Errors, FetchResponse, Request, Response};
@@ -68,7 +67,7 @@ pub(super) fn response(response: &Response, version: i16, context: &ScheduleCont
             }
         }
         Response::ApiVersions(versions) => {
-            // The surrounding server lists all its features, not only the one of raft.
+            // A Kafka server lists all its supported features, whereas the replica reports only `kraft.version`.
             remove_key(&mut body, "supportedFeatures");
             if versions.kraft_version.is_some() {
                 let features = context.supported_features().into_iter();

@@ -20,17 +20,17 @@ use crate::ClientRequest;
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;
     let name = name.as_str().unwrap_or_default();
-    let known = ApiKey::ALL.into_iter().find(|api| api.name() == name);
-    let known = known.filter(|api| api.latest_version(&rules.raft) >= 0);
-    let api = known.ok_or_else(|| Exception::illegal_argument(format!("no API {name}")))?;
+    let api = ApiKey::ALL.into_iter().find(|api| api.name() == name);
+    let api = api.filter(|api| api.latest_version(&rules.raft) >= 0);
+    let api = api.ok_or_else(|| Exception::illegal_argument(format!("no API {name}")))?;
     let version = command["version"].as_i64();
-    let version = version.map_or_else(|| api.latest_version(&rules.raft), |given| given as i16);
-    let without_body =
+    let version = version.map_or_else(|| api.latest_version(&rules.raft), |version| version as i16);
+    let missing_body_class =
         "java.lang.reflect.InvocationTargetException; java.lang.NullPointerException";
     let body = Fields {
         value: command
             .get("body")
-            .ok_or(Exception::new(without_body, "no body"))?,
+            .ok_or(Exception::new(missing_body_class, "no body"))?,
         version,
     };
     let request = match api {
@@ -58,7 +58,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exc
     })
 }
 
-fn incomplete(field: &str) -> Exception {
+fn invalid_field(field: &str) -> Exception {
     let class = "java.lang.reflect.InvocationTargetException; java.lang.RuntimeException";
     Exception::new(class, format!("no field {field}, or not of its type"))
 }
@@ -71,32 +71,38 @@ struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     fn field(&self, name: &str) -> Result<&'a Value, Exception> {
-        self.value.get(name).ok_or_else(|| incomplete(name))
+        self.value.get(name).ok_or_else(|| invalid_field(name))
     }
 
-    fn integer(&self, name: &str) -> Result<i64, Exception> {
-        self.field(name)?.as_i64().ok_or_else(|| incomplete(name))
+    fn int64(&self, name: &str) -> Result<i64, Exception> {
+        self.field(name)?
+            .as_i64()
+            .ok_or_else(|| invalid_field(name))
     }
 
-    fn int(&self, name: &str) -> Result<i32, Exception> {
-        i32::try_from(self.integer(name)?).map_err(|_| incomplete(name))
+    fn int32(&self, name: &str) -> Result<i32, Exception> {
+        i32::try_from(self.int64(name)?).map_err(|_| invalid_field(name))
     }
 
     fn boolean(&self, name: &str) -> Result<bool, Exception> {
-        self.field(name)?.as_bool().ok_or_else(|| incomplete(name))
+        self.field(name)?
+            .as_bool()
+            .ok_or_else(|| invalid_field(name))
     }
 
     fn text(&self, name: &str) -> Result<&'a str, Exception> {
-        self.field(name)?.as_str().ok_or_else(|| incomplete(name))
+        self.field(name)?
+            .as_str()
+            .ok_or_else(|| invalid_field(name))
     }
 
     fn uuid(&self, name: &str) -> Result<Uuid, Exception> {
-        self.text(name)?.parse().map_err(|_| incomplete(name))
+        self.text(name)?.parse().map_err(|_| invalid_field(name))
     }
 
     fn array(&self, name: &str) -> Result<&'a [Value], Exception> {
         let array = self.field(name)?.as_array();
-        array.map(Vec::as_slice).ok_or_else(|| incomplete(name))
+        array.map(Vec::as_slice).ok_or_else(|| invalid_field(name))
     }
 
     fn nested(&self, value: &'a Value) -> Fields<'a> {
@@ -106,7 +112,7 @@ impl<'a> Fields<'a> {
         }
     }
 
-    /// A field that exists from a certain version on.
+    /// Reads a field that was added in `version`. Older versions get the default value.
     fn since<T: Default>(
         &self,
         version: i16,
@@ -122,7 +128,7 @@ impl<'a> Fields<'a> {
     fn voter_id(&self) -> Result<i32, Exception> {
         match self.version {
             ..1 => Ok(-1),
-            _ => self.int("voterId"),
+            _ => self.int32("voterId"),
         }
     }
 
@@ -165,7 +171,7 @@ impl<'a> Fields<'a> {
             return Ok(None);
         };
         let partition = self.nested(partition);
-        let is_first = partition.int(index)? == 0;
+        let is_first = partition.int32(index)? == 0;
         Ok((is_metadata && is_first).then_some(partition))
     }
 
@@ -174,7 +180,7 @@ impl<'a> Fields<'a> {
         for endpoint in self.array(name)? {
             let endpoint = self.nested(endpoint);
             let listener = ListenerName::normalised(endpoint.text("name")?);
-            let port = u16::try_from(endpoint.integer("port")?).map_err(|_| incomplete("port"))?;
+            let port = u16::try_from(endpoint.int64("port")?).map_err(|_| invalid_field("port"))?;
             endpoints.push((listener, Address::new(endpoint.text("host")?, port)));
         }
         Ok(Endpoints::new(endpoints))
@@ -194,13 +200,13 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
     Ok(Some(Request::Vote(VoteRequest {
         cluster_id,
         voter_id,
-        replica_epoch: partition.int(&format!("{prefix}Epoch"))?,
-        replica_id: partition.int(&format!("{prefix}Id"))?,
+        replica_epoch: partition.int32(&format!("{prefix}Epoch"))?,
+        replica_id: partition.int32(&format!("{prefix}Id"))?,
         replica_directory_id: partition
             .since(1, || partition.uuid(&format!("{prefix}DirectoryId")))?,
         voter_directory_id: partition.since(1, || partition.uuid("voterDirectoryId"))?,
-        last_offset_epoch: partition.int("lastOffsetEpoch")?,
-        last_offset: partition.integer("lastOffset")?,
+        last_offset_epoch: partition.int32("lastOffsetEpoch")?,
+        last_offset: partition.int64("lastOffset")?,
         pre_vote: partition.since(2, || partition.boolean("preVote"))?,
     })))
 }
@@ -208,10 +214,7 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
 fn begin_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.cluster_id()?;
     let voter_id = body.voter_id()?;
-    let leader_endpoints = match body.version {
-        ..1 => Endpoints::empty(),
-        _ => body.endpoints("leaderEndpoints")?,
-    };
+    let leader_endpoints = body.since(1, || body.endpoints("leaderEndpoints"))?;
     let Some(partition) = body.partition("topicName", "partitionIndex")? else {
         return Ok(None);
     };
@@ -219,18 +222,15 @@ fn begin_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
         cluster_id,
         voter_id,
         voter_directory_id: partition.since(1, || partition.uuid("voterDirectoryId"))?,
-        leader_id: partition.int("leaderId")?,
-        leader_epoch: partition.int("leaderEpoch")?,
+        leader_id: partition.int32("leaderId")?,
+        leader_epoch: partition.int32("leaderEpoch")?,
         leader_endpoints,
     })))
 }
 
 fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.cluster_id()?;
-    let leader_endpoints = match body.version {
-        ..1 => Endpoints::empty(),
-        _ => body.endpoints("leaderEndpoints")?,
-    };
+    let leader_endpoints = body.since(1, || body.endpoints("leaderEndpoints"))?;
     let Some(partition) = body.partition("topicName", "partitionIndex")? else {
         return Ok(None);
     };
@@ -238,7 +238,7 @@ fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     if body.version >= 1 {
         for candidate in partition.array("preferredCandidates")? {
             let candidate = body.nested(candidate);
-            let id = NodeId(candidate.int("candidateId")?);
+            let id = NodeId(candidate.int32("candidateId")?);
             let directory = candidate.uuid("candidateDirectoryId")?;
             preferred_candidates.push(ReplicaKey::new(id, directory));
         }
@@ -246,14 +246,14 @@ fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
         for successor in partition.array("preferredSuccessors")? {
             let id = successor
                 .as_i64()
-                .ok_or_else(|| incomplete("preferredSuccessors"))?;
+                .ok_or_else(|| invalid_field("preferredSuccessors"))?;
             preferred_candidates.push(ReplicaKey::new(NodeId(id as i32), Uuid::ZERO));
         }
     }
     Ok(Some(Request::EndQuorumEpoch(EndQuorumEpochRequest {
         cluster_id,
-        leader_id: partition.int("leaderId")?,
-        leader_epoch: partition.int("leaderEpoch")?,
+        leader_id: partition.int32("leaderId")?,
+        leader_epoch: partition.int32("leaderEpoch")?,
         preferred_candidates,
         leader_endpoints,
     })))
@@ -263,15 +263,15 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.tagged_cluster_id()?;
     let replica_id = if body.version >= 15 {
         match body.value.get("replicaState") {
-            Some(state) => body.nested(state).int("replicaId")?,
+            Some(state) => body.nested(state).int32("replicaId")?,
             None => -1,
         }
     } else {
-        body.int("replicaId")?
+        body.int32("replicaId")?
     };
-    let (max_wait_ms, max_bytes) = (body.int("maxWaitMs")?, body.int("maxBytes")?);
+    let (max_wait_ms, max_bytes) = (body.int32("maxWaitMs")?, body.int32("maxBytes")?);
     for field in ["minBytes", "isolationLevel", "sessionId", "sessionEpoch"] {
-        body.int(field)?;
+        body.int32(field)?;
     }
     body.array("forgottenTopicsData")?;
     body.text("rackId")?;
@@ -283,8 +283,8 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let Some(partition) = body.partition(name, "partition")? else {
         return Ok(None);
     };
-    partition.integer("logStartOffset")?;
-    partition.int("partitionMaxBytes")?;
+    partition.int64("logStartOffset")?;
+    partition.int32("partitionMaxBytes")?;
     Ok(Some(Request::Fetch(FetchRequest {
         cluster_id,
         replica_id,
@@ -292,11 +292,11 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
             .since(17, || partition.tagged_uuid("replicaDirectoryId"))?,
         max_wait_ms,
         max_bytes,
-        current_leader_epoch: partition.int("currentLeaderEpoch")?,
-        fetch_offset: partition.integer("fetchOffset")?,
-        last_fetched_epoch: partition.int("lastFetchedEpoch")?,
+        current_leader_epoch: partition.int32("currentLeaderEpoch")?,
+        fetch_offset: partition.int64("fetchOffset")?,
+        last_fetched_epoch: partition.int32("lastFetchedEpoch")?,
         high_watermark: match partition.value.get("highWatermark") {
-            Some(_) if body.version >= 18 => partition.integer("highWatermark")?,
+            Some(_) if body.version >= 18 => partition.int64("highWatermark")?,
             _ => i64::MAX,
         },
     })))
@@ -304,7 +304,7 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
 
 fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.tagged_cluster_id()?;
-    let (replica_id, max_bytes) = (body.int("replicaId")?, body.int("maxBytes")?);
+    let (replica_id, max_bytes) = (body.int32("replicaId")?, body.int32("maxBytes")?);
     let Some(partition) = body.partition("name", "partition")? else {
         return Ok(None);
     };
@@ -314,30 +314,27 @@ fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
         replica_id,
         replica_directory_id: partition.since(1, || partition.tagged_uuid("replicaDirectoryId"))?,
         max_bytes,
-        current_leader_epoch: partition.int("currentLeaderEpoch")?,
-        snapshot_id: OffsetAndEpoch::new(id.integer("endOffset")?, id.int("epoch")?),
-        position: partition.integer("position")?,
+        current_leader_epoch: partition.int32("currentLeaderEpoch")?,
+        snapshot_id: OffsetAndEpoch::new(id.int64("endOffset")?, id.int32("epoch")?),
+        position: partition.int64("position")?,
     })))
 }
 
 fn add_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     Ok(Request::AddRaftVoter(AddRaftVoterRequest {
         cluster_id: body.cluster_id()?,
-        timeout_ms: body.int("timeoutMs")?,
-        voter_id: body.int("voterId")?,
+        timeout_ms: body.int32("timeoutMs")?,
+        voter_id: body.int32("voterId")?,
         voter_directory_id: body.uuid("voterDirectoryId")?,
         listeners: body.endpoints("listeners")?,
-        ack_when_committed: match body.version {
-            ..1 => true,
-            _ => body.boolean("ackWhenCommitted")?,
-        },
+        ack_when_committed: body.version < 1 || body.boolean("ackWhenCommitted")?,
     }))
 }
 
 fn remove_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     Ok(Request::RemoveRaftVoter(RemoveRaftVoterRequest {
         cluster_id: body.cluster_id()?,
-        voter_id: body.int("voterId")?,
+        voter_id: body.int32("voterId")?,
         voter_directory_id: body.uuid("voterDirectoryId")?,
     }))
 }
@@ -346,13 +343,13 @@ fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     let range = body.nested(body.field("kRaftVersionFeature")?);
     Ok(Request::UpdateRaftVoter(UpdateRaftVoterRequest {
         cluster_id: body.cluster_id()?,
-        current_leader_epoch: body.int("currentLeaderEpoch")?,
-        voter_id: body.int("voterId")?,
+        current_leader_epoch: body.int32("currentLeaderEpoch")?,
+        voter_id: body.int32("voterId")?,
         voter_directory_id: body.uuid("voterDirectoryId")?,
         listeners: body.endpoints("listeners")?,
         kraft_version_feature: SupportedVersionRange {
-            min: range.int("minSupportedVersion")? as i16,
-            max: range.int("maxSupportedVersion")? as i16,
+            min: range.int32("minSupportedVersion")? as i16,
+            max: range.int32("maxSupportedVersion")? as i16,
         },
     }))
 }

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, hint};
-use super::{client_requests, given_records, operations};
+use super::{client_requests, json_records, operations};
 use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, RestartDirectory, RunPlan, Until};
 
 /// The commands, in the order of `drive --help`.
@@ -32,7 +32,7 @@ pub(super) const NAMES: [&str; 20] = [
     "restart",
 ];
 
-/// Reads the command in a line. `init` is handled by the session.
+/// Parses a JSON command other than `init`.
 pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveCommand, Exception> {
     let fields = Fields::of_command(command)?;
     let id = || fields.required("id", Fields::number);
@@ -66,7 +66,7 @@ pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveC
         other => {
             let hint = hint(other, NAMES);
             let text = format!("unknown command `{other}`{hint}");
-            return Err(Exception::Misplaced(text));
+            return Err(Exception::UnexpectedCommand(text));
         }
     };
     Ok(parsed)
@@ -106,13 +106,13 @@ fn parse_node_command(
         "append" => DriveCommand::Append {
             node,
             epoch: epoch()?,
-            records: given_records::parse(fields, rules)?,
+            records: json_records::parse(fields, rules)?,
         },
         "snapshot" => DriveCommand::Snapshot {
             node,
             offset: fields.integer("offset")?,
             epoch: epoch()?,
-            records: given_records::parse(fields, rules)?,
+            records: json_records::parse(fields, rules)?,
         },
         "resign" => DriveCommand::Resign {
             node,
@@ -144,7 +144,7 @@ fn parse_node_command(
     })
 }
 
-/// The node that must be running before the command is read any further.
+/// The node that must be running for the command, if any. The Java driver checks the node before it reads the other fields.
 pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
     let commands = [
         "poll",
@@ -158,14 +158,8 @@ pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
         "release",
     ];
     let name = command["cmd"].as_str()?;
-    commands.contains(&name).then(|| node_of(command))
-}
-
-fn node_of(command: &Value) -> NodeId {
-    let id = command["node"]
-        .as_i64()
-        .and_then(|id| i32::try_from(id).ok());
-    NodeId(id.unwrap_or(-1))
+    let id = command["node"].as_i64().and_then(|id| id.try_into().ok());
+    commands.contains(&name).then(|| NodeId(id.unwrap_or(-1)))
 }
 
 fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
@@ -194,7 +188,7 @@ fn condition(fields: &Fields<'_>) -> Result<Until, Exception> {
     let roles = ROLES.map(|role| (role, role));
     let until = Until {
         node: fields.number("node")?.map(NodeId),
-        role: fields.word("role", &roles)?.map(str::to_owned),
+        role: fields.keyword("role", &roles)?.map(str::to_owned),
         min_epoch: fields.number("min_epoch")?,
         high_watermark: fields.integer("high_watermark")?,
         active: fields.flag("active")?,
@@ -213,8 +207,8 @@ fn drop_rule(fields: &Fields<'_>) -> Result<DropCommand, Exception> {
         from: fields.number("from")?.map(NodeId),
         to: fields.number("to")?.map(NodeId),
         node: fields.number("node")?.map(NodeId),
-        api: fields.word("api", &apis)?,
-        kind: fields.word("kind", &kinds)?,
+        api: fields.keyword("api", &apis)?,
+        kind: fields.keyword("kind", &kinds)?,
         data: fields.flag("data")?,
     };
     fields.check_no_unknown()?;

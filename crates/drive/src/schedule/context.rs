@@ -1,7 +1,7 @@
 use records::feature::{UnstableFeatureVersions, VersionRange};
 use releases::Rules;
 
-/// The facts about the release that are needed to read commands and to write responses.
+/// The release rules and settings that are needed to parse commands and to format responses.
 #[derive(Clone, Debug)]
 pub(super) struct ScheduleContext {
     pub rules: Rules,
@@ -11,12 +11,7 @@ pub(super) struct ScheduleContext {
 impl ScheduleContext {
     /// All features that a server of this release supports, sorted by name.
     pub(super) fn supported_features(&self) -> Vec<(&'static str, VersionRange)> {
-        let mut supported: Vec<_> = self
-            .rules
-            .features
-            .supported_features(self.unstable)
-            .into_iter()
-            .collect();
+        let mut supported = Vec::from_iter(self.rules.features.supported_features(self.unstable));
         supported.sort_by_key(|(name, _)| *name);
         supported
     }

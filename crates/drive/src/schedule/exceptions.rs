@@ -1,25 +1,23 @@
-use std::fmt;
-
 use crate::CommandRefusal;
 
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 
 /// Why a command was not executed: the class of the exception in the Java driver, and our own text.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum Exception {
     /// The command lacks this required field.
+    #[error("java.lang.NullPointerException: `{0}` is missing")]
     NullPointer(&'static str),
-    /// The command does not have the correct form. The reaction of the Java driver depends on its JSON reader.
+    /// The command is not valid JSON, or has an invalid field. No Java exception class is reported.
+    #[error("not a command: {0}")]
     Malformed(String),
     /// There is no command of this name, or it is a second `init`.
-    Misplaced(String),
+    #[error("{}: {}", ILLEGAL_ARGUMENT, .0)]
+    UnexpectedCommand(String),
     /// An exception of any other class.
-    Other {
-        /// The full name of the class.
-        class: &'static str,
-        text: String,
-    },
+    #[error("{class}: {text}")]
+    Other { class: &'static str, text: String },
 }
 
 impl Exception {
@@ -40,11 +38,11 @@ impl Exception {
         matches!(self, Exception::Malformed(_))
     }
 
-    /// What is wrong with the line, if the fault is in the schedule and not in the state of the cluster.
+    /// The error message if the input line is invalid; `None` for any other exception.
     pub(super) fn bad_input(&self) -> Option<String> {
         match self {
             Exception::NullPointer(field) => Some(format!("`{field}` is missing")),
-            Exception::Malformed(text) | Exception::Misplaced(text) => Some(text.clone()),
+            Exception::Malformed(text) | Exception::UnexpectedCommand(text) => Some(text.clone()),
             Exception::Other { class, text } => (*class == NUMBER_FORMAT).then(|| text.clone()),
         }
     }
@@ -57,20 +55,7 @@ impl Exception {
         Self::new(NUMBER_FORMAT, format!("{field}: expected an integer"))
     }
 
-    pub(super) fn of(refusal: &CommandRefusal) -> Self {
+    pub(super) fn from_refusal(refusal: &CommandRefusal) -> Self {
         Self::new(refusal.exception(), refusal.to_string())
-    }
-}
-
-impl fmt::Display for Exception {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Exception::NullPointer(field) => {
-                write!(f, "java.lang.NullPointerException: `{field}` is missing")
-            }
-            Exception::Malformed(text) => write!(f, "not a command: {text}"),
-            Exception::Misplaced(text) => write!(f, "{ILLEGAL_ARGUMENT}: {text}"),
-            Exception::Other { class, text } => write!(f, "{class}: {text}"),
-        }
     }
 }

@@ -82,8 +82,8 @@ impl<'a> Fields<'a> {
     /// The fields of a value that must be an object.
     pub(super) fn of_object(location: &str, value: &'a Value) -> Result<Self, Exception> {
         let object = value.as_object();
-        let object = object.ok_or_else(|| expected(location, "an object", value))?;
-        Ok(Fields::of(location.to_owned(), object))
+        let object = object.ok_or_else(|| type_error(location, "an object", value))?;
+        Ok(Fields::new(location.to_owned(), object))
     }
 
     /// The value of a field; `None` if it is missing.
@@ -101,14 +101,9 @@ impl<'a> Fields<'a> {
         let Some(value) = self.get(name) else {
             return Ok(None);
         };
-        match read(value) {
-            Some(value) => Ok(Some(value)),
-            None => Err(expected(
-                &format!("field `{name}` of {}", self.location),
-                type_name,
-                value,
-            )),
-        }
+        let location = || format!("field `{name}` of {}", self.location);
+        let error = || type_error(&location(), type_name, value);
+        read(value).map(Some).ok_or_else(error)
     }
 
     pub(super) fn integer(&self, name: &'static str) -> Result<Option<i64>, Exception> {
@@ -148,21 +143,21 @@ impl<'a> Fields<'a> {
         self.read(name, "a string", Value::as_str)
     }
 
-    /// A field that must contain one of several words.
-    pub(super) fn word<T: Copy>(
+    /// A field that must be one of the keywords in `choices`. Returns the value paired with the keyword.
+    pub(super) fn keyword<T: Copy>(
         &self,
         name: &'static str,
-        words: &[(&'static str, T)],
+        choices: &[(&'static str, T)],
     ) -> Result<Option<T>, Exception> {
-        let Some(given) = self.text(name)? else {
+        let Some(text) = self.text(name)? else {
             return Ok(None);
         };
-        if let Some((_, value)) = words.iter().find(|(word, _)| *word == given) {
+        if let Some((_, value)) = choices.iter().find(|(keyword, _)| *keyword == text) {
             return Ok(Some(*value));
         }
-        let hint = hint(given, words.iter().map(|(word, _)| *word));
+        let hint = hint(text, choices.iter().map(|(keyword, _)| *keyword));
         Err(Exception::malformed(format!(
-            "field `{name}` of {}: unknown word `{given}`{hint}",
+            "field `{name}` of {}: unknown word `{text}`{hint}",
             self.location
         )))
     }
@@ -197,20 +192,20 @@ impl<'a> Fields<'a> {
         let location = format!("`{name}` of {}", self.location);
         Ok(self
             .entries(name)?
-            .map(|object| Fields::of(location, object)))
+            .map(|object| Fields::new(location, object)))
     }
 
     /// The fields of each object in a list.
     pub(super) fn objects(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
         let objects = self.list(name, "objects", Value::as_object)?;
-        let location = |at: usize| format!("`{name}[{at}]` of {}", self.location);
+        let location = |index: usize| format!("`{name}[{index}]` of {}", self.location);
         let objects = objects.into_iter().flatten().enumerate();
         Ok(objects
-            .map(|(at, object)| Fields::of(location(at), object))
+            .map(|(index, object)| Fields::new(location(index), object))
             .collect())
     }
 
-    fn of(location: String, object: &'a Map<String, Value>) -> Self {
+    fn new(location: String, object: &'a Map<String, Value>) -> Self {
         Fields {
             location,
             object,
@@ -234,17 +229,23 @@ impl<'a> Fields<'a> {
 }
 
 /// Suggests the most similar known word, as a suffix for an error message.
-pub(super) fn hint<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> String {
-    nearest(word, known).map_or_else(String::new, |near| format!("; did you mean `{near}`?"))
+pub(super) fn hint<'a>(keyword: &str, known: impl IntoIterator<Item = &'a str>) -> String {
+    nearest(keyword, known).map_or_else(String::new, |suggestion| {
+        format!("; did you mean `{suggestion}`?")
+    })
 }
 
 /// Describes a value with a wrong type.
-pub(super) fn expected(location: &str, type_name: &str, found: &Value) -> Exception {
+pub(super) fn type_error(location: &str, type_name: &str, actual: &Value) -> Exception {
     const MAX_SHOWN_CHARS: usize = 60;
-    let text = found.to_string();
-    let shown: String = text.chars().take(MAX_SHOWN_CHARS).collect();
-    let ellipsis = if shown.len() < text.len() { "…" } else { "" };
+    let text = actual.to_string();
+    let excerpt: String = text.chars().take(MAX_SHOWN_CHARS).collect();
+    let ellipsis = if excerpt.len() < text.len() {
+        "…"
+    } else {
+        ""
+    };
     Exception::malformed(format!(
-        "{location}: expected {type_name}, found {shown}{ellipsis}"
+        "{location}: expected {type_name}, found {excerpt}{ellipsis}"
     ))
 }

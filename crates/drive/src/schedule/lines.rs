@@ -1,7 +1,6 @@
 use std::io::{self, BufRead, Read as _};
 
-/// The lines of a schedule. The memory for each line is limited. Only the beginning of a longer line is kept, and
-/// this beginning is not valid JSON.
+/// An iterator over the lines of a command file. An oversized line is skipped and yields [`ScheduleLine::TooLong`].
 #[derive(Debug)]
 pub struct ScheduleLines<R> {
     reader: R,
@@ -26,12 +25,9 @@ impl<R: BufRead> ScheduleLines<R> {
             self.reader.skip_until(b'\n')?;
             return Ok(Some(ScheduleLine::TooLong));
         }
-        if bytes.last() == Some(&b'\n') {
-            bytes.pop();
-        }
-        Ok(Some(ScheduleLine::Whole(
-            String::from_utf8_lossy(&bytes).into_owned(),
-        )))
+        bytes.pop_if(|byte| *byte == b'\n');
+        let text = String::from_utf8_lossy(&bytes).into_owned();
+        Ok(Some(ScheduleLine::Whole(text)))
     }
 }
 
@@ -57,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_that_is_too_long_is_named_and_the_next_one_is_read() {
+    fn an_oversized_line_is_reported_and_skipped() {
         let text = format!("abc\n{}\n\ndef", "x".repeat(1000));
         let lines = ScheduleLines::new(text.as_bytes(), 5).map(Result::unwrap);
         let whole = |text: &str| ScheduleLine::Whole(text.to_owned());

@@ -2,7 +2,7 @@
 //! Kafka classes, reads the same format.
 //!
 //! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
-//! `admin_requests`, `client_requests`, `given_records`), `exceptions` (errors), `responses` and `states` (write
+//! `admin_requests`, `client_requests`, `json_records`), `exceptions` (errors), `responses` and `states` (write
 //! the responses), `results` (results of controllers), `calls` (calls between replica and listener), `bodies` (messages in the format
 //! of Kafka's own JSON converters).
 
@@ -14,7 +14,7 @@ mod commands;
 mod context;
 mod exceptions;
 mod fields;
-mod given_records;
+mod json_records;
 mod limits;
 mod lines;
 mod operations;

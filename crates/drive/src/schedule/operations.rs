@@ -5,17 +5,18 @@ use quorum_controller::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, ControllerRegistration, ControllerRequest,
     Endpoint, FeatureUpdate, NewTopic, SetConfigs, UpdateFeatures,
 };
+use records::NodeId;
 use records::feature::VersionRange;
-use records::{NodeId, Uuid};
 use serde_json::Value;
 
 use super::admin_requests;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
-use super::fields::{Fields, expected, hint};
+use super::fields::{Fields, hint, type_error};
+use crate::directories::uuid;
 use crate::{CommandRefusal, ControllerOperation};
 
-/// The operations with their own fields. All others contain a complete request.
+/// The operations whose arguments are fields of the command. All others take a complete Kafka request in `request`.
 const SHORTHAND_OPERATIONS: [&str; 7] = [
     "registerController",
     "updateFeatures",
@@ -113,7 +114,7 @@ fn feature_update(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exce
         let number = level.as_i64().map(|level| level as i16);
         Ok(FeatureUpdate {
             feature: feature.clone(),
-            level: number.ok_or_else(|| expected("a level", "an integer", level))?,
+            level: number.ok_or_else(|| type_error("a level", "an integer", level))?,
             upgrade_type,
         })
     });
@@ -168,14 +169,14 @@ const RESOURCES: [(&str, Option<ResourceKind>); 6] = [
 ];
 
 fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
-    let kind = fields.word("resource", &RESOURCES)?;
+    let kind = fields.keyword("resource", &RESOURCES)?;
     let name = fields.text("name")?.unwrap_or_default().to_owned();
     let Some(values) = fields.entries("set")? else {
         return Ok(ControllerOperation::Refused(CommandRefusal::Incomplete));
     };
     let values = values.iter().map(|(key, value)| match value.as_str() {
         Some(text) => Ok((key.clone(), text.to_owned())),
-        None => Err(expected(
+        None => Err(type_error(
             &format!("the value of `{key}`"),
             "a string",
             value,
@@ -183,10 +184,9 @@ fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
     });
     let values = values.collect::<Result<_, _>>()?;
     let Some(kind) = kind.unwrap_or(Some(ResourceKind::Topic)) else {
-        let what = "the configuration of groups and of client metrics".to_owned();
-        return Ok(ControllerOperation::Refused(CommandRefusal::Unavailable(
-            what,
-        )));
+        let description = "the configuration of groups and of client metrics".to_owned();
+        let refusal = CommandRefusal::Unavailable(description);
+        return Ok(ControllerOperation::Refused(refusal));
     };
     let resource = ConfigResource { kind, name };
     Ok(ControllerOperation::Request(ControllerRequest::SetConfigs(
@@ -209,21 +209,14 @@ fn controller_method(
     if let Some(request) = admin_requests::read_partial(operation, request, line)? {
         return Ok(ControllerOperation::Request(request));
     }
-    let what = format!("the controller's operation {operation}");
-    Ok(ControllerOperation::Refused(
-        if METHODS.contains(&operation) {
-            CommandRefusal::Unavailable(what)
-        } else {
-            let hint = hint(
-                operation,
-                SHORTHAND_OPERATIONS
-                    .into_iter()
-                    .chain(METHODS)
-                    .chain(admin_requests::names()),
-            );
-            CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
-        },
-    ))
+    let refusal = if METHODS.contains(&operation) {
+        CommandRefusal::Unavailable(format!("the controller's operation {operation}"))
+    } else {
+        let names = SHORTHAND_OPERATIONS.into_iter().chain(METHODS);
+        let hint = hint(operation, names.chain(admin_requests::names()));
+        CommandRefusal::illegal_argument(format!("unknown operation `{operation}`{hint}"))
+    };
+    Ok(ControllerOperation::Refused(refusal))
 }
 
 /// The other methods of `Controller` whose only argument is a request (`4.4:metadata/…/controller/Controller.java`).
@@ -245,11 +238,4 @@ fn supported_features(context: &ScheduleContext) -> Vec<(String, VersionRange)> 
     supported
         .map(|(name, range)| (name.to_owned(), range))
         .collect()
-}
-
-fn uuid(high: u64, low: i64) -> Uuid {
-    let mut bytes = [0; 16];
-    bytes[..8].copy_from_slice(&high.to_be_bytes());
-    bytes[8..].copy_from_slice(&low.to_be_bytes());
-    Uuid::from_bytes(bytes)
 }

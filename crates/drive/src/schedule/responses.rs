@@ -8,7 +8,7 @@ use crate::{
     CommandResponse, CommandResult, FlightPayload, LogBytes, MessageSide, MessageSummary, Sent,
 };
 
-/// Adds a response to its JSON line.
+/// Writes the fields of `response` into `line`, the JSON object that is printed for a command.
 pub(super) fn fill(
     line: &mut Map<String, Value>,
     response: &CommandResponse,
@@ -26,19 +26,12 @@ pub(super) fn fill(
         }
     }
     if let Some(changed) = &response.changed {
-        let changed: Vec<Value> = changed
-            .iter()
-            .map(|state| states::state(state, context))
-            .collect();
-        line.insert("changed".into(), changed.into());
+        let states = changed.iter().map(|state| states::state(state, context));
+        line.insert("changed".into(), states.collect());
     }
     line.insert("now".into(), response.now_ms.into());
-    let sent: Vec<Value> = response
-        .sent
-        .iter()
-        .map(|sent| message(sent, context))
-        .collect();
-    line.insert("sent".into(), sent.into());
+    let messages = response.sent.iter().map(|sent| message(sent, context));
+    line.insert("sent".into(), messages.collect());
 }
 
 fn fill_result(line: &mut Map<String, Value>, result: &CommandResult, context: &ScheduleContext) {
@@ -68,21 +61,13 @@ fn fill_result(line: &mut Map<String, Value>, result: &CommandResult, context: &
             }
         }
         CommandResult::State { nodes, in_flight } => {
-            let nodes: Vec<Value> = nodes
-                .iter()
-                .map(|node| states::state(node, context))
-                .collect();
-            put("nodes", nodes.into());
-            let summaries = in_flight
-                .iter()
-                .map(|message| Value::Object(summary(message)));
-            put("in_flight", summaries.collect());
+            let states = nodes.iter().map(|node| states::state(node, context));
+            put("nodes", states.collect());
+            put("in_flight", in_flight.iter().map(summary).collect());
         }
         CommandResult::Log { batches, bytes } => {
-            put(
-                "batches",
-                batches.iter().map(|entry| batch(entry, *bytes)).collect(),
-            );
+            let batches = batches.iter().map(|entry| batch(entry, *bytes));
+            put("batches", batches.collect());
         }
         CommandResult::Operation(number) => put("op", (*number).into()),
         CommandResult::Appended { last_offset } => put("last_offset", (*last_offset).into()),

@@ -10,8 +10,9 @@ use super::lines::ScheduleLine;
 use super::{commands, responses, setup};
 use crate::{Drive, DriveCommand, RunPlan};
 
-/// A schedule that is being run. Each command gets a response.
+/// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME ScheduleSession"]
 pub struct DrivenSchedule {
     context: ScheduleContext,
     drive: Option<Drive>,
@@ -21,7 +22,7 @@ pub struct DrivenSchedule {
 }
 
 impl DrivenSchedule {
-    /// Begins without any nodes.
+    /// Creates a session without nodes. The `init` command creates them.
     pub fn new(rules: Rules) -> Self {
         DrivenSchedule {
             context: ScheduleContext {
@@ -40,7 +41,7 @@ impl DrivenSchedule {
         observer.map_or(&[], |observer| observer.invariants().violations())
     }
 
-    /// What was wrong with the last line, if it was not a valid command. A refusal by a node is a result instead.
+    /// The error message if the last line was not a valid command. `None` for a valid command, even if a node refused it.
     pub fn bad_input(&self) -> Option<&str> {
         self.bad_input.as_deref()
     }
@@ -49,9 +50,9 @@ impl DrivenSchedule {
     pub fn line(&mut self, line: &ScheduleLine) -> Option<Value> {
         self.bad_input = None;
         let ScheduleLine::Whole(line) = line else {
-            let max = LINE_BYTES;
-            let text = format!("a line of more than {max} bytes");
-            return Some(self.refused_line(&Exception::malformed(text)));
+            let max_bytes = LINE_BYTES;
+            let text = format!("a line of more than {max_bytes} bytes");
+            return Some(self.error_response(&Exception::malformed(text)));
         };
         let line = line.trim_start_matches(files::text_file::MARK);
         if line.trim().is_empty() || line.trim_start().starts_with('#') {
@@ -61,14 +62,14 @@ impl DrivenSchedule {
             Ok(command) => self.execute(&command),
             Err(error) => {
                 let text = format!("invalid JSON in column {}", error.column());
-                self.refused_line(&Exception::malformed(text))
+                self.error_response(&Exception::malformed(text))
             }
         })
     }
 
-    fn refused_line(&mut self, error: &Exception) -> Value {
+    fn error_response(&mut self, error: &Exception) -> Value {
         let mut response = Map::from_iter([("ok".to_owned(), Value::Bool(true))]);
-        self.refuse(&mut response, error);
+        self.add_error(&mut response, error);
         Value::Object(response)
     }
 
@@ -82,8 +83,8 @@ impl DrivenSchedule {
             (None, "init") => self.init(command, &mut response),
             (None, _) => self.execute_before_init(command, &mut response),
             (Some(_), "init") => {
-                let error = Exception::Misplaced("a cluster is set up already".to_owned());
-                self.refuse(&mut response, &error);
+                let error = Exception::UnexpectedCommand("a cluster is set up already".to_owned());
+                self.add_error(&mut response, &error);
             }
             (Some(drive), _) => match commands::parse(command, &self.context) {
                 Ok(command) => {
@@ -95,8 +96,9 @@ impl DrivenSchedule {
                     let node =
                         commands::required_running_node(command).filter(|_| !error.is_malformed());
                     let node_refusal = node.and_then(|node| drive.refusal_of(node));
-                    let error = node_refusal.map_or(error, |refusal| Exception::of(&refusal));
-                    self.refuse(&mut response, &error);
+                    let error =
+                        node_refusal.map_or(error, |refusal| Exception::from_refusal(&refusal));
+                    self.add_error(&mut response, &error);
                 }
             },
         }
@@ -114,7 +116,7 @@ impl DrivenSchedule {
                 responses::fill(response, &result, &self.context);
             }
             Err(error) => {
-                self.refuse(response, &error);
+                self.add_error(response, &error);
                 self.bad_input.get_or_insert_with(|| error.to_string());
             }
         }
@@ -141,14 +143,14 @@ impl DrivenSchedule {
         };
         self.bad_input = Some("no valid `init` precedes this command".to_owned());
         if let Some(error) = error {
-            return self.refuse(response, &error);
+            return self.add_error(response, &error);
         }
         response.insert("now".into(), self.clock_before_init_ms.into());
         response.insert("sent".into(), json!([]));
     }
 
     /// Adds an error to the response, which still contains the pending messages and state changes.
-    fn refuse(&mut self, response: &mut Map<String, Value>, error: &Exception) {
+    fn add_error(&mut self, response: &mut Map<String, Value>, error: &Exception) {
         self.bad_input = error.bad_input().or(self.bad_input.take());
         if let Some(drive) = &mut self.drive {
             responses::fill(response, &drive.take_pending(), &self.context);

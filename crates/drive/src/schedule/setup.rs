@@ -6,7 +6,7 @@ use scenario::nearest_key;
 use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
-use super::fields::{Fields, expected};
+use super::fields::{Fields, type_error};
 use super::limits;
 use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
@@ -15,7 +15,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
     let fields = Fields::of_command(command)?;
     let nodes = fields.required("nodes", ids)?;
     let observers = ids(&fields, "observers")?.unwrap_or_default();
-    let known = distinct(&nodes, &observers)?;
+    let node_ids = unique_node_ids(&nodes, &observers)?;
     let mut defaults = Setup::new(rules.clone(), nodes);
     defaults.nodes.sort_unstable();
     let quorums = [
@@ -29,16 +29,16 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
     let setup = Setup {
         observers,
         quorum: fields
-            .word("quorum", &quorums)?
+            .keyword("quorum", &quorums)?
             .unwrap_or(QuorumKind::Static),
         seed: fields.integer("seed")?.unwrap_or(defaults.seed),
-        node_properties: by_node(&fields, "node_props", &known, |value| {
+        node_properties: by_node(&fields, "node_props", &node_ids, |value| {
             match value.as_object() {
                 Some(entries) => self::properties("node_props", entries),
-                None => Err(expected("`node_props` of a node", "an object", value)),
+                None => Err(type_error("`node_props` of a node", "an object", value)),
             }
         })?,
-        draws: by_node(&fields, "draws", &known, draws)?,
+        draws: by_node(&fields, "draws", &node_ids, random_values)?,
         release_version: fields.text("release_version")?.map(str::to_owned),
         features: features(&fields)?,
         scram: users(&fields)?,
@@ -62,10 +62,8 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
             if fields.flag("unstable")? == Some(true) {
                 // 3.8 renamed the key, and a release ignores the name that it does not define.
                 for kind in ["feature", "metadata"] {
-                    properties.insert(
-                        format!("unstable.{kind}.versions.enable"),
-                        "true".to_owned(),
-                    );
+                    let key = format!("unstable.{kind}.versions.enable");
+                    properties.insert(key, "true".to_owned());
                 }
             }
             properties
@@ -78,7 +76,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
 }
 
 /// All nodes of a cluster. Returns an error if a node appears twice.
-fn distinct(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, Exception> {
+fn unique_node_ids(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, Exception> {
     if nodes.is_empty() {
         return Err(Exception::NullPointer("nodes"));
     }
@@ -88,21 +86,21 @@ fn distinct(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, 
             "{count} nodes and observers: `drive` takes at most {max}"
         )));
     }
-    let mut known = BTreeSet::new();
+    let mut node_ids = BTreeSet::new();
     let mut all = nodes.iter().chain(observers);
-    match all.find(|id| !known.insert(**id)) {
+    match all.find(|id| !node_ids.insert(**id)) {
         Some(duplicate) => Err(Exception::malformed(format!(
             "node {duplicate} is named twice"
         ))),
-        None => Ok(known),
+        None => Ok(node_ids),
     }
 }
 
-fn draws(value: &Value) -> Result<Vec<i32>, Exception> {
-    let draw = |draw: &Value| i32::try_from(draw.as_i64()?).ok();
-    let draws = value.as_array();
-    let draws = draws.and_then(|draws| draws.iter().map(draw).collect());
-    draws.ok_or_else(|| expected("`draws` of a node", "a list of integers", value))
+fn random_values(value: &Value) -> Result<Vec<i32>, Exception> {
+    let to_i32 = |item: &Value| i32::try_from(item.as_i64()?).ok();
+    let items = value.as_array();
+    let values = items.and_then(|items| items.iter().map(to_i32).collect());
+    values.ok_or_else(|| type_error("`draws` of a node", "a list of integers", value))
 }
 
 fn ids(fields: &Fields<'_>, name: &'static str) -> Result<Option<Vec<NodeId>>, Exception> {
@@ -133,11 +131,11 @@ fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let bytes = fields.integer("user_bytes")?.unwrap_or(0);
     let max = limits::MAX_RECORDS;
     if !(0..=max).contains(&count) || !(0..=max).contains(&(count * bytes.clamp(0, max) / 64)) {
-        let what = format!(
+        let message = format!(
             "`users` and `user_bytes`: expected names of at most {} bytes",
             max * 64
         );
-        return Err(Exception::malformed(what));
+        return Err(Exception::malformed(message));
     }
     let name = "u".repeat(bytes.clamp(0, max) as usize);
     let user = |number: i64| {
@@ -148,21 +146,21 @@ fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
 
 /// Properties whose values can be text, numbers or booleans.
 fn properties(
-    place: &str,
+    field: &str,
     entries: &Map<String, Value>,
 ) -> Result<BTreeMap<String, String>, Exception> {
     let text = |key: &String, value: &Value| match value {
         _ if !is_known_key(key) => {
-            let hint = nearest_key(key).map(|near| format!("; did you mean `{near}`?"));
+            let hint = nearest_key(key).map(|suggestion| format!("; did you mean `{suggestion}`?"));
             Err(Exception::malformed(format!(
-                "`{place}`: no release has a property `{key}`{}",
+                "`{field}`: no release has a property `{key}`{}",
                 hint.unwrap_or_default()
             )))
         }
         Value::String(text) => Ok(text.clone()),
         Value::Number(_) | Value::Bool(_) => Ok(value.to_string()),
         _ => Err(Exception::malformed(format!(
-            "property `{key}` of `{place}`: expected a string, found {value}"
+            "property `{key}` of `{field}`: expected a string, found {value}"
         ))),
     };
     entries
@@ -174,13 +172,13 @@ fn properties(
 fn by_node<T>(
     fields: &Fields<'_>,
     name: &'static str,
-    known: &BTreeSet<NodeId>,
+    node_ids: &BTreeSet<NodeId>,
     read: impl Fn(&Value) -> Result<T, Exception>,
 ) -> Result<BTreeMap<NodeId, T>, Exception> {
     let entries = fields.entries(name)?.into_iter().flatten();
     entries
         .map(|(node, value)| match node.parse() {
-            Ok(id) if known.contains(&NodeId(id)) => Ok((NodeId(id), read(value)?)),
+            Ok(id) if node_ids.contains(&NodeId(id)) => Ok((NodeId(id), read(value)?)),
             Ok(id) => Err(Exception::malformed(format!(
                 "`{name}` of the command: there is no node {id}"
             ))),

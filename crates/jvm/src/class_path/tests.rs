@@ -81,9 +81,9 @@ fn every_spelling_of_a_directory_gives_its_jars() {
         "kafka/libs/*",
         "kafka/libs/*.jar",
     ] {
-        let read = build.read(spelling).unwrap();
+        let class_path = build.read(spelling).unwrap();
         assert_eq!(
-            (read.base, read.paths().count()),
+            (class_path.base, class_path.paths().count()),
             (Release::V4_3_1, 4),
             "{spelling}"
         );
@@ -157,10 +157,10 @@ fn the_digest_follows_content_and_order_but_not_paths() {
 fn a_class_that_vanishes_during_a_command_is_noticed() {
     let build = Build::new();
     build.class("classes", "a/A", "", 0);
-    let read = build.read("classes kafka").unwrap();
-    read.check_unchanged().unwrap();
+    let class_path = build.read("classes kafka").unwrap();
+    class_path.check_unchanged().unwrap();
     fs::remove_file(build.0.path().join("classes/a/A.class")).unwrap();
-    assert!(read.check_unchanged().is_err());
+    assert!(class_path.check_unchanged().is_err());
 }
 
 #[test]

@@ -9,7 +9,7 @@ use records::feature::{
 };
 use records::metadata::{RecordKind, valid_versions};
 
-type Words = SplitWhitespace<'static>;
+type Tokens = SplitWhitespace<'static>;
 
 /// All feature levels and records of a set of jars.
 #[derive(Debug)]
@@ -21,25 +21,25 @@ pub(crate) struct Listing {
     records: Vec<NewRecord>,
 }
 
-fn parse_next<T: FromStr>(words: &mut Words) -> Option<T> {
-    words.next()?.parse().ok()
+fn parse_next<T: FromStr>(tokens: &mut Tokens) -> Option<T> {
+    tokens.next()?.parse().ok()
 }
 
-fn parse_shape(words: &mut Words) -> Option<Shape> {
-    Some(match words.next()? {
+fn parse_shape(tokens: &mut Tokens) -> Option<Shape> {
+    Some(match tokens.next()? {
         "BOOLEAN" | "INT8" => Shape::Fixed(1),
         "INT16" | "UINT16" => Shape::Fixed(2),
         "INT32" | "UINT32" => Shape::Fixed(4),
         "INT64" | "FLOAT64" => Shape::Fixed(8),
         "UUID" => Shape::Fixed(16),
-        "array" => Shape::Array(Box::new(parse_shape(words)?)),
-        "nullable" => Shape::Nullable(Box::new(parse_shape(words)?)),
+        "array" => Shape::Array(Box::new(parse_shape(tokens)?)),
+        "nullable" => Shape::Nullable(Box::new(parse_shape(tokens)?)),
         "{" => {
             let mut fields = Vec::new();
             loop {
-                match words.next()? {
+                match tokens.next()? {
                     "}" => break Shape::Struct(fields),
-                    name => fields.push((name.to_owned(), parse_shape(words)?)),
+                    name => fields.push((name.to_owned(), parse_shape(tokens)?)),
                 }
             }
         }
@@ -47,38 +47,38 @@ fn parse_shape(words: &mut Words) -> Option<Shape> {
     })
 }
 
-fn parse_version(words: &mut Words) -> Option<MetadataVersionInfo> {
+fn parse_version(tokens: &mut Tokens) -> Option<MetadataVersionInfo> {
     Some(MetadataVersionInfo {
-        version: MetadataVersion(parse_next(words)?),
-        name: words.next()?,
-        changes_metadata: if parse_next(words)? {
+        version: MetadataVersion(parse_next(tokens)?),
+        name: tokens.next()?,
+        changes_metadata: if parse_next(tokens)? {
             MetadataChange::Changed
         } else {
             MetadataChange::None
         },
-        replica_fetch_version: parse_next(words)?,
-        list_offsets_version: parse_next(words)?,
+        replica_fetch_version: parse_next(tokens)?,
+        list_offsets_version: parse_next(tokens)?,
     })
 }
 
-fn parse_level(words: &mut Words) -> Option<FeatureLevel> {
+fn parse_level(tokens: &mut Tokens) -> Option<FeatureLevel> {
     Some(FeatureLevel {
-        level: parse_next(words)?,
-        name: words.next()?,
-        bootstrap_metadata_version: MetadataVersion(parse_next(words)?),
-        dependencies: std::iter::from_fn(|| Some((words.next()?, parse_next(words)?)))
+        level: parse_next(tokens)?,
+        name: tokens.next()?,
+        bootstrap_metadata_version: MetadataVersion(parse_next(tokens)?),
+        dependencies: std::iter::from_fn(|| Some((tokens.next()?, parse_next(tokens)?)))
             .collect::<Vec<_>>()
             .leak(),
     })
 }
 
-fn parse_record(words: &mut Words) -> Option<NewRecord> {
+fn parse_record(tokens: &mut Tokens) -> Option<NewRecord> {
     Some(NewRecord {
-        api_key: parse_next(words)?,
-        version: parse_next(words)?,
-        type_name: parse_next(words)?,
-        since: parse_next(words).map(MetadataVersion),
-        shape: parse_shape(words),
+        api_key: parse_next(tokens)?,
+        version: parse_next(tokens)?,
+        type_name: parse_next(tokens)?,
+        since: parse_next(tokens).map(MetadataVersion),
+        shape: parse_shape(tokens),
     })
 }
 
@@ -94,14 +94,16 @@ impl Listing {
             records: Vec::new(),
         };
         for line in lines.lines() {
-            let words = &mut line.split_whitespace();
-            match words.next()? {
-                "version" => listing.versions.push(parse_version(words)?),
-                "feature" => listing
-                    .features
-                    .push((words.next()?, parse_next(words)?, Vec::new())),
-                "level" => listing.features.last_mut()?.2.push(parse_level(words)?),
-                "record" => listing.records.push(parse_record(words)?),
+            let tokens = &mut line.split_whitespace();
+            match tokens.next()? {
+                "version" => listing.versions.push(parse_version(tokens)?),
+                "feature" => {
+                    listing
+                        .features
+                        .push((tokens.next()?, parse_next(tokens)?, Vec::new()))
+                }
+                "level" => listing.features.last_mut()?.2.push(parse_level(tokens)?),
+                "record" => listing.records.push(parse_record(tokens)?),
                 _ => return None,
             }
         }
@@ -120,27 +122,29 @@ impl Listing {
             .then(|| Build::declare(features, records)))
     }
 
-    /// A level that is in production keeps its published description, so that a build which changes its meaning still fails the checks.
+    /// Builds the feature table of the jars. Production levels keep their published definition, so that redefining one fails the checks.
     fn table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
-            let known = published
+            let published_entry = published
                 .metadata_version(info.version)
                 .filter(|_| published.is_production(info.version));
-            *known.unwrap_or(info)
+            *published_entry.unwrap_or(info)
         });
         let features = self
             .features
             .iter()
             .map(|&(name, latest_production, ref levels)| {
                 let levels = levels.iter().map(|level| {
-                    let known = published
+                    let published_entry = published
                         .feature(name)
                         .filter(|feature| level.level <= feature.latest_production);
-                    let known = known.and_then(|feature| feature.level(level.level));
-                    let known = known
-                        .filter(|known| published.is_production(known.bootstrap_metadata_version));
+                    let published_entry =
+                        published_entry.and_then(|feature| feature.level(level.level));
+                    let published_entry = published_entry.filter(|published_entry| {
+                        published.is_production(published_entry.bootstrap_metadata_version)
+                    });
                     FeatureLevel {
-                        ..*known.unwrap_or(level)
+                        ..*published_entry.unwrap_or(level)
                     }
                 });
                 Feature {

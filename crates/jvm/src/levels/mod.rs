@@ -28,7 +28,8 @@ pub(crate) struct Levels {
 
 fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
     let classes = folder.join("classes");
-    fs::write(&classes, launcher.class_path.kafka_files().join("\n")).map_err(cache::unwritable)?;
+    fs::write(&classes, launcher.class_path.kafka_files().join("\n"))
+        .map_err(cache::write_error)?;
     let output = launcher
         .program("kraftsim.Versions")?
         .arg(&classes)
@@ -37,34 +38,34 @@ fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
     let output = output
         .map_err(|error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}")))?;
     if !output.status.success() {
-        let why = reason(&String::from_utf8_lossy(
+        let cause = reason(&String::from_utf8_lossy(
             &[output.stdout, output.stderr].concat(),
         ));
         return Err(DriverError(format!(
-            "the JVM cannot list the feature levels and records ({}): {why}",
+            "the JVM cannot list the feature levels and records ({}): {cause}",
             output.status
         )));
     }
     launcher.class_path.check_unchanged()?;
-    fs::remove_file(classes).map_err(cache::unwritable)
+    fs::remove_file(classes).map_err(cache::write_error)
 }
 
 impl Levels {
-    /// Asks a JVM, unless the cache has the answer for this digest.
+    /// Reads the levels from the cache, or runs `Versions.java` on a cache miss.
     pub(crate) fn read(launcher: &Launcher) -> Result<Self, DriverError> {
         let folder = cache::folder(&format!("levels-{}", launcher.digest()), |folder| {
             query(launcher, folder)
         })?;
         let text = fs::read_to_string(folder.join(FILE_NAME)).ok();
         let listing = text.and_then(|text| Listing::parse(text.leak()));
-        let damaged = || {
+        let corrupt_cache_error = || {
             DriverError(format!(
                 "the feature levels in {} cannot be read; delete that folder",
                 folder.display()
             ))
         };
         Ok(Levels {
-            listing: listing.ok_or_else(damaged)?,
+            listing: listing.ok_or_else(corrupt_cache_error)?,
             builds: Default::default(),
         })
     }

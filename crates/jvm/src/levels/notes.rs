@@ -1,4 +1,4 @@
-//! Tells the user how the levels and records of a build differ from the published ones.
+//! Describes how the levels and records of a build differ from the published ones.
 
 use records::build::Build;
 use records::feature::{FeatureTable, UnstableFeatureVersions};
@@ -27,20 +27,20 @@ pub(crate) fn notes(build: &Build) -> Vec<String> {
         notes.push(format!("{name} has no production level, unlike in {line}"));
     }
     // A new record may be gated on an unstable level that the published release has too.
-    let is_of_interest = |feature| !published_all.contains(feature) || !build.records.is_empty();
+    let is_relevant = |feature| !published_all.contains(feature) || !build.records.is_empty();
     for (name, range) in all
         .iter()
-        .filter(|feature| !stable.contains(feature) && is_of_interest(feature))
+        .filter(|feature| !stable.contains(feature) && is_relevant(feature))
     {
         notes.push(format!("{name} {} is unstable, so no generated run finalizes it; make it a production level to test it", range.max));
     }
     notes.extend(build.records.iter().map(|record| {
-        let limit = match record.shape {
+        let limitation = match record.shape {
             Some(_) => "its new fields are not checked",
             None => "it is carried as bytes, and its meaning is not checked",
         };
         format!(
-            "{line} has no {} of version {}: {limit}",
+            "{line} has no {} of version {}: {limitation}",
             record.type_name, record.version
         )
     }));

@@ -1,4 +1,4 @@
-//! Declares prototypes of 4.4 by editing its listing, and gives their records to nodes and invariants.
+//! Tests unreleased feature levels and records. A prototype build is made by editing the feature listing of Kafka 4.4.0.
 
 use std::sync::LazyLock;
 
@@ -20,9 +20,9 @@ use releases::Release;
 
 use super::listing::Listing;
 
-/// What `Versions.java` writes for the published jars, without the records.
-const PUBLISHED: &str = include_str!("../../../../tests/fixtures/levels-4.4.0.txt");
-const ADDED: &str = "version 35 4.5-IV1 true 18 11\nfeature new.version 1\nlevel 0 N_0 7\nlevel 1 N_1 35 metadata.version 33\n\
+/// The output of `Versions.java` for the published jars, without the records.
+const PUBLISHED_LISTING: &str = include_str!("../../../../tests/fixtures/levels-4.4.0.txt");
+const ADDED_LINES: &str = "version 35 4.5-IV1 true 18 11\nfeature new.version 1\nlevel 0 N_0 7\nlevel 1 N_1 35 metadata.version 33\n\
     record 77 0 NEW_RECORD - { }\n\
     record 27 1 REGISTER_CONTROLLER_RECORD 35 { zones array nullable { name COMPACT_STRING } controller_id INT32 incarnation_id UUID \
     zk_migration_ready BOOLEAN end_points array { name COMPACT_STRING host COMPACT_STRING port UINT16 security_protocol INT16 } \
@@ -32,17 +32,17 @@ const NEW_TYPE: &[u8] = b"\x01\x4d\x00anything";
 const NEW_VERSION: &[u8] =
     b"\x01\x1b\x01\x03\xff\x01\x02z\0\0\0\0\x07an incarnation..\0\x01\x02\x02f\x09\0\x01\0\x02\0\0";
 const NO_OP: &[u8] = b"\x01\x14\x00\x00";
-/// No schema declares this version.
+/// A `NoOpRecord` of version 1, which no schema declares.
 const NO_OP_1: &[u8] = b"\x01\x14\x01\x00";
 
-fn edited(from: &str, to: &str) -> Listing {
-    assert!(PUBLISHED.contains(from));
-    Listing::parse(PUBLISHED.replace(from, to).leak()).unwrap()
+fn edited_listing(from: &str, to: &str) -> Listing {
+    assert!(PUBLISHED_LISTING.contains(from));
+    Listing::parse(PUBLISHED_LISTING.replace(from, to).leak()).unwrap()
 }
 
 fn prototype() -> Release {
     static BUILD: LazyLock<&Build> = LazyLock::new(|| {
-        edited("production 33", ADDED)
+        edited_listing("production 33", ADDED_LINES)
             .declare(Line::V4_4)
             .unwrap()
             .unwrap()
@@ -114,7 +114,12 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
 
 #[test]
 fn only_unpublished_levels_come_from_the_jars() {
-    let differs = |from, to| edited(from, to).declare(Line::V4_4).unwrap().is_some();
+    let differs = |from, to| {
+        edited_listing(from, to)
+            .declare(Line::V4_4)
+            .unwrap()
+            .is_some()
+    };
     assert!(!differs("4.4-IV2 true", "4.4-IV2 false"));
     assert!(!differs(" metadata.version 23", ""));
     assert!(differs("4.5-IV0 false", "4.5-IV0 true"));
@@ -140,10 +145,16 @@ fn only_unpublished_levels_come_from_the_jars() {
 
 #[test]
 fn an_incomplete_listing_and_a_changed_field_are_refused() {
-    assert!((0..PUBLISHED.len()).all(|end| Listing::parse(&PUBLISHED[..end]).is_none()));
+    assert!(
+        (0..PUBLISHED_LISTING.len()).all(|end| Listing::parse(&PUBLISHED_LISTING[..end]).is_none())
+    );
     for field in ["controller_id INT64", ""] {
-        let added = ADDED.replace("controller_id INT32", field);
-        assert!(edited("production 33", &added).declare(Line::V4_4).is_err());
+        let added = ADDED_LINES.replace("controller_id INT32", field);
+        assert!(
+            edited_listing("production 33", &added)
+                .declare(Line::V4_4)
+                .is_err()
+        );
     }
 }
 
@@ -185,7 +196,7 @@ fn a_new_version_is_read_without_its_new_fields() {
 }
 
 #[test]
-fn only_the_build_starts_on_a_log_with_its_records() {
+fn only_the_prototype_can_open_a_log_with_its_new_records() {
     let starts = |release: Release, value| {
         let (mut disk, directory) = (MemDisk::new(), "/kafka/__cluster_metadata-0");
         disk.create_dir_all(directory).unwrap();
@@ -269,8 +280,8 @@ fn a_snapshot_at_published_levels_has_no_new_type() {
 #[test]
 fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_inert() {
     let (rules, version) = (prototype().rules(), feature(METADATA_VERSION, 35));
-    let (mut right, wrong) = (MetadataImage::empty(), MetadataImage::empty());
-    right
+    let (mut correct_image, wrong_image) = (MetadataImage::empty(), MetadataImage::empty());
+    correct_image
         .apply(
             &decode(&version).unwrap(),
             &Dialect::of(&rules),
@@ -280,7 +291,7 @@ fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_iner
     // Node 2 has never been active, and offset 0 precedes the record.
     for (witness, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
         let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
-        for (node, offset, image) in [(witness, offset, &right), (3, 2, &wrong)] {
+        for (node, offset, image) in [(witness, offset, &correct_image), (3, 2, &wrong_image)] {
             observe(
                 &mut invariants,
                 node,

@@ -1,4 +1,6 @@
-//! The events around the current one, with a lane for each node.
+//! Draws the events around the cursor, with a lane (a column of roles and epochs) for each node.
+
+use std::ops::Range;
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
@@ -14,7 +16,7 @@ const TIME_WIDTH: usize = 13;
 const TEXT_WIDTH: usize = 30;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let nodes = stepper.play.lanes.nodes().count();
+    let nodes = stepper.replay.lanes.nodes().count();
     let capacity = (usize::from(area.width) - TIME_WIDTH - TEXT_WIDTH) / LANE_WIDTH;
     let lanes = scroll_window(stepper.node, nodes, capacity);
     let rows = usize::from(area.height) - 1;
@@ -28,28 +30,20 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     stops.push(stepper.cursor);
     stops.extend(after.into_iter().take(rows - 1 - above));
     let mut table = vec![heading(stepper, lanes.clone())];
-    table.extend(
-        stops
-            .into_iter()
-            .map(|stop| row(stepper, stop, lanes.clone())),
-    );
+    table.extend(stops.iter().map(|stop| row(stepper, *stop, lanes.clone())));
     frame.render_widget(Paragraph::new(table), area);
 }
 
 /// A window of at most `capacity` of `count` items that contains the selected one.
-pub(super) fn scroll_window(
-    selected: usize,
-    count: usize,
-    capacity: usize,
-) -> std::ops::Range<usize> {
+pub(super) fn scroll_window(selected: usize, count: usize, capacity: usize) -> Range<usize> {
     let capacity = capacity.min(count);
     let from = selected.saturating_sub(capacity / 2).min(count - capacity);
     from..from + capacity
 }
 
-fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {
+fn heading(stepper: &Stepper, lanes: Range<usize>) -> Line<'static> {
     let mut spans = vec![Span::raw(format!("{:<TIME_WIDTH$}", "  time"))];
-    for (number, node) in stepper.play.lanes.nodes().enumerate() {
+    for (number, node) in stepper.replay.lanes.nodes().enumerate() {
         if !lanes.contains(&number) {
             continue;
         }
@@ -65,29 +59,24 @@ fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {
     Line::from(spans)
 }
 
-fn row(stepper: &Stepper, stop: usize, lanes: std::ops::Range<usize>) -> Line<'static> {
-    let play = &stepper.play;
-    let (node, text) = play.headline(stop);
+fn row(stepper: &Stepper, stop: usize, lanes: Range<usize>) -> Line<'static> {
+    let replay = &stepper.replay;
+    let (node, text) = replay.headline(stop);
     let mark = if stop == stepper.cursor { '>' } else { ' ' };
-    let time = play.stops()[stop].at;
-    let mut spans = vec![Span::raw(format!(
-        "{:<TIME_WIDTH$}",
-        format!("{mark} {time}")
-    ))];
-    for (number, id) in play.lanes.nodes().enumerate() {
+    let time = replay.stops()[stop].at;
+    let label = format!("{mark} {time}");
+    let mut spans = vec![Span::raw(format!("{label:<TIME_WIDTH$}"))];
+    for (number, id) in replay.lanes.nodes().enumerate() {
         if !lanes.contains(&number) {
             continue;
         }
-        let lane = play.lanes.after(number, stop).to_string();
+        let lane = replay.lanes.after(number, stop).to_string();
         let dot = if node == Some(id) { '•' } else { ' ' };
-        let style = style(&lane);
-        spans.push(Span::styled(
-            format!("{:<LANE_WIDTH$}", format!("{dot}{lane}")),
-            style,
-        ));
+        let label = format!("{dot}{lane}");
+        spans.push(Span::styled(format!("{label:<LANE_WIDTH$}"), style(&lane)));
     }
     let text = Span::raw(text);
-    spans.push(if play.has_violation(stop) {
+    spans.push(if replay.has_violation(stop) {
         text.red().bold()
     } else {
         text

@@ -2,7 +2,7 @@
 
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::style::{Color, Style, Stylize as _};
+use ratatui::style::{Color, Stylize as _};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Paragraph;
 use world::Machine;
@@ -24,13 +24,10 @@ const COLOURS: [Color; 6] = [
 const CELL_WIDTH: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let run = stepper.play.history.state(stepper.cursor);
+    let run = stepper.replay.history.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
     let rows = scroll_window(stepper.node, machines.len(), usize::from(area.height) - 1);
-    let rows: Vec<LogRow> = machines[rows]
-        .iter()
-        .map(|machine| LogRow::of(machine))
-        .collect();
+    let rows: Vec<LogRow> = machines[rows].iter().copied().map(LogRow::of).collect();
     let heading = format!(
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"
@@ -55,10 +52,7 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
                 continue;
             };
             let colour = COLOURS[epoch.unsigned_abs() as usize % COLOURS.len()];
-            spans.push(Span::styled(
-                (epoch % 10).to_string(),
-                Style::new().fg(colour),
-            ));
+            spans.push(Span::raw((epoch % 10).to_string()).fg(colour));
             spans.push(Span::raw(row.mark(offset)).bold());
         }
         lines.push(Line::from(spans));
@@ -67,8 +61,8 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 }
 
 fn offset_columns(row: &LogRow) -> String {
-    let committed = row
-        .committed
+    let high_watermark = row
+        .high_watermark
         .map_or_else(|| "-".to_owned(), |offset| offset.to_string());
     let latest = row.checkpoints.last();
     let latest = latest.map_or_else(
@@ -77,5 +71,5 @@ fn offset_columns(row: &LogRow) -> String {
     );
     let node = row.node.to_string();
     let (start, end) = (row.start, row.end);
-    format!("{node:<5}{start:>7}{committed:>8}{end:>7}{latest:>12}  ")
+    format!("{node:<5}{start:>7}{high_watermark:>8}{end:>7}{latest:>12}  ")
 }

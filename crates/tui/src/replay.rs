@@ -1,4 +1,4 @@
-//! [`Play`]: a scenario that was run, with everything that is needed to show it event by event.
+//! [`Replay`]: a scenario that was run, with everything that is needed to show it event by event.
 
 use engine::describe::visible;
 use engine::judge::{Judgement, Transcript};
@@ -16,7 +16,7 @@ use search::Repeatable;
 use super::lanes::Lanes;
 
 /// A finished run. A *stop* is a point in it at which the debugger can pause; methods take its index.
-pub(super) struct Play {
+pub(super) struct Replay {
     /// The text without the output of the commands.
     pub(super) text: String,
     pub(super) scenario: Scenario,
@@ -27,8 +27,8 @@ pub(super) struct Play {
     id_placeholders: Roles,
 }
 
-impl Play {
-    pub(super) fn of(text: &str, secrets: Secrets, load: &mut Loader) -> Result<Self, Problem> {
+impl Replay {
+    pub(super) fn new(text: &str, secrets: Secrets, load: &mut Loader) -> Result<Self, Problem> {
         let scenario = parse(text)?;
         let no_output = vec![Vec::new(); scenario.statements().count()];
         let text = scenario.bless(text, &no_output);
@@ -46,7 +46,7 @@ impl Play {
         judgement.locate(&text);
         Repeatable::new(&scenario, &Options::default(), &load.loaded)
             .attribute(&mut judgement, history.outcome().events);
-        Ok(Play {
+        Ok(Replay {
             judgement,
             lanes: Lanes::of(&history),
             id_placeholders: history.state(last).roles().clone(),
@@ -58,7 +58,7 @@ impl Play {
     }
 
     /// Masks the secrets in `text`, unless `--show-secrets` is given.
-    pub(super) fn shown(&self, text: &str) -> String {
+    pub(super) fn redact(&self, text: &str) -> String {
         match self.secrets {
             Secrets::Shown => text.to_owned(),
             Secrets::Redacted => without_secrets(text),
@@ -76,7 +76,7 @@ impl Play {
         statement.expect("every stop belongs to a command")
     }
 
-    /// The line of this command, counted from 0.
+    /// The zero-based line of the command during which `stop` happened.
     pub(super) fn line(&self, stop: usize) -> usize {
         Place::of(&self.text, self.statement(stop).command.span.start).line - 1
     }
@@ -103,7 +103,7 @@ impl Play {
         entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)
     }
 
-    pub(super) fn concerns(&self, stop: usize, node: NodeId) -> bool {
+    pub(super) fn involves_node(&self, stop: usize, node: NodeId) -> bool {
         let mut entries = self.entries(stop).iter();
         entries.any(|entry| entry.node == Some(node))
     }
@@ -113,7 +113,7 @@ impl Play {
         entries.any(|entry| match entry.data {
             // An exit can fail the run without a violation in the journal.
             EventData::Exit(Some(_)) => {
-                let mut failures = self.judgement.failures().map(|judged| &judged.violation);
+                let mut failures = self.judgement.failures().map(|failure| &failure.violation);
                 failures.any(|violation| (violation.node, violation.at) == (entry.node, entry.at))
             }
             _ => matches!(entry.what, JournalEvent::Violation(_)),
@@ -126,17 +126,14 @@ impl Play {
         // `max_by_key` returns the last of several equal entries.
         let main = entries.iter().rev().max_by_key(|entry| importance(entry));
         let command = &self.statement(stop).command.value;
-        let text = match main {
+        let mut text = match main {
             Some(main) if matches!(command, Command::Timing(_)) => self.describe(main),
-            _ => self.shown(&command.to_string()),
+            _ => self.redact(&command.to_string()),
         };
-        let more = entries.len().saturating_sub(1);
-        let more = if more > 0 && matches!(command, Command::Timing(_)) {
-            format!(" (+{more})")
-        } else {
-            String::new()
-        };
-        (main.and_then(|entry| entry.node), text + &more)
+        if entries.len() > 1 && matches!(command, Command::Timing(_)) {
+            text = format!("{text} (+{})", entries.len() - 1);
+        }
+        (main.and_then(|entry| entry.node), text)
     }
 
     pub(super) fn describe(&self, entry: &JournalEntry) -> String {

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::result::ViolationRecord;
 
-/// What a patch has done to a failure, from the worst to the best.
+/// The effect of a patch on a failure, ordered from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -26,7 +26,7 @@ pub enum Change {
 #[non_exhaustive]
 pub struct Attempts {
     pub runs: u64,
-    /// The number of runs that reproduced the failure on the suspected build.
+    /// The number of runs that reproduced the failure on the build on which the example seed failed.
     pub failed: u64,
     pub failed_on_other_build: u64,
 }
@@ -46,23 +46,25 @@ pub struct ComparedFailure {
     pub baseline_seeds: u64,
     /// The seed that is used to reproduce the failure.
     pub example_seed: u64,
-    /// The violation in that seed.
+    /// The violation in the run of `example_seed`.
     pub violation: ViolationRecord,
-    /// The signature of the first failure in that seed; `None` if this failure can occur independently.
+    /// The signature of the first failure of `example_seed`; `None` if this failure can occur independently.
     pub follows: Option<String>,
     pub search: Attempts,
     #[serde(skip)]
     pub(crate) common_seeds: u64,
-    /// Whether its likely causes are only those of earlier violations in the same run.
+    /// Whether all likely causes of the failure were inherited from earlier violations in the same run.
     #[serde(skip)]
     pub(crate) inherits_causes: bool,
 }
 
 impl ComparedFailure {
     /// Whether the patched build may have a new bug, so that the comparison has no verdict.
+    #[deprecated = "RENAME is_possible_regression"]
     pub fn is_open(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
-        // Resembling a known bug is not enough for a failure that repeats on one build only, or is not tied to its supposed cause.
+        // A likely known cause is doubtful if the failure reproduces repeatedly, or if the cause was only inherited from an earlier
+        // violation that the failure does not always follow.
         let is_cause_doubtful =
             self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
         self.result == Change::Undecided

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::{NodeId, Uuid};
 
-use super::flight::{FlightPayload, MessageSummary};
+use super::in_flight::{FlightPayload, MessageSummary};
 use super::{CommandRefusal, LogBytes, NodeState};
 
 /// The response to a command.
@@ -11,7 +11,7 @@ use super::{CommandRefusal, LogBytes, NodeState};
 pub struct CommandResponse {
     /// The result of the command, or the error.
     pub outcome: Result<CommandResult, CommandRefusal>,
-    /// The nodes whose state changed, if the setup requested this.
+    /// The nodes whose state changed, or `None` if the response is not traced.
     pub changed: Option<Vec<NodeState>>,
     /// The current time of the clock in ms.
     pub now_ms: i64,
@@ -50,7 +50,7 @@ pub enum CommandResult {
         /// Whether the response contains the bytes of the batches.
         bytes: LogBytes,
     },
-    /// The number of an operation. A later state contains its result.
+    /// The id of a client operation. A later [`NodeState`] reports its result.
     Operation(u64),
     /// The records were prepared for an append.
     Appended { last_offset: i64 },
@@ -63,8 +63,9 @@ pub enum CommandResult {
 
 /// A message that was sent.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME SentMessage"]
 pub struct Sent {
-    /// Its kind, sender and receiver.
+    /// The summary of the message: its kind, sender and receiver.
     pub brief: MessageSummary,
     pub version: i16,
     pub correlation: i32,

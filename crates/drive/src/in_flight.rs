@@ -17,6 +17,7 @@ pub(super) struct InFlight {
 
 /// The content of a message.
 #[derive(Clone, Debug, PartialEq)]
+#[deprecated = "RENAME MessagePayload"]
 pub enum FlightPayload {
     Request(Request),
     Response(Response),
@@ -76,13 +77,13 @@ impl InFlight {
 }
 
 impl DropCommand {
-    pub(super) fn matches(&self, flight: &InFlight) -> bool {
-        let payload = &flight.payload;
-        self.from.is_none_or(|node| node == flight.message.from)
-            && self.to.is_none_or(|node| node == flight.to)
+    pub(super) fn matches(&self, in_flight: &InFlight) -> bool {
+        let payload = &in_flight.payload;
+        self.from.is_none_or(|node| node == in_flight.message.from)
+            && self.to.is_none_or(|node| node == in_flight.to)
             && self
                 .node
-                .is_none_or(|node| node == flight.message.from || node == flight.to)
+                .is_none_or(|node| node == in_flight.message.from || node == in_flight.to)
             && self.api.is_none_or(|api| api == payload.api())
             && self.kind.is_none_or(|kind| kind == payload.kind())
             && self.data.is_none_or(|data| data == payload.carries_data())

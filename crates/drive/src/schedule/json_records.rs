@@ -12,12 +12,9 @@ use super::limits;
 
 /// The records in a command: those in `records`, and then the number of no-op records in `noops`.
 pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedRecord>, Exception> {
-    let given = fields.list("records", "records", Some)?;
-    let mut records = given
-        .into_iter()
-        .flatten()
-        .map(|given| read_record(given, rules))
-        .collect::<Result<Vec<_>, _>>()?;
+    let values = fields.list("records", "records", Some)?.unwrap_or_default();
+    let records = values.into_iter().map(|value| read_record(value, rules));
+    let mut records = records.collect::<Result<Vec<_>, _>>()?;
     let noops = fields.integer("noops")?.unwrap_or(0);
     if noops > limits::MAX_RECORDS {
         let max = limits::MAX_RECORDS;
@@ -29,8 +26,8 @@ pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedR
     Ok(records)
 }
 
-fn read_record(given: &Value, rules: &Rules) -> Result<VersionedRecord, Exception> {
-    let fields = Fields::of_object("a record", given)?;
+fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exception> {
+    let fields = Fields::of_object("a record", value)?;
     let name = fields.required("type", Fields::text)?;
     let (_, data) = (fields.number::<i16>("version")?, fields.get("data"));
     fields.check_no_unknown()?;
@@ -45,7 +42,7 @@ fn read_record(given: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
     if data.is_none() {
         return Err(Exception::NullPointer("data"));
     }
-    let bytes = recorded::record(given).map_err(|error| exception(&error))?;
+    let bytes = recorded::record(value).map_err(|error| exception(&error))?;
     VersionedRecord::decode_unwritable(&bytes)
         .map_err(|error| Exception::runtime(error.to_string()))
 }
@@ -91,8 +88,8 @@ mod tests {
                     version,
                     record: kind.default_record(),
                 };
-                let given = as_json(&record, Secrets::Shown);
-                assert_eq!(read_record(&given, &rules), Ok(record), "{given}");
+                let value = as_json(&record, Secrets::Shown);
+                assert_eq!(read_record(&value, &rules), Ok(record), "{value}");
             }
         }
     }
@@ -100,11 +97,11 @@ mod tests {
     #[test]
     fn tagged_fields_arrays_and_nulls() {
         let topic = "AAAAAAAAAAAAAAAAAAAAFA";
-        let given = json!({ "type": "PARTITION_CHANGE_RECORD", "version": 2, "data": {
+        let value = json!({ "type": "PARTITION_CHANGE_RECORD", "version": 2, "data": {
             "partitionId": 3, "topicId": topic, "isr": [1, 2], "leader": -1, "removingReplicas": null,
             "leaderRecoveryState": 200, "directories": [topic], "lastKnownElr": [7],
         } });
-        let record = read_record(&given, &rules()).unwrap();
+        let record = read_record(&value, &rules()).unwrap();
         let object = as_json(&record, Secrets::Shown);
         assert_eq!(object["data"]["isr"], json!([1, 2]));
         assert_eq!(object["data"]["leaderRecoveryState"], 72);
@@ -114,30 +111,17 @@ mod tests {
 
     #[test]
     fn an_invalid_record_is_refused_with_the_exception_class_of_kafka() {
-        let refused = |given: Value| read_record(&given, &rules()).unwrap_err().to_string();
-        let class = |text: String| text.split(':').next().unwrap().to_owned();
+        let assert_throws = |value: Value, class: &str| {
+            let error = read_record(&value, &rules()).unwrap_err().to_string();
+            assert!(error.starts_with(&format!("java.lang.{class}:")), "{error}");
+        };
         let feature = |data: Value| json!({ "type": "FEATURE_LEVEL_RECORD", "data": data });
-        assert_eq!(
-            class(refused(json!({ "type": "NO_RECORD", "data": {} }))),
-            "java.lang.IllegalArgumentException"
-        );
-        assert_eq!(
-            class(refused(feature(json!({ "name": "a" })))),
-            "java.lang.RuntimeException"
-        );
-        assert_eq!(
-            class(refused(feature(
-                json!({ "name": "a", "featureLevel": "x" })
-            ))),
-            "java.lang.NumberFormatException"
-        );
-        // An unknown higher version is accepted.
-        assert!(
-            read_record(
-                &json!({ "type": "NO_OP_RECORD", "version": 7, "data": {} }),
-                &rules()
-            )
-            .is_ok()
-        );
+        let unknown_type = json!({ "type": "NO_RECORD", "data": {} });
+        assert_throws(unknown_type, "IllegalArgumentException");
+        assert_throws(feature(json!({ "name": "a" })), "RuntimeException");
+        let bad_level = feature(json!({ "name": "a", "featureLevel": "x" }));
+        assert_throws(bad_level, "NumberFormatException");
+        let future_version = json!({ "type": "NO_OP_RECORD", "version": 7, "data": {} });
+        assert!(read_record(&future_version, &rules()).is_ok());
     }
 }
