@@ -61,7 +61,7 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut diagnosis = Diagnosis::of(
         inputs,
         &runs.per_plan[0],
-        &NodeFiles(&cluster.node_sources),
+        &NodeFiles(&cluster.sources),
         &runner,
     );
     diagnosis.verdict.notes.extend(runs.note());

@@ -114,14 +114,14 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
 
 /// Validates the options early, so that an error does not appear only after all runs.
 fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
-    let nodes: Vec<NodeId> = cluster.node_sources.iter().map(Subject::node).collect();
+    let nodes: Vec<NodeId> = cluster.sources.iter().map(Subject::node).collect();
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
     check_absent_nodes(cluster, &nodes)?;
     let is_controller = |id: &NodeId| {
         cluster
-            .node_sources
+            .sources
             .iter()
             .any(|source| source.node() == *id && source.server().has_role(ProcessRole::Controller))
     };
@@ -231,7 +231,7 @@ fn print(
                 .iter()
                 .try_for_each(|summary| text::print(console, summary))?;
             if args.verbose {
-                page::print(console, &cluster.node_sources, &runs.first)?;
+                page::print(console, &cluster.sources, &runs.first)?;
             }
             let clock = format!(
                 "clock {}",

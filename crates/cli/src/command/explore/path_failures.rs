@@ -10,7 +10,7 @@ use serde::Serialize;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
-use super::as_scenario::{run_as_scenario, run_without_causes};
+use super::as_scenario::{NOT_REPRODUCED_NOTE, run_as_scenario, run_without_causes};
 use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
@@ -124,10 +124,7 @@ impl FailedPath {
             let mut shrunk = run_as_scenario(&args.for_page(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
             if shrunk.status() != RunStatus::Failed {
-                shrunk
-                    .source
-                    .text
-                    .push_str(super::as_scenario::NOT_REPRODUCED_NOTE);
+                shrunk.source.text.push_str(NOT_REPRODUCED_NOTE);
             }
             let commands = self.replay.scenario.statements().count();
             self.commands = Some(commands);

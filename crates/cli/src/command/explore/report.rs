@@ -63,7 +63,7 @@ pub(super) fn conclude(
     )?;
     let folders = folders?;
     ledger_saved?;
-    let exit = exit(summary, stop_reason, earlier_failures);
+    let exit = exit_status(summary, stop_reason, earlier_failures);
     if let Some(path) = args.campaign_report() {
         let mut page = run::html::PageOptions::new(exit, Vec::new());
         let runs = if args.runs_upgrade_paths() {
@@ -81,7 +81,7 @@ pub(super) fn conclude(
     Ok(exit)
 }
 
-fn exit(summary: &Summary, stop_reason: Ended, earlier_failures: &[Seeds]) -> Exit {
+fn exit_status(summary: &Summary, stop_reason: Ended, earlier_failures: &[Seeds]) -> Exit {
     if summary.has_no_verdict() && stop_reason != Ended::Interrupted {
         return Exit::BadInput;
     }
@@ -132,7 +132,7 @@ fn print(
         .last_seed()
         .filter(|_| is_shown)
         .map(|seed| campaign.replay(seed));
-    let exit = exit(summary, stop_reason, earlier_failures);
+    let exit = exit_status(summary, stop_reason, earlier_failures);
     let report = single_run.as_ref().filter(|_| args.shows_one_seed());
     let report = report
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))

@@ -69,9 +69,9 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
 
     let (mut kafka, mut from, mut to) = (Vec::new(), None, None);
     match args.upgrade.sources_and_targets() {
-        Some(lists) if args.has_jars() => {
-            from = Some(stored_names(&lists.0.0)?);
-            to = Some(stored_names(&lists.1.0)?);
+        Some((sources, targets)) if args.has_jars() => {
+            from = Some(stored_names(&sources.0)?);
+            to = Some(stored_names(&targets.0)?);
         }
         Some(lists) => [from, to] = [lists.0, lists.1].map(|list| Some(vec![list.to_string()])),
         None if args.kafka.is_empty() => {}

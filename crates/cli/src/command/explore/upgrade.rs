@@ -137,9 +137,10 @@ pub(super) fn print_verdict(
     if args.upgrade.sources_and_targets().is_some() {
         writeln!(console.out)?;
     }
-    details(args, summary, failures)
-        .iter()
-        .try_for_each(|line| writeln!(console.out, "{line}"))
+    for line in details(args, summary, failures) {
+        writeln!(console.out, "{line}")?;
+    }
+    Ok(())
 }
 
 /// The banner of the HTML report. A known hazard is a warning, so that the page is green only if every path has passed.

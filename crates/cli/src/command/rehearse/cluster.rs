@@ -16,7 +16,7 @@ use super::step_arg::StepArg;
 /// The nodes that the user has supplied, and the plans to rehearse on them.
 pub(in crate::command) struct LoadedCluster {
     /// The configuration and files of each node.
-    pub(in crate::command) node_sources: Vec<Subject>,
+    pub(in crate::command) sources: Vec<Subject>,
     pub(in crate::command) inputs: Inputs,
     /// Whether the directories were copied from running nodes.
     pub(super) is_live: bool,
@@ -30,19 +30,18 @@ impl LoadedCluster {
         console: &mut Console,
     ) -> Result<Self, CommandError> {
         let releases = release_rules(copies, steps)?;
-        let mut node_sources =
-            copies
-                .nodes
-                .read_with_archives(&copies.archives, &releases, console)?;
-        let copies = &with_archive_defaults(copies, &node_sources);
-        let plans = plans(copies, steps, &mut node_sources, &releases)?;
-        let not_checked = node_sources.iter().flat_map(|source| &source.not_checked);
+        let mut sources = copies
+            .nodes
+            .read_with_archives(&copies.archives, &releases, console)?;
+        let copies = &with_archive_defaults(copies, &sources);
+        let plans = plans(copies, steps, &mut sources, &releases)?;
+        let not_checked = sources.iter().flat_map(|source| &source.not_checked);
         let unverified_services = not_checked.filter_map(|gap| match gap {
             NotChecked::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
         let unverified_services: Vec<String> = unverified_services.collect();
-        let nodes = node_sources
+        let nodes = sources
             .iter_mut()
             .map(|source| (source.node(), node_input(source, &unverified_services)))
             .collect();
@@ -53,7 +52,7 @@ impl LoadedCluster {
         };
         copies.assume.iter().for_each(|name| inputs.confirm(name));
         Ok(LoadedCluster {
-            node_sources,
+            sources,
             inputs,
             is_live: copies.live_copies,
         })
@@ -76,8 +75,8 @@ impl LoadedCluster {
 }
 
 /// Returns `copies` with `--now` and `--live-copies` defaulted from the archives of `kraftsim collect`.
-fn with_archive_defaults(copies: &CopiesArgs, node_sources: &[Subject]) -> CopiesArgs {
-    let collections = || node_sources.iter().filter_map(|source| source.collection);
+fn with_archive_defaults(copies: &CopiesArgs, sources: &[Subject]) -> CopiesArgs {
+    let collections = || sources.iter().filter_map(|source| source.collection);
     let last_ms = collections().map(|collection| collection.time_ms).max();
     let mut copies = copies.clone();
     // Round up to whole seconds, so that `--now` can reproduce the run.

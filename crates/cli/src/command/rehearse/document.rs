@@ -53,8 +53,7 @@ pub(super) fn document(
     builds: &Builds,
     secrets: Secrets,
 ) -> impl Serialize {
-    let (node_sources, plans, rehearsal) =
-        (&cluster.node_sources, cluster.inputs.plans(), &runs.first);
+    let (sources, plans, rehearsal) = (&cluster.sources, cluster.inputs.plans(), &runs.first);
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
@@ -63,11 +62,11 @@ pub(super) fn document(
             groups.map(|group| outcome(plan, group))
         });
     Document {
-        found: ByNode(node_sources.iter().map(input_files).collect()),
+        found: ByNode(sources.iter().map(input_files).collect()),
         phases: rehearsal
             .phases
             .iter()
-            .map(|outcome| phase(node_sources, outcome, secrets))
+            .map(|outcome| phase(sources, outcome, secrets))
             .collect(),
         violations: rehearsal.violations.iter().map(json::violation).collect(),
         hash: format!("{:016x}", rehearsal.hash),
@@ -288,7 +287,7 @@ struct Phase {
     files: ByNode<Vec<File>>,
 }
 
-fn phase(node_sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
+fn phase(sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
     Phase {
         release: release(phase),
         outcome: phase.verdict.name(),
@@ -300,19 +299,19 @@ fn phase(node_sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Ph
         simulated_us: phase.took.as_micros(),
         hash: format!("{:016x}", phase.hash),
         reasons: strings(deduplicate(&phase.findings)),
-        nodes: by_node(node_sources, phase, |_, node| node_summary(node)),
-        log: by_node(node_sources, phase, |source, node| {
+        nodes: by_node(sources, phase, |_, node| node_summary(node)),
+        log: by_node(sources, phase, |source, node| {
             let log = indexed_log(&node.disk, source.server());
             shown_batches(&log, 0)
                 .into_iter()
                 .map(|batch| json::batch(batch, secrets))
                 .collect()
         }),
-        log_omitted_batches: by_node(node_sources, phase, |source, node| {
+        log_omitted_batches: by_node(sources, phase, |source, node| {
             let log = indexed_log(&node.disk, source.server());
             log.len() - shown_batches(&log, 0).len()
         }),
-        files: by_node(node_sources, phase, |source, node| {
+        files: by_node(sources, phase, |source, node| {
             let mut disk = node.disk.clone();
             let files = list(&mut disk, source.server(), &source.config_path);
             files
@@ -325,11 +324,11 @@ fn phase(node_sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Ph
 
 /// A value for each node that has started in this phase.
 fn by_node<T>(
-    node_sources: &[Subject],
+    sources: &[Subject],
     phase: &PhaseOutcome,
     value: impl Fn(&Subject, &NodeOutcome) -> T,
 ) -> ByNode<T> {
-    let entries = node_sources.iter().filter_map(|source| {
+    let entries = sources.iter().filter_map(|source| {
         let id = source.node();
         Some((id, value(source, phase.nodes.get(&id)?)))
     });

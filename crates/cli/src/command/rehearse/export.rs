@@ -109,22 +109,17 @@ pub(super) fn keep(
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
     create_private_folder(dir, "--keep", console, |folder| {
-        keep_in(folder, plans, runs)
+        write_final_states(folder, plans, runs)
     })
 }
 
-fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
+fn write_final_states(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagnosis> {
     for (number, plan, group) in outcomes(plans, runs) {
         let last = group.example.phases.last();
         for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
-            let config = plan
-                .nodes
-                .iter()
-                .find(|planned| planned.config.node_id() == *id);
-            let config = config
-                .expect("a rehearsal has the plan's nodes")
-                .config
-                .server();
+            let mut configs = plan.nodes.iter().map(|planned| &planned.config);
+            let config = configs.find(|config| config.node_id() == *id);
+            let config = config.expect("a rehearsal has the plan's nodes").server();
             let state = FinalNodeState {
                 node: *id,
                 properties: config.lines.clone(),
@@ -252,14 +247,12 @@ fn replays(
 }
 
 fn load(id: NodeId, from: &str, into: &str) -> Command {
-    Command::Action(
-        DiskAction::Load {
-            node: Spanned::made(id),
-            path: Spanned::made(from.to_owned()),
-            into: Some(into.to_owned()),
-        }
-        .into(),
-    )
+    let action = DiskAction::Load {
+        node: Spanned::made(id),
+        path: Spanned::made(from.to_owned()),
+        into: Some(into.to_owned()),
+    };
+    Command::Action(action.into())
 }
 
 fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {

@@ -17,7 +17,7 @@ struct Log<'a> {
 }
 
 fn logs<'a>(
-    node_sources: &'a [Subject],
+    sources: &'a [Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> Vec<Log<'a>> {
@@ -31,17 +31,17 @@ fn logs<'a>(
             before: indexed_log(old_disk, source.server()),
         })
     };
-    node_sources.iter().filter_map(log_of).collect()
+    sources.iter().filter_map(log_of).collect()
 }
 
 /// Prints the leader's log, or the longest, from the first batch that changed in this phase.
 pub(super) fn print(
     console: &mut Console,
-    node_sources: &[Subject],
+    sources: &[Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
-    let logs = logs(node_sources, before, phase);
+    let logs = logs(sources, before, phase);
     let leader_log = logs
         .iter()
         .find(|log| phase.leader == Some(log.subject.node()));

@@ -17,23 +17,23 @@ use super::{logs, tool_outputs};
 /// Prints the files that were found, and then the result of each phase.
 pub(super) fn print(
     console: &mut Console,
-    node_sources: &[Subject],
+    sources: &[Subject],
     rehearsal: &Rehearsal,
 ) -> io::Result<()> {
     let phases = &rehearsal.phases;
-    for source in node_sources {
+    for source in sources {
         print_inputs(console, source)?;
     }
     for (at, outcome) in phases.iter().enumerate() {
         writeln!(console.out)?;
         let before = at.checked_sub(1).map(|before| &phases[before]);
-        print_phase(console, node_sources, before, outcome)?;
+        print_phase(console, sources, before, outcome)?;
     }
     for violation in &rehearsal.violations {
         let violation = console.paint(Tone::Bad, &visible(&violation.to_string()));
         writeln!(console.out, "  {violation}")?;
     }
-    for source in node_sources {
+    for source in sources {
         let last = phases.last();
         if let Some(node) = last.and_then(|last| last.nodes.get(&source.node())) {
             print_changed_files(console, source, node)?;
@@ -83,7 +83,7 @@ fn folder(name: &str) -> &str {
 
 fn print_phase(
     console: &mut Console,
-    node_sources: &[Subject],
+    sources: &[Subject],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
@@ -103,7 +103,7 @@ fn print_phase(
         (PhaseVerdict::Exited, _) => console.paint(Tone::Bad, "every process exited"),
     };
     writeln!(console.out, "{title}: {verdict}{}", timeout_note(phase))?;
-    for source in node_sources {
+    for source in sources {
         if let Some(outcome) = phase.nodes.get(&source.node()) {
             print_node(console, source, phase, outcome)?;
         }
@@ -111,7 +111,7 @@ fn print_phase(
     for finding in deduplicate(&phase.findings) {
         writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
     }
-    logs::print(console, node_sources, before, phase)?;
+    logs::print(console, sources, before, phase)?;
     tool_outputs::print(console, &phase.tools)
 }
 

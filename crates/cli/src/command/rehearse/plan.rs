@@ -25,22 +25,22 @@ const MAX_PERMUTED: usize = 5;
 pub(super) fn plans(
     args: &CopiesArgs,
     step_args: &[StepArg],
-    node_sources: &mut [Subject],
+    sources: &mut [Subject],
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
-    let nodes = distinct_ids(node_sources)?;
-    let controllers: Vec<NodeId> = node_sources
+    let nodes = distinct_ids(sources)?;
+    let controllers: Vec<NodeId> = sources
         .iter()
         .filter(|source| source.server().has_role(ProcessRole::Controller))
         .map(Subject::node)
         .collect();
     if controllers.is_empty() {
         return Err(Diagnosis::new("no node is a controller")
-            .at(node_sources[0].config_path.as_str())
+            .at(sources[0].config_path.as_str())
             .expected("process.roles with controller")
             .advice("add the configurations of the controllers with -c"));
     }
-    let mut plan = Plan::new(planned_nodes(args, node_sources, &nodes)?);
+    let mut plan = Plan::new(planned_nodes(args, sources, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.quirks()?;
@@ -49,7 +49,7 @@ pub(super) fn plans(
         releases_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
-        node_sources,
+        sources,
         image: args.nodes.image,
         rules,
         node_releases: plan
@@ -92,15 +92,15 @@ pub(super) fn plans(
 }
 
 /// The node ids. Fails if two configurations have the same id.
-fn distinct_ids(node_sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
-    let nodes: Vec<NodeId> = node_sources.iter().map(Subject::node).collect();
+fn distinct_ids(sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
+    let nodes: Vec<NodeId> = sources.iter().map(Subject::node).collect();
     for (at, node) in nodes.iter().enumerate() {
         if let Some(first) = nodes[..at].iter().position(|other| other == node) {
             return Err(
                 Diagnosis::new(format!("two configurations are of node {node}"))
                     .at(format!(
                         "{} and {}",
-                        node_sources[first].config_path, node_sources[at].config_path
+                        sources[first].config_path, sources[at].config_path
                     ))
                     .expected("one server.properties for each node"),
             );
@@ -112,7 +112,7 @@ fn distinct_ids(node_sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
 /// The nodes with their initial releases.
 fn planned_nodes(
     args: &CopiesArgs,
-    node_sources: &[Subject],
+    sources: &[Subject],
     nodes: &[NodeId],
 ) -> Result<Vec<PlannedNode>, Diagnosis> {
     let releases = assign(nodes, &BTreeMap::new(), &args.on)?;
@@ -123,7 +123,7 @@ fn planned_nodes(
             )),
         );
     }
-    let planned = node_sources.iter().map(|source| PlannedNode {
+    let planned = sources.iter().map(|source| PlannedNode {
         config: source.loaded.config.clone(),
         disk: source.loaded.disk.clone(),
         release: releases[&source.node()],
@@ -137,7 +137,7 @@ struct StepBuilder<'a> {
     first_start: &'a Plan,
     nodes: &'a [NodeId],
     controllers: &'a [NodeId],
-    node_sources: &'a mut [Subject],
+    sources: &'a mut [Subject],
     image: Option<Image>,
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
@@ -208,10 +208,7 @@ impl StepBuilder<'_> {
             StepArg::RollBrokers(release) => Step::RollBrokers(*release),
             StepArg::RollOrder(order) => return self.roll_order(order),
             StepArg::Config(id, file) => {
-                let source = self
-                    .node_sources
-                    .iter_mut()
-                    .find(|source| source.node() == *id);
+                let source = self.sources.iter_mut().find(|source| source.node() == *id);
                 let source = source.ok_or_else(|| no_such_node(self.nodes, *id))?;
                 let config = source.next_configuration(file, self.image, self.rules)?;
                 if config.node_id != *id {

@@ -87,7 +87,7 @@ impl Summary {
             differences.map(|text| line(Tone::Warning, format!("before the start, {text}"))),
         );
         if verdict.is_lossless() {
-            details.extend(unused_bootstrap_files(&cluster.node_sources, results));
+            details.extend(unused_bootstrap_files(&cluster.sources, results));
         }
         details.extend(notes(verdict));
         drop_repeated(&mut details, &[]);
@@ -203,7 +203,7 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
 }
 
 /// A note about `bootstrap.checkpoint` files that no activation has used, because the log was not empty.
-fn unused_bootstrap_files(node_sources: &[Subject], results: &Timings) -> Option<SummaryLine> {
+fn unused_bootstrap_files(sources: &[Subject], results: &Timings) -> Option<SummaryLine> {
     let examples = results.endings.iter().map(|group| &group.example);
     let nodes = examples
         .flat_map(|run| &run.phases)
@@ -214,11 +214,7 @@ fn unused_bootstrap_files(node_sources: &[Subject], results: &Timings) -> Option
         return None;
     }
     let has_file = |source: &&Subject| source.found.iter().any(NodeFile::is_legacy_file);
-    let nodes: Vec<NodeId> = node_sources
-        .iter()
-        .filter(has_file)
-        .map(Subject::node)
-        .collect();
+    let nodes: Vec<NodeId> = sources.iter().filter(has_file).map(Subject::node).collect();
     let text = format!(
         "bootstrap.checkpoint of {} is unused, since the metadata log has content",
         describe::nodes(&nodes)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use engine::describe::shell;
 use engine::describe::{counted, visible};
 use engine::judge::{Checks, Status, describe_causes};
-use engine::observer::ActivationRow;
+use engine::observer::{ActivationRow, JournalEvent};
 use engine::playback::Mismatch;
 use files::problems::rendered;
 use files::scenarios::ScenarioText;
@@ -147,11 +147,8 @@ fn print_summary(
         count if has_jars => format!(", {count} cannot run"),
         count => format!(", {count} cannot be read"),
     };
-    let only_output = match reports
-        .iter()
-        .filter(|report| report.only_output_differs())
-        .count()
-    {
+    let mismatches = reports.iter().filter(|report| report.only_output_differs());
+    let only_output = match mismatches.count() {
         0 => String::new(),
         count => format!(" ({count} only in the output)"),
     };
@@ -402,12 +399,7 @@ fn print_cause(console: &mut Console, report: &RunReport) -> Result<(), CommandE
         let events = counted(report.outcome.events, "event");
         writeln!(console.out, "  what led to it, out of {events}:")?;
     }
-    let is_command = |at: &usize| {
-        matches!(
-            report.cause[*at].what,
-            engine::observer::JournalEvent::Acted(_)
-        )
-    };
+    let is_command = |at: &usize| matches!(report.cause[*at].what, JournalEvent::Acted(_));
     let commands: Vec<usize> = (0..earlier)
         .rev()
         .filter(is_command)

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use campaign::runs_hash::RunsHash;
-use engine::describe::visible;
+use engine::describe::{shell, visible};
 use engine::judge::Checks;
 use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, converted};
@@ -121,14 +121,11 @@ impl RunReport {
 
     /// The command that repeats the run with one seed of `--seeds`.
     pub(crate) fn repeat_command(&self, seed: u64) -> String {
-        let file = engine::describe::shell::path(&self.source.path);
+        let file = shell::path(&self.source.path);
         let inserted = self.inserted.as_ref().map(|commands| {
             let redacted: Vec<String> =
                 commands.split(';').map(scenario::without_secrets).collect();
-            format!(
-                " --insert {}",
-                engine::describe::shell::path(redacted.join(";"))
-            )
+            format!(" --insert {}", shell::path(redacted.join(";")))
         });
         format!(
             "kraftsim run --seed {seed}{}{}{} {file}",

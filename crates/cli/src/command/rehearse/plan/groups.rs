@@ -18,7 +18,7 @@ impl StepBuilder<'_> {
             Group::Controllers => Ok(self.controllers.to_vec()),
             Group::Brokers => {
                 let brokers = self
-                    .node_sources
+                    .sources
                     .iter()
                     .filter(|source| source.server().has_role(ProcessRole::Broker));
                 Ok(brokers.map(Subject::node).collect())
