@@ -4,14 +4,8 @@
 //! afterwards.
 
 use kraftsim_tests::cli::{Session, unpack_golden};
-use snapbox::{Data, assert_data_eq};
 
-fn compare(name: &str, printed: String) {
-    let path = kraftsim_tests::repository::root()
-        .join("tests/cli")
-        .join(format!("{name}.txt"));
-    assert_data_eq!(printed, Data::read_from(&path, None));
-}
+use crate::support::assert_snapshot;
 
 #[test]
 fn help() {
@@ -20,7 +14,7 @@ fn help() {
     for command in ["rehearse", "matrix", "completions", "man"] {
         session.run(&[command, "--help"]);
     }
-    compare("help", session.finish());
+    assert_snapshot("help", session.finish());
 }
 
 #[test]
@@ -31,7 +25,7 @@ fn mistakes_in_the_arguments() {
     session.run(&["rehearse", "-c", "x", "--on", "4.9"]);
     session.run(&["man", "rehears"]);
     session.run(&["matrix", "--json", "--csv"]);
-    compare("mistakes", session.finish());
+    assert_snapshot("mistakes", session.finish());
 }
 
 #[test]
@@ -48,7 +42,7 @@ fn rehearse_refuses_bad_input() {
     session.run(&["rehearse", "-c", &config, "--on", "2=4.4.0"]);
     session.run(&["rehearse", "-c", &config, "--on", "4.4.0", "--leader", "2"]);
     session.run(&["rehearse", "-c", &config, "-c", &config, "--on", "4.4.0"]);
-    compare("rehearse-refuses", session.finish());
+    assert_snapshot("rehearse-refuses", session.finish());
 }
 
 #[test]
@@ -79,7 +73,7 @@ fn rehearse_shows_what_happens() {
             .chain(args.iter().copied())
             .collect();
         session.run(&args);
-        compare(&format!("rehearse-{name}"), session.finish());
+        assert_snapshot(&format!("rehearse-{name}"), session.finish());
     }
 }
 
@@ -99,12 +93,12 @@ fn a_trace_shows_messages_and_disk_operations_when_asked() {
     ] {
         session.run(&["run", &scenario, trace]);
     }
-    compare("run-trace", session.finish());
+    assert_snapshot("run-trace", session.finish());
 }
 
 #[test]
 fn matrix() {
     let mut session = Session::default();
     session.run(&["matrix"]);
-    compare("matrix", session.finish());
+    assert_snapshot("matrix", session.finish());
 }

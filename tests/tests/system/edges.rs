@@ -6,16 +6,10 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kraftsim::{Console, Style};
-use kraftsim_tests::cli::{Answer, ask, unpack_golden};
+use kraftsim_tests::cli::{ask, unpack_golden};
 use serde_json::Value;
 
-/// Runs a scenario in its own folder.
-fn run_text(text: &str, options: &[&str]) -> Answer {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a.scenario");
-    fs::write(&path, text).unwrap();
-    ask(&[&["run", path.to_str().unwrap()], options].concat())
-}
+use crate::support::run_scenario;
 
 #[test]
 fn oversized_input_is_refused_early_with_its_limit() {
@@ -54,7 +48,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
             "1048576",
         ),
     ] {
-        let answer = run_text(&text, &[]);
+        let answer = run_scenario(&text, &[]);
         let shown = &text[..text.len().min(60)];
         assert_eq!(
             (answer.code, answer.out.as_str()),
@@ -69,7 +63,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
         );
     }
     let stars = "controllers 1\nformat 1\ncrash 1 at sync 1 of ".to_owned();
-    run_text(
+    run_scenario(
         &format!("{stars}{}log\nstart 1\nrun 1s\n", "*0".repeat(4000)),
         &[],
     );
@@ -83,7 +77,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
 /// A scenario may send an unknown feature on purpose, to see the response.
 #[test]
 fn a_request_for_an_unknown_feature_gets_a_warning() {
-    let answer = run_text("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
+    let answer = run_scenario("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
     assert!(
         answer.code != 2 && answer.err.contains("kraft.version"),
         "{answer:?}"
@@ -121,7 +115,7 @@ fn a_typo_gets_a_suggestion() {
         ("format 1 feature kraft.verson=1", "kraft.version"),
         ("run untl active within 1s", "until"),
     ] {
-        let answer = run_text(&format!("controllers 1\n{line}\n"), &[]);
+        let answer = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
         assert_eq!(
             (answer.code, answer.out.as_str()),
             (2, ""),
@@ -391,14 +385,14 @@ fn a_run_has_one_hash_in_every_output() {
 
 #[test]
 fn a_scenario_that_cannot_be_read_has_no_table() {
-    let answer = run_text("controllers 1\nfrobnicate\n", &[]);
+    let answer = run_scenario("controllers 1\nfrobnicate\n", &[]);
     assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
 }
 
 #[test]
 fn an_invalid_property_is_reported_at_its_line() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms 1500\nstart 1\n";
-    let answer = run_text(text, &[]);
+    let answer = run_scenario(text, &[]);
     assert_eq!(answer.code, 2, "{answer:?}");
     assert!(answer.err.contains("a.scenario:2:"), "{answer:?}");
 }

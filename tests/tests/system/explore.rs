@@ -1,27 +1,21 @@
 //! Tests `kraftsim explore` from the command line.
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use simulator::explore::Workload;
 
+use crate::support::{assert_contains, run_captured};
+
 fn explore(args: &[&str]) -> (Exit, String) {
-    kraftsim(&[&["explore", "--no-failures"], args].concat())
+    run_without_warnings(&[&["explore", "--no-failures"], args].concat())
 }
 
-fn kraftsim(args: &[&str]) -> (Exit, String) {
-    let (exit, out, err) = kraftsim_with_warnings(args);
+fn run_without_warnings(args: &[&str]) -> (Exit, String) {
+    let (exit, out, err) = run_captured(args);
     let is_one_seed = |pair: &[&str]| pair[0] == "--seeds" && !pair[1].contains("..");
     let notes = usize::from(args.windows(2).any(is_one_seed));
     let expected = err.matches("note: --seeds").take(notes).count();
     assert_eq!(expected, err.lines().count(), "{err}");
     (exit, out)
-}
-
-fn kraftsim_with_warnings(args: &[&str]) -> (Exit, String, String) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let words = ["kraftsim"].iter().chain(args);
-    let exit = kraftsim::run(words, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let text = |bytes| String::from_utf8(bytes).expect("what is printed is text");
-    (exit, text(out), text(err))
 }
 
 /// An injected bug, and a range that contains both failing and other seeds.
@@ -47,7 +41,7 @@ fn output_does_not_depend_on_the_number_of_jobs() {
 #[test]
 fn the_command_of_a_failing_seed_shows_it_again() {
     let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_BUG[..]].concat();
-    let (_, printed, _) = kraftsim_with_warnings(&verbose);
+    let (_, printed, _) = run_captured(&verbose);
     let again = printed
         .lines()
         .find_map(|line| line.trim().strip_prefix("again: kraftsim explore "))
@@ -87,11 +81,9 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
         let (exit, explored) = explore(&[&one_seed[..], with].concat());
         let explored: serde_json::Value = serde_json::from_str(&explored).unwrap();
 
-        let (mut out, mut err) = (Vec::new(), Vec::new());
-        let run = ["kraftsim", "run", file, "--json"];
-        let again = kraftsim::run(run, &mut Console::new(&mut out, &mut err, Style::Plain));
-        assert!(err.is_empty(), "{}", String::from_utf8_lossy(&err));
-        let ran: serde_json::Value = serde_json::from_slice(&out).unwrap();
+        let (replay_exit, out, err) = run_captured(&["run", file, "--json"]);
+        assert_eq!(err, "");
+        let ran: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert_eq!(ran["scenarios"][0]["hash"], explored["hash"], "seed {seed}");
         assert!(explored["hash"].is_string());
         assert_eq!(
@@ -99,7 +91,7 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
             "seed {seed}"
         );
         assert_eq!(
-            (exit == Exit::Held, again == Exit::Held),
+            (exit == Exit::Held, replay_exit == Exit::Held),
             (seed != "448", seed != "448")
         );
     }
@@ -114,11 +106,11 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", file];
     let (exit, printed) = explore(&one_seed);
     assert_eq!(exit, Exit::Held, "{printed}");
-    assert!(printed.contains("\nviolated: "), "{printed}");
-    assert!(printed.contains("KAFKA-20839"), "{printed}");
+    assert_contains(&printed, "\nviolated: ");
+    assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
     // There is no leader at the end of this path: its last requests have no effect.
-    let (_, ran, _) = kraftsim_with_warnings(&["run", file]);
+    let (_, ran, _) = run_captured(&["run", file]);
     assert!(ran.contains(hash), "{hash}: {ran}");
     assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
@@ -129,11 +121,11 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
     let words = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
-    let (exit, printed) = kraftsim(&[&words[..], &["1"], &WITH_BUG].concat());
+    let (exit, printed) = run_without_warnings(&[&words[..], &["1"], &WITH_BUG].concat());
     assert_eq!(exit, Exit::Failed);
-    assert!(
-        printed.contains("BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 "),
-        "{printed}"
+    assert_contains(
+        &printed,
+        "BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 ",
     );
     let mut failures: Vec<_> = std::fs::read_dir(dir)
         .unwrap()
@@ -153,11 +145,8 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = kraftsim(&[&words[..], &["2"], &WITH_BUG].concat());
-    assert!(
-        again.contains("exists already and was not changed"),
-        "{again}"
-    );
+    let (_, again) = run_without_warnings(&[&words[..], &["2"], &WITH_BUG].concat());
+    assert_contains(&again, "exists already and was not changed");
     assert_eq!(read("shrunk.scenario"), shrunk);
 }
 
@@ -211,12 +200,9 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
 
 /// The error of a refused call.
 fn refused(args: &[&str]) -> String {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let words = ["kraftsim", "explore"].iter().chain(args);
-    let exit = kraftsim::run(words, &mut Console::new(&mut out, &mut err, Style::Plain));
-    assert_eq!(exit, Exit::BadInput);
-    assert!(out.is_empty(), "{}", String::from_utf8_lossy(&out));
-    String::from_utf8(err).expect("what is printed is text")
+    let (exit, out, err) = run_captured(&[&["explore"], args].concat());
+    assert_eq!((exit, out.as_str()), (Exit::BadInput, ""));
+    err
 }
 
 #[test]
@@ -304,11 +290,9 @@ fn output_paths_are_checked_before_the_first_seed() {
 fn saturation_is_reported() {
     let tiny = ["--profile", "tiny", "--kafka", "4.4.0", "--until-saturated"];
     let (_, printed) = explore(&[&tiny[..], &["--seeds", "1"]].concat());
-    assert!(
-        printed.contains(
-            "tiny, 4.4.0: 1 seed: all passed\nnot saturated: number 1 of these seeds still reached"
-        ),
-        "{printed}"
+    assert_contains(
+        &printed,
+        "tiny, 4.4.0: 1 seed: all passed\nnot saturated: number 1 of these seeds still reached",
     );
 }
 
@@ -316,7 +300,8 @@ fn saturation_is_reported() {
 fn a_line_of_bench_is_the_sum_of_its_runs() {
     for workload in [Workload::Activate3, Workload::Idle3] {
         let (first, other) = (workload.run(1, 3), workload.run(2, 3));
-        let (exit, line) = kraftsim(&["bench", workload.name(), "--runs", "2", "--json"]);
+        let (exit, line) =
+            run_without_warnings(&["bench", workload.name(), "--runs", "2", "--json"]);
         assert_eq!(exit, Exit::Held);
         let line: serde_json::Value = serde_json::from_str(&line).expect("a line is a document");
         let sums = [
@@ -338,7 +323,7 @@ fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, Stri
     let (failures, coverage) = (folder.join("failures"), folder.join("reached.tsv"));
     let path = |path: &std::path::Path| path.display().to_string();
     let (failures, coverage) = (path(&failures), path(&coverage));
-    kraftsim_with_warnings(&[
+    run_captured(&[
         "explore",
         "--profile",
         "tiny",
@@ -362,12 +347,9 @@ fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
         let mut words: Vec<&str> = line.split(' ').collect();
         words.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
-        let (exit, printed, stderr) = kraftsim_with_warnings(&words);
+        let (exit, printed, stderr) = run_captured(&words);
         assert_eq!(exit, Exit::Held, "{stderr}");
-        assert!(
-            printed.contains("  known bug: MISSING-EPOCHS\n"),
-            "{printed}"
-        );
+        assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
         assert!(!printed.contains("raft.pre_vote = "), "{printed}");
         std::fs::read_to_string(&file).expect("it is written")
     });
@@ -384,7 +366,7 @@ fn seeds_that_ran_without_rules_run_again_and_a_taken_rule_is_not_tried_again() 
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
         let mut words: Vec<&str> = line.split(' ').collect();
         words.extend(["--failures", folder, "--coverage", &file]);
-        let (exit, _, printed) = kraftsim_with_warnings(&words);
+        let (exit, _, printed) = run_captured(&words);
         assert_eq!(exit, Exit::Held, "{printed}");
         let reached = std::fs::read_to_string(&file).expect("it is written");
         reached.contains("\n1\trule\traft.pre_vote = ")
@@ -421,10 +403,10 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     );
     let (exit, _, printed) = explore_resumed(work.path(), "1..9");
     assert_eq!(exit, Exit::Held);
-    assert!(printed.contains("ran all of these seeds"), "{printed}");
+    assert_contains(&printed, "ran all of these seeds");
     let reached = std::fs::read_to_string(work.path().join("reached.tsv"));
     let reached = reached.expect("the counts are written");
-    assert!(reached.contains("8\taction\theal\n"), "{reached}");
+    assert_contains(&reached, "8\taction\theal\n");
     std::fs::write(work.path().join("reached.tsv"), "eight\n").expect("it can be written");
     let (exit, _, printed) = explore_resumed(work.path(), "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
@@ -444,7 +426,7 @@ fn a_resumed_run_keeps_earlier_failures() {
             "--resume",
         ];
         let more = ["--effort", "0", "--kafka", release, "--failures", &failures];
-        let (exit, _, printed) = kraftsim_with_warnings(&[seeds, more].concat());
+        let (exit, _, printed) = run_captured(&[seeds, more].concat());
         (exit, printed)
     };
     // The second release fails in the same way, so the folder of the failure stays as the first one left it.
@@ -452,10 +434,7 @@ fn a_resumed_run_keeps_earlier_failures() {
         assert_eq!(explore(release).0, Exit::Failed);
         let (exit, printed) = explore(release);
         assert_eq!(exit, Exit::Failed);
-        assert!(
-            printed.contains("failed in earlier runs: seeds 448; see"),
-            "{printed}"
-        );
+        assert_contains(&printed, "failed in earlier runs: seeds 448; see");
     }
 }
 
@@ -470,13 +449,9 @@ fn a_profile_can_be_a_file() {
     let (exit, printed) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
     assert_eq!(exit, Exit::Held, "{printed}");
     std::fs::write(&file, text.replace("[1]", "[50]")).expect("it can be written");
-    let (exit, _, printed) =
-        kraftsim_with_warnings(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
+    let (exit, _, printed) = run_captured(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
-    assert!(
-        printed.contains("a number of voters is 50, and must be 1 to 9"),
-        "{printed}"
-    );
+    assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");
 }
 
 /// Power can fail on all nodes at once, so the cluster need not recover, and each run says so.
@@ -489,10 +464,7 @@ fn a_run_outside_of_the_fault_contract_is_judged_by_safety_only() {
     let file = file.to_str().unwrap();
     let (exit, printed) = explore(&["--profile", file, "--seeds", "2", "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::Held, "{printed}");
-    assert!(
-        printed.contains("outside of the fault contract"),
-        "{printed}"
-    );
+    assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.
     assert_eq!(printed.matches("else LIVE-1").count(), 1, "{printed}");
 }

@@ -3,6 +3,8 @@
 use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::Value;
 
+use crate::support::assert_contains;
+
 const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
 const PATH: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
@@ -131,11 +133,7 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
     let answer = run_line(&format!(
         "diagnose --path {SIMULATIONS}/upgrades/to-4.4.path --seeds 1..3"
     ));
-    assert!(
-        answer.err.contains("roll, upgrade-feature"),
-        "{}",
-        answer.err
-    );
+    assert_contains(&answer.err, "roll, upgrade-feature");
     assert_eq!(
         answer.out,
         stdout_of_success(&format!("diagnose --path {PATH} --seeds 2"))
@@ -145,7 +143,7 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
 #[test]
 fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
     let Answer { out, err, .. } = run_line("explore --seeds 1000");
-    assert!(out.contains("bootstrap, 4.4.0: 1 seed"), "{out}");
+    assert_contains(&out, "bootstrap, 4.4.0: 1 seed");
     assert!(err.contains("--seeds 1..=1000"), "{err}");
 }
 
@@ -161,7 +159,7 @@ fn upgrade_paths_resume_and_count_their_coverage() {
     };
     assert_eq!([explore("1..3"), explore("1..4")], [2, 1]);
     let reached = std::fs::read_to_string(format!("{dir}/reached")).unwrap();
-    assert!(reached.contains("\tstep\tfirst start"), "{reached}");
+    assert_contains(&reached, "\tstep\tfirst start");
 }
 
 #[test]

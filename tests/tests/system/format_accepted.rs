@@ -5,11 +5,13 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::agree::files_below;
 use kraftsim_tests::checksum::sha256;
 use kraftsim_tests::repository;
 use serde_json::{Value, json};
+
+use crate::support::run_captured;
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
@@ -75,13 +77,10 @@ fn kafka_storage_made_the_same_bytes() {
         fs::write(&config, lines.join("\n").replace("@WORK@", &work)).unwrap();
 
         let config = config.display().to_string();
-        let mut args = vec![
-            "kraftsim", "format", "-c", &config, "-t", CLUSTER, "--kafka", release,
-        ];
+        let mut args = vec!["format", "-c", &config, "-t", CLUSTER, "--kafka", release];
         args.extend(list(&recorded["args"]).iter().map(text));
-        let (mut out, mut err) = (Vec::new(), Vec::new());
-        let exit = kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain));
-        assert_eq!(exit, Exit::Held, "{}", String::from_utf8_lossy(&err));
+        let (exit, _, err) = run_captured(&args);
+        assert_eq!(exit, Exit::Held, "{err}");
 
         let mut made = serde_json::Map::new();
         for (name, path) in files_below(&folder.path().join("data")) {

@@ -322,20 +322,8 @@ fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
     let mut days: i64 = (1970..year)
         .map(|year| if leap(year) { 366 } else { 365 })
         .sum();
-    let lengths = [
-        31,
-        if leap(year) { 29 } else { 28 },
-        31,
-        30,
-        31,
-        30,
-        31,
-        31,
-        30,
-        31,
-        30,
-        31,
-    ];
+    let lengths = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
+    days += i64::from(month > 1 && leap(year));
     days += lengths[..month as usize].iter().sum::<i64>() + day - 1;
     Ok((((days * 24 + number(hour)?) * 60 + number(minute)?) * 60 + number(second)?) * 1000)
 }

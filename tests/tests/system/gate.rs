@@ -1,13 +1,13 @@
 //! The verdict of `explore`, as a pipeline uses it.
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::{Value, json};
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
 fn explore(line: &str) -> Answer {
     let line = format!("explore --no-failures --jobs 1 {line}");
-    ask(&line.split(' ').collect::<Vec<_>>())
+    run_line(&line)
 }
 
 fn document(line: &str) -> Value {

@@ -8,6 +8,8 @@ use kraftsim_tests::repository::root;
 use tar::Builder;
 use tempfile::TempDir;
 
+use crate::support::assert_contains;
+
 /// The path of the log directory on every host.
 const ON_HOST: &str = "var/lib/kafka/data";
 const METADATA_KEPT: &str = "the given metadata is kept";
@@ -93,10 +95,7 @@ fn a_place_without_a_log_directory_is_an_error() {
     }
     let other = format!("7={}", data_of(1));
     let answer = rehearse(&configs[..1], &[other]);
-    assert!(
-        answer.err.contains("no configuration is given for node 7"),
-        "{answer:?}"
-    );
+    assert_contains(&answer.err, "no configuration is given for node 7");
 }
 
 /// The external ports differ from the internal ones. The address of a voter must also be found among the advertised

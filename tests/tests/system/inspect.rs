@@ -5,8 +5,8 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
+use kraftsim::Exit;
 use kraftsim::limits::MAX_DIFFERENCES;
-use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct};
 use kraftsim_tests::repository::{files, golden, root};
@@ -14,12 +14,10 @@ use raft_log::batch::{BatchBuilder, read_batches};
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
+use crate::support::{assert_contains, run_captured};
+
 fn inspect(arguments: &[&str]) -> (Exit, String, String) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let all = ["kraftsim", "inspect"].iter().chain(arguments);
-    let exit = kraftsim::run(all, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let text = |bytes| String::from_utf8(bytes).expect("what is printed is UTF-8");
-    (exit, text(out), text(err))
+    run_captured(&[&["inspect"], arguments].concat())
 }
 
 /// The document for a source without damage. The exit status must say whether anything is damaged.
@@ -205,11 +203,11 @@ fn a_locked_directory_is_read_with_a_warning() {
         .expect("it is there");
     let (exit, out, err) = inspect(&[&folder.path().display().to_string()]);
     assert_eq!((exit, err.as_str()), (Exit::Failed, ""));
-    assert!(out.contains(".lock exists"), "{out}");
-    assert!(out.contains("node_id = 7"), "{out}");
-    assert!(
-        out.contains("damage at byte 13: expected the rest of a JSON object"),
-        "{out}"
+    assert_contains(&out, ".lock exists");
+    assert_contains(&out, "node_id = 7");
+    assert_contains(
+        &out,
+        "damage at byte 13: expected the rest of a JSON object",
     );
     let after = std::fs::metadata(folder.path())
         .and_then(|m| m.modified())

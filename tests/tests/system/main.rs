@@ -62,6 +62,7 @@ mod secrets;
 mod served_rpcs;
 mod step_by_step;
 mod strict;
+mod support;
 mod tool_tables;
 mod typos;
 mod unsupported_configs;

@@ -4,7 +4,7 @@
 use std::fs;
 
 use kraftsim_tests::agree::{Cell, Kraftsim, Verdict, cells_in, judge, judge_last_phase};
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::{ask, run_line};
 use kraftsim_tests::repository;
 
 fn cells(folder: &str) -> Vec<Cell> {
@@ -48,7 +48,7 @@ fn random_runs_need_no_dynamic_quorum_before_3_9() {
     let explore = |options: &str| {
         let line =
             format!("explore --kafka 3.7.2,3.8.1,4.4.0 --seeds 1..4 --no-failures {options}");
-        ask(&line.split(' ').collect::<Vec<_>>())
+        run_line(&line)
     };
     for profile in ["bootstrap", "swarm", "upgrade"] {
         let answer = explore(&format!("--profile {profile}"));

@@ -6,12 +6,14 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::agree::files_below;
 use kraftsim_tests::checksum::sha256;
 use kraftsim_tests::repository;
 use rayon::prelude::*;
 use serde_json::{Value, json};
+
+use crate::support::run_captured;
 
 /// The advice if the simulation has changed: real Kafka must open the new files.
 const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
@@ -51,12 +53,8 @@ fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String,
     fs::write(&copy, changed.collect::<String>()).unwrap();
     let kept = folder.path().join("kept");
     let (copy, kept) = (copy.display().to_string(), kept.display().to_string());
-    let args = [
-        "kraftsim", "run", &copy, "--kafka", release, "--keep", &kept,
-    ];
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let exit = kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain));
-    assert_eq!(exit, Exit::Held, "{}", String::from_utf8_lossy(&out));
+    let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &kept]);
+    assert_eq!(exit, Exit::Held, "{out}");
 
     let mut nodes: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     for (name, path) in files_below(&Path::new(&kept).join(scenario)) {
@@ -139,10 +137,8 @@ fn real_kafka_continued() {
 #[test]
 fn the_scenarios_pass() {
     let folder = root().join("opened-by-kafka").display().to_string();
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let args = ["kraftsim", "run", &folder];
-    let exit = kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain));
-    assert_eq!(exit, Exit::Held, "{}", String::from_utf8_lossy(&out));
+    let (exit, out, _) = run_captured(&["run", &folder]);
+    assert_eq!(exit, Exit::Held, "{out}");
 }
 
 /// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` writes it again.
@@ -191,11 +187,7 @@ fn kept_files_are_not_overwritten() {
         .join("opened-by-kafka/dynamic.scenario")
         .display()
         .to_string();
-    let run = || {
-        let (mut out, mut err) = (Vec::new(), Vec::new());
-        let args = ["kraftsim", "run", &scenario, "--keep", &kept];
-        kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain))
-    };
+    let run = || run_captured(&["run", &scenario, "--keep", &kept]).0;
     assert_eq!(run(), Exit::Held);
     let config = folder.path().join("dynamic/node-1/server.properties");
     fs::write(&config, "mine").unwrap();

@@ -9,6 +9,8 @@ use kraftsim_tests::cli::ask;
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 
+use crate::support::assert_contains;
+
 /// All runs of a page, in order.
 pub(crate) fn runs(page: &str) -> Vec<Value> {
     let texts = (0..).map_while(|number| element(page, "text/plain", &format!("run-{number}")));
@@ -64,10 +66,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
 
     let again = ask(&args);
     assert_eq!(again.code, 2, "{again:?}");
-    assert!(
-        again.err.contains("--report creates a new file"),
-        "{again:?}"
-    );
+    assert_contains(&again.err, "--report creates a new file");
     assert_eq!(fs::read_to_string(file).unwrap(), page);
 }
 
@@ -191,7 +190,7 @@ fn a_playground_has_scenarios_or_says_what_it_needs() {
     let answer = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
     if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
         assert_eq!(answer.code, 2, "{answer:?}");
-        assert!(answer.err.contains("cargo xtask dist"), "{answer:?}");
+        assert_contains(&answer.err, "cargo xtask dist");
         assert!(!file.exists());
         return;
     }

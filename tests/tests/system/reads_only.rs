@@ -7,6 +7,8 @@ use std::time::SystemTime;
 use kraftsim_tests::cli::{Session, ask, unpack_golden};
 use serde_json::Value;
 
+use crate::support::assert_contains;
+
 /// All paths below a folder with their modification times and contents.
 fn state(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
     let mut found = Vec::new();
@@ -50,10 +52,7 @@ fn a_locked_directory_is_read_with_a_warning() {
     let mut session = Session::in_folder(&work);
     session.run(&["rehearse", "-c", &config, "--on", "4.4.0"]);
     let printed = session.finish();
-    assert!(
-        printed.contains("note: <work>/phase-1/node-1/data/.lock"),
-        "{printed}"
-    );
+    assert_contains(&printed, "note: <work>/phase-1/node-1/data/.lock");
     assert!(Path::new(&lock).is_file());
     assert!(printed.ends_with("exit 0\n\n"), "{printed}");
 }
@@ -68,16 +67,13 @@ fn a_missing_directory_is_a_mistake_unless_the_node_is_said_to_be_unformatted() 
     // This option is a mistake for a node that is formatted.
     let answer = ask(&unformatted);
     assert_eq!(answer.code, 2, "{answer:?}");
-    assert!(
-        answer.err.contains("is named by --unformatted"),
-        "{answer:?}"
-    );
+    assert_contains(&answer.err, "is named by --unformatted");
 
     fs::remove_dir_all(&data).unwrap();
     let answer = ask(&rehearse);
     assert_eq!((answer.code, answer.out.as_str()), (2, ""));
-    assert!(answer.err.contains("does not exist"), "{answer:?}");
-    assert!(answer.err.contains("--unformatted 1"), "{answer:?}");
+    assert_contains(&answer.err, "does not exist");
+    assert_contains(&answer.err, "--unformatted 1");
 
     let answer = ask(&unformatted);
     assert_eq!(answer.code, 0, "{answer:?}");

@@ -1,35 +1,28 @@
 //! `docs/generated/releases.md` must match the data. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
 //! writes it again.
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::repository;
 use snapbox::{Data, assert_data_eq};
 
+use crate::support::run_captured;
+
 #[test]
 fn the_page_is_printed_from_the_data() {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let exit = kraftsim::run(
-        ["kraftsim", "explain", "--page"],
-        &mut Console::new(&mut out, &mut err, Style::Plain),
-    );
-    assert_eq!((exit, err.as_slice()), (Exit::Held, &[][..]));
-    let page = String::from_utf8(out).unwrap();
+    let (exit, out, err) = run_captured(&["explain", "--page"]);
+    assert_eq!((exit, err.as_str()), (Exit::Held, ""));
     assert_data_eq!(
-        page,
+        out,
         Data::read_from(&repository::root().join("docs/generated/releases.md"), None).raw()
     );
 }
 
 #[test]
 fn the_manual_defines_every_invariant_as_explain_does() {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let exit = kraftsim::run(
-        ["kraftsim", "explain", "invariants"],
-        &mut Console::new(&mut out, &mut err, Style::Plain),
-    );
-    assert_eq!(exit, Exit::Held);
+    let (exit, out, err) = run_captured(&["explain", "invariants"]);
+    assert_eq!(exit, Exit::Held, "{err}");
     let row = |line: &str| format!("| {} |\n", line.replacen(": ", " | ", 1));
-    let rows: String = String::from_utf8(out).unwrap().lines().map(row).collect();
+    let rows: String = out.lines().map(row).collect();
     let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();
     let table = format!("|---|---|\n{rows}\n");
     assert!(page.contains(&table), "docs/invariants.md lacks\n{rows}");

@@ -8,6 +8,8 @@ use protocol::wire::Api;
 use releases::Release;
 use serde_json::{Value, json};
 
+use crate::support::assert_contains;
+
 fn page() -> String {
     fs::read_to_string(root().join("docs/rpcs.md")).unwrap()
 }
@@ -72,10 +74,7 @@ fn the_example_creates_an_acl() {
     let page = page();
     let example = page.lines().find(|line| line.trim().starts_with('{'));
     let responses = answers(serde_json::from_str(example.unwrap()).unwrap());
-    assert!(
-        responses.contains("ACCESS_CONTROL_ENTRY_RECORD"),
-        "{responses}"
-    );
+    assert_contains(&responses, "ACCESS_CONTROL_ENTRY_RECORD");
 }
 
 #[test]

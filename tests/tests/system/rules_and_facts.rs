@@ -15,17 +15,7 @@ use releases::storage::{BootstrapFile, ToolCommands};
 use releases::{Release, RuleSet, Rules};
 use serde_json::Value;
 
-/// The rows of a fact table by column name.
-fn table(name: &str) -> Vec<BTreeMap<String, String>> {
-    let text = fs::read_to_string(repository::root().join("tests/facts").join(name)).unwrap();
-    let mut lines = text
-        .lines()
-        .map(|line| line.split('\t').map(str::to_owned).collect::<Vec<_>>());
-    let head = lines.next().unwrap();
-    lines
-        .map(|row| head.iter().cloned().zip(row).collect())
-        .collect()
-}
+use crate::support::fact_table;
 
 /// The rules of the release in the column `release` of a row.
 fn rules(row: &BTreeMap<String, String>) -> Rules {
@@ -64,7 +54,7 @@ fn the_model_uses_every_rule() {
 fn activation_on_an_empty_log() {
     let yes = |text: &str| text.starts_with("yes");
     let mut count = 0;
-    for row in table("metadata_versions.tsv") {
+    for row in fact_table("metadata_versions.tsv") {
         let rules = rules(&row);
         let version = MetadataVersion(row["level"].parse().unwrap());
         let at = format!("{} at {version}", row["release"]);
@@ -103,7 +93,7 @@ fn activation_on_an_empty_log() {
 
 #[test]
 fn settings_that_only_some_lines_have() {
-    let settings = table("config_defaults.tsv");
+    let settings = fact_table("config_defaults.tsv");
     let has = |key: &str, line: RuleSet| {
         let row = settings.iter().find(|row| row["config"] == key).unwrap();
         row[line.name()] != "-"
@@ -137,7 +127,7 @@ fn settings_that_only_some_lines_have() {
 
 #[test]
 fn defaults_of_a_configuration() {
-    let settings = table("config_defaults.tsv");
+    let settings = fact_table("config_defaults.tsv");
     let mut compared = 0;
     for (line, rules) in lines() {
         for (key, value) in defaults(&rules) {
@@ -225,7 +215,7 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
 
 #[test]
 fn storage_tool_rules_match_the_facts() {
-    for row in table("features.tsv") {
+    for row in fact_table("features.tsv") {
         let none = row["feature_dependencies_tool_says"].contains("no such command");
         assert_eq!(
             rules(&row).storage.commands == ToolCommands::Basic,
@@ -234,7 +224,7 @@ fn storage_tool_rules_match_the_facts() {
             row["release"]
         );
     }
-    for row in table("format_matrix.tsv")
+    for row in fact_table("format_matrix.tsv")
         .iter()
         .filter(|row| row["case"] == "static-controller")
     {

@@ -13,9 +13,11 @@ mod cluster_example;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::repository;
 use regex::Regex;
+
+use crate::support::run_captured;
 
 const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
@@ -134,14 +136,6 @@ fn blocks(page: &str) -> Vec<Block> {
     found
 }
 
-fn kraftsim(args: &[&str]) -> (Exit, String, String) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args.iter().copied());
-    let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("output is text");
-    (exit, text(out), text(err))
-}
-
 /// Runs a scenario in the folder of the pages, so that relative paths are correct. Returns the error, and the correct
 /// text.
 fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
@@ -150,14 +144,14 @@ fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
         std::process::id()
     ));
     let file = Scratch::new(&path, &block.text);
-    let (exit, out, err) = kraftsim(&["run", &file.name()]);
+    let (exit, out, err) = run_captured(&["run", &file.name()]);
     let result = if exit == Exit::Held {
         Ok(())
     } else {
         Err(format!("{out}{err}"))
     };
     if block.text.contains("\n|") {
-        let _ = kraftsim(&["run", "--bless", &file.name()]);
+        let _ = run_captured(&["run", "--bless", &file.name()]);
     }
     (result, fs::read_to_string(&path).expect("just written"))
 }
@@ -188,7 +182,7 @@ fn console(block: &Block) -> (Result<(), String>, String) {
     for part in block.text.split("$ kraftsim ").skip(1) {
         let (line, shown) = part.split_once('\n').unwrap_or((part, ""));
         let args: Vec<&str> = line.split_whitespace().collect();
-        let (_, out, _) = kraftsim(&args);
+        let (_, out, _) = run_captured(&args);
         let is_whole = !shown.lines().any(|line| line == "…");
         let kept = if is_whole { &out } else { shown };
         updated = format!("{updated}$ kraftsim {line}\n{kept}")

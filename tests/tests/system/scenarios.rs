@@ -3,11 +3,13 @@
 
 use std::path::{Path, PathBuf};
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::repository;
 use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use serde_json::Value;
+
+use crate::support::run_captured;
 
 fn scenarios() -> Vec<PathBuf> {
     let found = repository::files(&repository::root().join("simulations"), &[".scenario"]);
@@ -21,13 +23,9 @@ fn scenarios() -> Vec<PathBuf> {
 
 /// Runs `kraftsim run --json` on a scenario. Returns the exit status and the document.
 fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
     let path = path.display().to_string();
-    let args = [&["kraftsim", "run", "--json", &path], options].concat();
-    let exit = kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let stderr = String::from_utf8_lossy(&err).into_owned();
-    let document: Value =
-        serde_json::from_slice(&out).unwrap_or_else(|_| panic!("{path}: {stderr}"));
+    let (exit, out, stderr) = run_captured(&[&["run", "--json", &path], options].concat());
+    let document: Value = serde_json::from_str(&out).unwrap_or_else(|_| panic!("{path}: {stderr}"));
     (exit, document["scenarios"][0].clone())
 }
 
@@ -99,42 +97,16 @@ fn a_known_bug_shows_where_it_is_and_nowhere_else() {
 /// state.
 #[test]
 fn the_states_of_kip_1170_have_the_sources_of_its_table() {
-    let default = |dynamic: bool| if dynamic { None } else { Some("default") };
-    let legacy = |dynamic: bool| if dynamic { None } else { Some("legacy-file") };
-    for (kind, dynamic) in [("static", false), ("dynamic", true)] {
+    let (default, legacy, zero) = ("default", "legacy-file", "zero-checkpoint");
+    for kind in ["static", "dynamic"] {
         for (release, table) in [
-            (
-                "4.3.1",
-                [
-                    default(dynamic),
-                    legacy(dynamic),
-                    Some("legacy-file"),
-                    Some("default"),
-                    Some("legacy-file"),
-                ],
-            ),
-            (
-                "4.4.0",
-                [
-                    default(dynamic),
-                    legacy(dynamic),
-                    Some("legacy-file"),
-                    Some("zero-checkpoint"),
-                    Some("zero-checkpoint"),
-                ],
-            ),
-            (
-                "kip-1170",
-                [
-                    default(dynamic),
-                    legacy(dynamic),
-                    Some("legacy-file"),
-                    Some("zero-checkpoint"),
-                    Some("zero-checkpoint"),
-                ],
-            ),
+            ("4.3.1", [default, legacy, legacy, default, legacy]),
+            ("4.4.0", [default, legacy, legacy, zero, zero]),
+            ("kip-1170", [default, legacy, legacy, zero, zero]),
         ] {
             for (state, source) in table.into_iter().enumerate() {
+                // A dynamic quorum does not activate in states 0 and 1.
+                let source = (kind == "static" || state >= 2).then_some(source);
                 let name =
                     format!("simulations/kip-1170/state-{state}-{kind}-on-{release}.scenario");
                 let (_, document) = run(&repository::root().join(&name), &[]);

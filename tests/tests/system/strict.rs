@@ -1,7 +1,7 @@
 //! Each strict property and each wait of the random runs fails with a bug, and holds in the same seed without it.
 
 use kraftsim_tests::bug_search::{Bug, Hit};
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::{ask, run_line};
 use releases::Release;
 use simulator::invariants::Symptom;
 use simulator::scenario::parse;
@@ -134,15 +134,9 @@ fn rare_situations_are_no_new_failures() {
         ("membership", 21_747, "a leader has moved"),
         ("admin", 2_484_338, "a deposed controller accepts a dry run"),
     ] {
-        let answer = ask(&[
-            "explore",
-            "--profile",
-            profile,
-            "--new-only",
-            "--no-failures",
-            "--seeds",
-            &seed.to_string(),
-        ]);
+        let answer = run_line(&format!(
+            "explore --profile {profile} --new-only --no-failures --seeds {seed}"
+        ));
         assert_eq!(answer.code, 0, "{situation}: {}", answer.out);
     }
 }
@@ -187,7 +181,7 @@ fn mixed_releases_give_no_new_failures() {
         let line = format!(
             "explore --profile all --new-only --no-failures --kafka {releases} --seeds {seed}"
         );
-        let answer = ask(&line.split(' ').collect::<Vec<_>>());
+        let answer = run_line(&line);
         assert_eq!(answer.code, 0, "{}", answer.out);
     }
 }

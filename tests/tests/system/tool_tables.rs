@@ -1,39 +1,20 @@
 //! Compares `version-mapping` and `feature-dependencies` with the fact tables, and the complete output of the
 //! kafka-storage commands with files.
 
-use std::collections::BTreeMap;
 use std::fs;
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::cli::{Session, unpack_golden};
-use kraftsim_tests::repository;
-use snapbox::{Data, assert_data_eq};
 
-fn table(name: &str) -> Vec<BTreeMap<String, String>> {
-    let text = fs::read_to_string(repository::root().join("tests/facts").join(name)).unwrap();
-    let mut lines = text
-        .lines()
-        .map(|line| line.split('\t').map(str::to_owned).collect::<Vec<_>>());
-    let head = lines.next().unwrap();
-    lines
-        .map(|row| head.iter().cloned().zip(row).collect())
-        .collect()
-}
-
-fn ask(args: &[&str]) -> (Exit, String) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args.iter().copied());
-    let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
-    (exit, String::from_utf8(out).unwrap())
-}
+use crate::support::{assert_snapshot, fact_table, run_captured};
 
 /// Checks the feature levels for each metadata.version of each release.
 #[test]
 fn version_mapping_knows_every_default() {
     let mut count = 0;
-    for row in table("feature_defaults.tsv") {
+    for row in fact_table("feature_defaults.tsv") {
         let (release, version) = (row["release"].as_str(), row["metadata_version"].as_str());
-        let (exit, out) = ask(&["version-mapping", "--kafka", release, "-r", version]);
+        let (exit, out, _) = run_captured(&["version-mapping", "--kafka", release, "-r", version]);
         if row["branch"] == "3.9" {
             assert_eq!(
                 (exit, out.as_str()),
@@ -64,12 +45,12 @@ fn version_mapping_knows_every_default() {
 #[test]
 fn feature_dependencies_says_what_the_tool_says() {
     let mut count = 0;
-    for row in table("features.tsv")
+    for row in fact_table("features.tsv")
         .iter()
         .filter(|row| row["branch"] != "3.9")
     {
         let feature = format!("{}={}", row["feature"], row["level"]);
-        let (exit, out) = ask(&[
+        let (exit, out, _) = run_captured(&[
             "feature-dependencies",
             "--kafka",
             &row["release"],
@@ -89,46 +70,20 @@ fn feature_dependencies_says_what_the_tool_says() {
     assert!(count > 40, "{count} levels");
 }
 
-fn compare(name: &str, printed: String) {
-    let path = repository::root()
-        .join("tests/cli")
-        .join(format!("{name}.txt"));
-    assert_data_eq!(printed, Data::read_from(&path, None));
-}
-
 #[test]
 fn table_output_matches_its_snapshot() {
     let mut session = Session::default();
-    session.run(&["version-mapping", "--kafka", "4.0.2"]);
-    session.run(&[
-        "version-mapping",
-        "--kafka",
-        "4.4.0",
-        "-r",
-        "4.0.1",
-        "--json",
-    ]);
-    session.run(&["version-mapping", "--kafka", "4.1.2", "-r", "4.9"]);
-    session.run(&["version-mapping", "--kafka", "3.9.2"]);
-    session.run(&[
-        "feature-dependencies",
-        "--kafka",
-        "4.0.1",
-        "-f",
-        "kraft.version=1",
-        "-f",
-        "group.version=1",
-    ]);
-    session.run(&[
-        "feature-dependencies",
-        "--kafka",
-        "4.4.0",
-        "-f",
-        "metadata.version=21",
-        "-f",
-        "group.version=9",
-    ]);
-    compare("feature-tables", session.finish());
+    for line in [
+        "version-mapping --kafka 4.0.2",
+        "version-mapping --kafka 4.4.0 -r 4.0.1 --json",
+        "version-mapping --kafka 4.1.2 -r 4.9",
+        "version-mapping --kafka 3.9.2",
+        "feature-dependencies --kafka 4.0.1 -f kraft.version=1 -f group.version=1",
+        "feature-dependencies --kafka 4.4.0 -f metadata.version=21 -f group.version=9",
+    ] {
+        session.run(&line.split(' ').collect::<Vec<_>>());
+    }
+    assert_snapshot("feature-tables", session.finish());
 }
 
 #[test]
@@ -145,58 +100,30 @@ fn format_output_matches_its_snapshot() {
         "--timestamp-ms",
         "1796000000000",
     ];
-    let format = |config: &str, release: &str, more: &[&str]| -> Vec<String> {
-        let fixed = [
-            "format",
-            "-c",
-            config,
-            "-t",
-            "a3JhZnRzaW0tb3JhY2xlMQ",
-            "--kafka",
-            release,
-        ];
-        fixed
-            .iter()
-            .chain(more)
-            .map(|arg| (*arg).to_owned())
-            .collect()
+    let format = |session: &mut Session, config: &str, release: &str, options: &[&str]| {
+        let cluster_id = "a3JhZnRzaW0tb3JhY2xlMQ";
+        let args = ["format", "-c", config, "-t", cluster_id, "--kafka", release];
+        session.run(&[&args[..], options].concat());
     };
     let mut session = Session::in_folder(&work);
-    let mut run =
-        |args: Vec<String>| session.run(&args.iter().map(String::as_str).collect::<Vec<_>>());
-    run(vec![
-        "info".to_owned(),
-        "-c".to_owned(),
-        fresh.clone(),
-        "--kafka".to_owned(),
-        "4.3.1".to_owned(),
-    ]);
-    run(format(&config, "4.3.1", &[]));
-    run(format(&config, "4.3.1", &["--ignore-formatted"]));
-    run(format(&fresh, "4.3.1", &["--standalone"]));
-    run(format(&fresh, "4.3.1", &["--release-version", "9.9"]));
-    run(format(&fresh, "4.3.1", &["--feature", "share.version=7"]));
-    run(format(
-        &fresh,
-        "4.3.1",
+    session.run(&["info", "-c", &fresh, "--kafka", "4.3.1"]);
+    format(&mut session, &config, "4.3.1", &[]);
+    format(&mut session, &config, "4.3.1", &["--ignore-formatted"]);
+    for options in [
+        &["--standalone"][..],
+        &["--release-version", "9.9"],
+        &["--feature", "share.version=7"],
         &["--directory-id", "/elsewhere=rKbpSS2gSkUD5MsL3sIKaQ"],
-    ));
-    run(format(&fresh, "4.3.1", &["-s", "-N"]));
+        &["-s", "-N"],
+    ] {
+        format(&mut session, &fresh, "4.3.1", options);
+    }
     let scram = "SCRAM-SHA-256=[name=alice,iterations=8192,salt=\"MWx2NHBkbnc0ZndxN25vdGN4bTB5Y2o=\",password=alice-secret]";
-    run(format(
-        &fresh,
-        "4.4.0",
-        &[&ids[..], &["--add-scram", scram, "--json"]].concat(),
-    ));
-    run(vec![
-        "info".to_owned(),
-        "-c".to_owned(),
-        fresh.clone(),
-        "--kafka".to_owned(),
-        "4.4.0".to_owned(),
-    ]);
-    run(format(&config, "4.3.9", &[]));
-    compare("format", session.finish());
+    let options = [&ids[..], &["--add-scram", scram, "--json"]].concat();
+    format(&mut session, &fresh, "4.4.0", &options);
+    session.run(&["info", "-c", &fresh, "--kafka", "4.4.0"]);
+    format(&mut session, &config, "4.3.9", &[]);
+    assert_snapshot("format", session.finish());
 }
 
 #[test]
@@ -206,5 +133,5 @@ fn explain_output_matches_its_snapshot() {
     session.run(&["explain", "controller.empty_log_test"]);
     session.run(&["explain", "empty_log"]);
     session.run(&["explain", "MUTANT-VOTE-NOT-STORED"]);
-    compare("explain", session.finish());
+    assert_snapshot("explain", session.finish());
 }

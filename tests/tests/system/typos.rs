@@ -1,18 +1,10 @@
 //! Typing errors: an unknown word must be refused or cause a warning, with an explanation.
 
-use std::fs;
-
 use kraftsim::drive::{DrivenSchedule, ScheduleLine};
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{ask, run_line};
 use releases::Release;
 
-/// Runs a scenario in its own folder.
-fn run_text(text: &str) -> Answer {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("a.scenario");
-    fs::write(&path, text).unwrap();
-    ask(&["run", path.to_str().unwrap()])
-}
+use crate::support::run_scenario;
 
 #[test]
 fn ineffective_input_gets_a_warning() {
@@ -37,9 +29,10 @@ fn ineffective_input_gets_a_warning() {
             "both are the disk of node 2: nothing changes",
         ),
     ] {
-        let answer = run_text(&format!(
-            "controllers 1 2 3\n{command}\n| warning: {warning}\n"
-        ));
+        let answer = run_scenario(
+            &format!("controllers 1 2 3\n{command}\n| warning: {warning}\n"),
+            &[],
+        );
         assert_eq!(answer.code, 0, "{command}: {answer:?}");
         assert!(
             answer.err.contains(&format!("warning: {warning}")),
@@ -47,7 +40,7 @@ fn ineffective_input_gets_a_warning() {
         );
     }
     assert_eq!(
-        run_text("controllers 1 2\ntry drop any number 1\ntry cut 1 2\n").err,
+        run_scenario("controllers 1 2\ntry drop any number 1\ntry cut 1 2\n", &[]).err,
         ""
     );
 }
@@ -77,7 +70,7 @@ fn invalid_input_is_refused() {
             "declare it with `brokers 1`",
         ),
     ] {
-        let answer = run_text(&format!("controllers 1\n{command}\n"));
+        let answer = run_scenario(&format!("controllers 1\n{command}\n"), &[]);
         assert_eq!(
             (answer.code, answer.out.as_str()),
             (2, ""),
@@ -87,7 +80,7 @@ fn invalid_input_is_refused() {
     }
     let bug = "controllers 1\nexpect violation KAFKA-20839\n";
     assert!(
-        run_text(bug)
+        run_scenario(bug, &[])
             .out
             .contains("expected a violation of KAFKA-20839")
     );
@@ -95,8 +88,9 @@ fn invalid_input_is_refused() {
 
 #[test]
 fn the_limit_of_commands_counts_commands() {
-    let repeated =
-        |times: u64, body: &str| run_text(&format!("controllers 1\nrepeat {times}\n{body}end\n"));
+    let repeated = |times: u64, body: &str| {
+        run_scenario(&format!("controllers 1\nrepeat {times}\n{body}end\n"), &[])
+    };
     assert_eq!(repeated(99_000, "heal\n").code, 0);
     assert_eq!(repeated(50_001, "heal\nheal\n").code, 2);
     assert_eq!(repeated(4_000_000_000, "").code, 2);
@@ -129,20 +123,14 @@ fn an_option_that_would_do_nothing_is_refused() {
 
 #[test]
 fn a_situation_names_the_voters_that_it_takes() {
-    let quorum = [
-        "explore",
-        "--profile",
-        "quorum",
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-        "1",
-    ];
+    let explore = "explore --profile quorum --kafka 4.4.0 --seeds 1";
     for (situation, voters, expected) in [
         ("leader-killed", "2", "needs 3, 4 or 5"),
         ("cut-while-led", "4", "needs 3 or 5"),
     ] {
-        let answer = ask(&[&quorum[..], &["--situation", situation, "--voters", voters]].concat());
+        let answer = run_line(&format!(
+            "{explore} --situation {situation} --voters {voters}"
+        ));
         assert!(answer.err.contains(expected), "{answer:?}");
     }
 }

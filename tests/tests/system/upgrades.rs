@@ -8,6 +8,8 @@ use kraftsim_tests::cli::{Answer, ask, unpack_history};
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::support::assert_contains;
+
 /// Three controllers of 3.9.2 from a cluster with a broker.
 fn three() -> (TempDir, Vec<String>) {
     unpack_history("l4-upgrade-static", "at-3.9.2")
@@ -46,11 +48,7 @@ fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
         answer.out
     );
     assert!(answer.out.contains("3. roll to 4.4.0, the leader last"));
-    assert!(
-        answer.out.contains("metadata.version 3.9-IV0 → 4.4-IV2"),
-        "{}",
-        answer.out
-    );
+    assert_contains(&answer.out, "metadata.version 3.9-IV0 → 4.4-IV2");
     let no_rollback =
         "cannot roll back to 4.0.2: metadata.version 4.4-IV2: 4.0.2 supports 3.3-IV3 to 4.0-IV3";
     assert!(answer.out.contains(no_rollback), "{}", answer.out);
@@ -105,12 +103,8 @@ fn a_path_file_says_the_same_as_options() {
     fs::write(&file, text.replace("roll 4.0.2", "rol 4.0.2")).unwrap();
     let refused = ask(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(refused.code, 2);
-    assert!(refused.err.contains("upgrade.path:7"), "{}", refused.err);
-    assert!(
-        refused.err.contains("did you mean `roll`?"),
-        "{}",
-        refused.err
-    );
+    assert_contains(&refused.err, "upgrade.path:7");
+    assert_contains(&refused.err, "did you mean `roll`?");
 }
 
 #[test]
@@ -205,10 +199,9 @@ fn a_loss_comes_first_and_fails() {
         ),
         "{second}"
     );
-    assert!(
-        answer.out.contains("before the start, nodes 2 and 3 are behind: offsets 0 to 5 are only in the log of node 1"),
-        "{}",
-        answer.out
+    assert_contains(
+        &answer.out,
+        "before the start, nodes 2 and 3 are behind: offsets 0 to 5 are only in the log of node 1",
     );
 }
 
@@ -228,11 +221,7 @@ fn the_start_order_decides_who_leads() {
     );
     // Node 1 has more records than node 2, so node 2 cannot win. A majority is running.
     assert_eq!(answer.code, 0, "{}", answer.out);
-    assert!(
-        answer.out.contains("1. start on 4.0.2: node 1 is active"),
-        "{}",
-        answer.out
-    );
+    assert_contains(&answer.out, "1. start on 4.0.2: node 1 is active");
 }
 
 #[test]
@@ -295,7 +284,7 @@ fn nothing_is_written_into_the_directories_that_are_read() {
             "{}",
             answer.err
         );
-        assert!(answer.err.contains("only read"), "{}", answer.err);
+        assert_contains(&answer.err, "only read");
         assert!(!data.join("new").exists());
     }
 }

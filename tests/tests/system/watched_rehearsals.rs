@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use kraftsim::{Console, Exit, Style};
+use kraftsim::Exit;
 use kraftsim_tests::agree::{Cell, cells_in};
 use kraftsim_tests::cli::unpack_saved;
 use kraftsim_tests::kafka_files::in_archive;
@@ -11,6 +11,8 @@ use kraftsim_tests::recorded::lived::Spec;
 use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
+
+use crate::support::{assert_contains, run_captured};
 
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const DIED_TWICE: &str = "\
@@ -28,16 +30,6 @@ run 1s
 truncate 1:__cluster_metadata-0/00000000000000000000.log to 3 batches and 1 records
 ";
 
-fn kraftsim(args: &[&str]) -> (Exit, String) {
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args.iter().copied());
-    let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
-    (
-        exit,
-        String::from_utf8(out).expect("what is printed is text"),
-    )
-}
-
 #[test]
 fn a_mutant_that_violates_an_invariant_is_reported() {
     let folder = tempfile::tempdir().unwrap();
@@ -51,32 +43,26 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
         kept.to_str().unwrap(),
     ];
     // The text above does not contain the expected output, so the status is 1. Only the directories are needed here.
-    assert_eq!(kraftsim(&setup).0, Exit::Failed);
+    assert_eq!(run_captured(&setup).0, Exit::Failed);
     let config = kept.join("died-twice/node-1/server.properties");
     let config = config.to_str().unwrap();
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];
 
-    let (exit, printed) = kraftsim(&rehearse);
+    let (exit, printed, _) = run_captured(&rehearse);
     assert_eq!(exit, Exit::Held, "{printed}");
-    assert!(
-        printed.contains("6 bootstrap records from the zero checkpoint"),
-        "{printed}"
-    );
-    assert!(printed.contains("\nhash "), "{printed}");
+    assert_contains(&printed, "6 bootstrap records from the zero checkpoint");
+    assert_contains(&printed, "\nhash ");
 
     let injected = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
-    let (exit, printed) = kraftsim(&injected);
+    let (exit, printed, _) = run_captured(&injected);
     assert_eq!(exit, Exit::Failed, "{printed}");
     assert!(
         printed.starts_with("an invariant does not hold"),
         "{printed}"
     );
-    assert!(
-        printed.contains("\n  BOOT-1 violated on node 1: "),
-        "{printed}"
-    );
+    assert_contains(&printed, "\n  BOOT-1 violated on node 1: ");
 
-    let (exit, printed) = kraftsim(&[&injected[..], &["--json"]].concat());
+    let (exit, printed, _) = run_captured(&[&injected[..], &["--json"]].concat());
     assert_eq!(exit, Exit::Failed, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["violations"][0]["id"], "BOOT-1", "{printed}");
@@ -118,7 +104,7 @@ fn directories_of_healthy_clusters_violate_nothing() {
             &spec.version,
         ];
         words.extend(configs.iter().flat_map(|config| ["-c", config]));
-        let (exit, printed) = kraftsim(&words);
+        let (exit, printed, _) = run_captured(&words);
         let expected = if WITHOUT_METADATA_VERSION.contains(&cell.id().as_str()) {
             Exit::Failed
         } else {

@@ -6,6 +6,8 @@ use std::path::Path;
 use kraftsim_tests::cli::{Answer, ask};
 use tempfile::TempDir;
 
+use crate::support::assert_contains;
+
 /// A directory that 3.9.2 formatted, and a scenario in another folder that loads it. After a crash, the next process
 /// has nothing to write, so the last line does not hold.
 const LOADS: &str = "\
@@ -100,10 +102,7 @@ fn an_existing_target_is_refused_before_the_run() {
         root,
         &["run", "idle.scenario", "--report", "no/such/page.html"],
     );
-    assert!(
-        nowhere.err.contains("create the folder first"),
-        "{nowhere:?}"
-    );
+    assert_contains(&nowhere.err, "create the folder first");
     assert_eq!(fs::read_to_string(root.join("kept.txt")).unwrap(), "kept");
 }
 
@@ -121,7 +120,7 @@ fn a_recording_of_another_scenario_is_refused() {
     assert_eq!(replay("same.scenario").code, 0);
     let other = replay("other.scenario");
     assert_eq!(other.code, 2);
-    assert!(other.err.contains("another scenario"), "{other:?}");
+    assert_contains(&other.err, "another scenario");
 }
 
 #[test]
@@ -165,8 +164,5 @@ fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
     fs::write(root.join("given.scenario"), &text).unwrap();
     let shrunk = run_in(root, &["shrink", "given.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");
-    assert!(
-        shrunk.err.contains("a larger --effort tries more"),
-        "{shrunk:?}"
-    );
+    assert_contains(&shrunk.err, "a larger --effort tries more");
 }

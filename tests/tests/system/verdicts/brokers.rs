@@ -10,6 +10,7 @@ use releases::Release;
 use serde_json::{Value, json};
 
 use super::site::{Site, assert_output, files, get, list, set};
+use crate::support::assert_contains;
 
 fn recorded(name: &str) -> Vec<Value> {
     let path = root()
@@ -306,8 +307,5 @@ fn a_roll_without_brokers_is_bad_usage() {
     let answer =
         Site::with_brokers("small-segments").run("rehearse --on 3.9.2 --roll-brokers 4.0.2");
     assert_eq!(answer.code, 2);
-    assert!(
-        answer.err.contains("--roll upgrades combined nodes"),
-        "{answer:?}"
-    );
+    assert_contains(&answer.err, "--roll upgrades combined nodes");
 }

@@ -290,7 +290,7 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
         &["no leader"],
     );
 
-    let site = three_hosts();
+    let mut site = three_hosts();
     for (config, host) in site.configs.iter().zip([2, 1]) {
         set(
             config,
@@ -299,7 +299,6 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
         );
     }
     // Each of the two reaches itself at the address of the other.
-    let mut site = site;
     site.configs.pop();
     assert_eq!(site.run("rehearse --on 3.9.2 --require healthy").code, 1);
 }

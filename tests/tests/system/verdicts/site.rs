@@ -80,6 +80,13 @@ pub(super) fn assert_output(answer: &Answer, code: u8, parts: &[&str]) {
 }
 
 impl Site {
+    fn new(folder: TempDir) -> Site {
+        Site {
+            folder,
+            configs: Vec::new(),
+        }
+    }
+
     /// A folder of `tests/operators`. The name of the copy needs quotes in a shell.
     pub(super) fn case(name: &str) -> Site {
         let folder = tempfile::Builder::new()
@@ -96,20 +103,14 @@ impl Site {
                 .unwrap()
                 .success()
         );
-        let mut site = Site {
-            folder,
-            configs: Vec::new(),
-        };
+        let mut site = Site::new(folder);
         site.add_configs("");
         site
     }
 
     /// The nodes at the end of a scenario.
     pub(super) fn after(scenario: &str) -> Site {
-        let mut site = Site {
-            folder: TempDir::new().unwrap(),
-            configs: Vec::new(),
-        };
+        let mut site = Site::new(TempDir::new().unwrap());
         let paths = [site.path("a.scenario"), site.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
         let [scenario, kept] = paths.map(|path| path.display().to_string());
@@ -121,10 +122,7 @@ impl Site {
 
     /// The cluster of a folder in `tests/broker-paths`.
     pub(super) fn with_brokers(name: &str) -> Site {
-        let mut site = Site {
-            folder: TempDir::new().unwrap(),
-            configs: Vec::new(),
-        };
+        let mut site = Site::new(TempDir::new().unwrap());
         let archive = root()
             .join("tests/broker-paths")
             .join(name)

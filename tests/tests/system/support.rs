@@ -1,0 +1,46 @@
+//! Helpers that several test modules share.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use kraftsim::{Console, Exit, Style};
+use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::repository::root;
+use snapbox::{Data, assert_data_eq};
+
+/// Runs kraftsim in this process. Returns the exit status, stdout and stderr. Panics if the output is not UTF-8.
+pub(crate) fn run_captured(args: &[&str]) -> (Exit, String, String) {
+    let (mut out, mut err) = (Vec::new(), Vec::new());
+    let argv = ["kraftsim"].iter().chain(args);
+    let exit = kraftsim::run(argv, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let text = |bytes| String::from_utf8(bytes).expect("the output is UTF-8");
+    (exit, text(out), text(err))
+}
+
+/// Writes a scenario to `a.scenario` in a temporary folder, and runs `kraftsim run` on that file.
+pub(crate) fn run_scenario(text: &str, options: &[&str]) -> Answer {
+    let folder = tempfile::tempdir().unwrap();
+    let path = folder.path().join("a.scenario");
+    fs::write(&path, text).unwrap();
+    ask(&[&["run", path.to_str().unwrap()], options].concat())
+}
+
+/// Asserts that `printed` matches the snapshot file `tests/cli/<name>.txt`.
+pub(crate) fn assert_snapshot(name: &str, printed: String) {
+    let path = root().join(format!("tests/cli/{name}.txt"));
+    assert_data_eq!(printed, Data::read_from(&path, None));
+}
+
+/// Asserts that `text` contains `expected`.
+#[track_caller]
+pub(crate) fn assert_contains(text: &str, expected: &str) {
+    assert!(text.contains(expected), "no `{expected}` in:\n{text}");
+}
+
+/// Reads a TSV file in `tests/facts`. Each row maps column names to values.
+pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
+    let text = fs::read_to_string(root().join("tests/facts").join(name)).unwrap();
+    let mut rows = text.lines().map(|line| line.split('\t').map(str::to_owned));
+    let header = rows.next().unwrap();
+    rows.map(|row| header.clone().zip(row).collect()).collect()
+}
