@@ -1,4 +1,5 @@
-//! Decides what is known to cause a failure. Random runs, upgrade paths, `shrink` and reports all use this.
+//! Attributes the failures of a run to known Kafka bugs by rerunning it with those bugs fixed. A *mutant* is an artificial bug that was
+//! injected. A *finding* is a documented Kafka problem for which the simulator has no fix.
 //!
 //! Known bugs are the cause only if all of this holds:
 //!
@@ -10,7 +11,7 @@
 //!
 //! Bugs whose rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
-//! A finding has no fix. It is the cause if its row matches, its circumstances held at the failure, and the failure needs no injected bug.
+//! A finding is the cause if its row matches, its preconditions held at the failure, and the failure needs no injected bug.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,18 +33,19 @@ pub struct Evidence {
     pub failures: Vec<(Failure, Time)>,
     /// The number of events, if it is known. Runs with equal numbers had the same schedule.
     pub events: Option<u64>,
-    /// The time at which a command was impossible. The run says nothing about later failures.
+    /// The time at which a command could not be executed, which aborted the run; `None` if the run completed.
     pub stuck_at: Option<Time>,
 }
 
 impl Evidence {
-    /// Whether the run fails in this way, at any time.
+    /// Whether the run has an equal failure, at any time.
     pub fn has(&self, failure: &Failure) -> bool {
         self.failures.iter().any(|(known, _)| known == failure)
     }
 }
 
-/// A run that can be repeated.
+/// A run that can be repeated with bugs fixed, in order to attribute its failures.
+#[deprecated = "RENAME Rerunnable"]
 pub trait Subject {
     /// Whether real nodes take part. A bug cannot be removed from them, and a symptom alone must not excuse a failure of a patched build.
     fn has_jars(&self) -> bool {
@@ -59,7 +61,7 @@ pub trait Subject {
     /// Runs again without these bugs, with the original schedule or with the numbered alternative. `None` if it cannot run.
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
 
-    /// The preconditions of known failures, for a subject that cannot tell when they held.
+    /// The preconditions of known failures that held at any time in the run.
     #[doc(hidden)]
     fn circumstances(&self) -> BTreeSet<Circumstance> {
         let tail = self
@@ -86,7 +88,7 @@ pub trait Subject {
         None
     }
 
-    /// Whether `run`, the result of this subject, is different without the bug.
+    /// Whether fixing `bug` gives a result that differs from `run`, the original result.
     #[doc(hidden)]
     fn is_changed_by(&self, bug: &KnownBug, run: &Evidence) -> bool {
         self.rerun(&[bug.id], None).is_some_and(|fixed| {
@@ -106,17 +108,14 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Know
         return vec![Vec::new(); run.failures.len()];
     }
     let mut search = Attribution::new(subject, run);
-    let failures = run.failures.iter();
-    failures
-        .map(
-            |(failure, at)| match search.causes_of_listed_symptom(failure, *at) {
-                bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
-                    search.causes_of_unlisted_symptom(failure, *at)
-                }
-                bugs => bugs,
-            },
-        )
-        .collect()
+    let causes = run.failures.iter().map(|(failure, at)| {
+        let bugs = search.causes_of_listed_symptom(failure, *at);
+        if bugs.is_empty() && search.finding(failure, *at).is_none() {
+            return search.causes_of_unlisted_symptom(failure, *at);
+        }
+        bugs
+    });
+    causes.collect()
 }
 
 /// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
@@ -139,8 +138,8 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
     causes.collect()
 }
 
-/// The bugs that took effect and cause an exit for the same reason. The exit remains after they are fixed if a finding causes it too,
-/// so that finding would hide them.
+/// Returns the bugs that affected `run` and cause an exit with the same reason as `failure`. A rerun cannot identify these bugs if a
+/// finding causes the same exit, because the exit remains after the fix.
 #[doc(hidden)]
 pub fn bugs_that_exit_first(
     subject: &dyn Subject,
@@ -172,7 +171,7 @@ type Bugs = Vec<&'static KnownBug>;
 struct Attribution<'a> {
     subject: &'a dyn Subject,
     run: &'a Evidence,
-    present: Bugs,
+    present_bugs: Bugs,
     reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
     /// The failures of other schedules without any known bug.
     controls: Option<Vec<Failure>>,
@@ -183,7 +182,7 @@ impl<'a> Attribution<'a> {
         Attribution {
             subject,
             run,
-            present: KNOWN_BUGS
+            present_bugs: KNOWN_BUGS
                 .iter()
                 .filter(|bug| subject.may_reach(bug))
                 .collect(),
@@ -192,7 +191,7 @@ impl<'a> Attribution<'a> {
         }
     }
 
-    fn fits(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
+    fn matches_row(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
         let holds = |needed| self.subject.circumstances_of(failure, at).contains(needed);
         failure.is_of(row) && row.needs.iter().all(holds)
     }
@@ -213,18 +212,18 @@ impl<'a> Attribution<'a> {
         if !is_independent_of_mutants(self.subject, failure) {
             return Vec::new();
         }
-        let held = self.subject.circumstances_of(failure, at);
-        let mut suspects = self.present.clone();
+        let circumstances = self.subject.circumstances_of(failure, at);
+        let mut suspects = self.present_bugs.clone();
         suspects.retain(|bug| match Self::preconditions(bug) {
             [] => !changes_most_runs(bug) && !bug.is_pedantic(),
-            needs => needs.iter().all(|needed| held.contains(needed)),
+            needs => needs.iter().all(|needed| circumstances.contains(needed)),
         });
         let earlier = original
             .failures
             .iter()
-            .filter(|(other, then)| *then <= at && other != failure);
+            .filter(|(other, time)| *time <= at && other != failure);
         let earlier_causes: Vec<_> = earlier
-            .flat_map(|(other, then)| self.causes_of_listed_symptom(other, *then))
+            .flat_map(|(other, time)| self.causes_of_listed_symptom(other, *time))
             .map(|bug| bug.id)
             .collect();
         let (mut active, latent): (Bugs, Bugs) = suspects
@@ -233,24 +232,27 @@ impl<'a> Attribution<'a> {
         // If several fixes help, the others have most likely only changed the schedule.
         active
             .sort_by_key(|bug| Reverse(earlier_causes.iter().filter(|id| **id == bug.id).count()));
-        let mut found = active
+        let mut culprits = active
             .iter()
             .find_map(|bug| self.sufficient_fixes(vec![bug], failure, at))
             .unwrap_or_default();
-        if found.is_empty() && active.len() > 1 {
-            found = self.minimal_set(active, failure, at);
+        if culprits.is_empty() && active.len() > 1 {
+            culprits = self.minimal_set(active, failure, at);
         }
-        if found.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
-            found = self.minimal_set(latent, failure, at);
-            if found.is_empty() || !self.rules_out_coincidence(&found, failure, original.events) {
+        if culprits.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
+            culprits = self.minimal_set(latent, failure, at);
+            if culprits.is_empty()
+                || !self.rules_out_coincidence(&culprits, failure, original.events)
+            {
                 return Vec::new();
             }
         }
-        if found.is_empty() {
-            return found;
+        if culprits.is_empty() {
+            return culprits;
         }
+        // The failure must also occur without the other injected changes.
         let mut others = self.subject.additions();
-        others.retain(|id| found.iter().all(|bug| bug.id != *id));
+        others.retain(|id| culprits.iter().all(|bug| bug.id != *id));
         if !others.is_empty()
             && !self
                 .rerun_without(others)
@@ -260,7 +262,7 @@ impl<'a> Attribution<'a> {
         }
         KNOWN_BUGS
             .iter()
-            .filter(|bug| found.iter().any(|cause| cause.id == bug.id))
+            .filter(|bug| culprits.iter().any(|cause| cause.id == bug.id))
             .collect()
     }
 
@@ -281,25 +283,24 @@ impl<'a> Attribution<'a> {
                 .is_some_and(|run| run.has(failure))
         };
         let schedules = 1..=2 * CONTROL_SCHEDULES;
-        schedules
-            .clone()
-            .filter(|schedule| fails(&[], *schedule))
-            .count() as u64
-            >= CONTROL_SCHEDULES
+        let recurrences = schedules.clone().filter(|schedule| fails(&[], *schedule));
+        recurrences.count() as u64 >= CONTROL_SCHEDULES
             && !schedules.into_iter().any(|schedule| fails(&ids, schedule))
     }
 
     fn candidates(&self, failure: &Failure, at: Time) -> Bugs {
-        let mut bugs = self.present.clone();
+        let mut bugs = self.present_bugs.clone();
         bugs.retain(|bug| {
-            KnownFailure::named(bug.id).is_some_and(|row| self.fits(row, failure, at))
+            KnownFailure::named(bug.id).is_some_and(|row| self.matches_row(row, failure, at))
         });
         bugs
     }
 
     fn finding(&self, failure: &Failure, at: Time) -> Option<&'static str> {
         let mut rows = KNOWN_FAILURES.iter().filter(|row| row.bugs.is_empty());
-        let (name, _) = rows.find(|row| self.fits(row, failure, at))?.finding?;
+        let (name, _) = rows
+            .find(|row| self.matches_row(row, failure, at))?
+            .finding?;
         let released = self.subject.as_released();
         released.is_none_or(|run| run.has(failure)).then_some(name)
     }
@@ -307,22 +308,22 @@ impl<'a> Attribution<'a> {
     fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
         let all = self.candidates(failure, at);
         let (disruptive, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
-        let mut found = self.individual_causes(&local, failure, at);
-        if found.is_empty() && local.len() > 1 {
-            found = self.minimal_set(local.clone(), failure, at);
+        let mut culprits = self.individual_causes(&local, failure, at);
+        if culprits.is_empty() && local.len() > 1 {
+            culprits = self.minimal_set(local.clone(), failure, at);
         }
-        if found.is_empty() {
-            found = self.individual_causes(&disruptive, failure, at);
+        if culprits.is_empty() {
+            culprits = self.individual_causes(&disruptive, failure, at);
         }
-        if found.is_empty() && !disruptive.is_empty() && all.len() > 1 {
-            found = self.minimal_set(all, failure, at);
+        if culprits.is_empty() && !disruptive.is_empty() && all.len() > 1 {
+            culprits = self.minimal_set(all, failure, at);
         }
-        found.sort_by_key(|bug| KNOWN_BUGS.iter().position(|other| other.id == bug.id));
-        found.dedup_by_key(|bug| bug.id);
-        if found.is_empty() || self.is_coincidence(&found, failure) {
+        culprits.sort_by_key(|bug| KNOWN_BUGS.iter().position(|other| other.id == bug.id));
+        culprits.dedup_by_key(|bug| bug.id);
+        if culprits.is_empty() || self.is_coincidence(&culprits, failure) {
             return Vec::new();
         }
-        found
+        culprits
     }
 
     /// The bugs that the failure depends on, and any bugs that they mask.
@@ -344,14 +345,14 @@ impl<'a> Attribution<'a> {
             return Vec::new();
         };
         for bug in minimal_set.clone() {
-            let mut fewer = minimal_set.clone();
-            fewer.retain(|other| other.id != bug.id);
-            if !fewer.is_empty()
+            let mut subset = minimal_set.clone();
+            subset.retain(|other| other.id != bug.id);
+            if !subset.is_empty()
                 && self
-                    .remaining_failures(&fewer, failure, at)
-                    .is_some_and(|left| left.is_empty())
+                    .remaining_failures(&subset, failure, at)
+                    .is_some_and(|remaining| remaining.is_empty())
             {
-                minimal_set = fewer;
+                minimal_set = subset;
             }
         }
         minimal_set
@@ -360,21 +361,21 @@ impl<'a> Attribution<'a> {
     /// These bugs and those that they mask, if removing them all makes the invariant hold; otherwise `None`.
     fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
         // An invariant reports only its first violation, which can hide an unknown one.
-        while let Some(hidden) = self.remaining_failures(&bugs, failure, at)?.pop() {
-            if hidden == *failure {
+        while let Some(masked_failure) = self.remaining_failures(&bugs, failure, at)?.pop() {
+            if masked_failure == *failure {
                 return None;
             }
-            let mut more = self.candidates(&hidden, at);
-            more.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
-            let extended = |more: &[&'static KnownBug]| [&bugs[..], more].concat();
-            let is_gone = |left: Vec<Failure>| !left.contains(&hidden);
-            let sufficient = more.iter().find(|bug| {
+            let mut candidates = self.candidates(&masked_failure, at);
+            candidates.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
+            let extended = |candidates: &[&'static KnownBug]| [&bugs[..], candidates].concat();
+            let is_gone = |remaining: Vec<Failure>| !remaining.contains(&masked_failure);
+            let sufficient = candidates.iter().find(|bug| {
                 self.remaining_failures(&extended(&[bug]), failure, at)
                     .is_some_and(is_gone)
             });
             bugs = match sufficient {
                 Some(bug) => extended(&[bug]),
-                None if more.len() > 1 => extended(&more),
+                None if candidates.len() > 1 => extended(&candidates),
                 None => return None,
             };
         }
@@ -403,9 +404,9 @@ impl<'a> Attribution<'a> {
                         .any(|row| row.finding.is_some() && other.is_of(row))
         };
         let others = fixed.failures.iter().map(|(other, _)| other);
-        let left = others
+        let remaining = others
             .filter(|other| other.id == failure.id && (*other == failure || !is_unrelated(other)));
-        Some(left.cloned().collect())
+        Some(remaining.cloned().collect())
     }
 
     fn rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Evidence> {
@@ -429,7 +430,7 @@ impl<'a> Attribution<'a> {
         if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
             return false;
         }
-        let controls = || control_failures(self.subject, &self.present);
+        let controls = || control_failures(self.subject, &self.present_bugs);
         !is_independent_of_mutants(self.subject, failure)
             || (may_be_coincidence && self.controls.get_or_insert_with(controls).contains(failure))
     }
@@ -445,8 +446,8 @@ pub fn is_independent_of_mutants(subject: &dyn Subject, failure: &Failure) -> bo
 }
 
 /// The failures of other schedules without any known bug.
-fn control_failures(subject: &dyn Subject, present: &[&'static KnownBug]) -> Vec<Failure> {
-    let ids: Vec<&str> = present.iter().map(|bug| bug.id).collect();
+fn control_failures(subject: &dyn Subject, present_bugs: &[&'static KnownBug]) -> Vec<Failure> {
+    let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
     let runs = (1..=CONTROL_SCHEDULES).filter_map(|schedule| subject.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.failures)
         .map(|(failure, _)| failure)

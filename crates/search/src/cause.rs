@@ -1,4 +1,4 @@
-//! The events that led to a violation, out of all events of a run.
+//! Selects the journal entries that causally precede a violation, using vector clocks.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,11 +13,11 @@ use super::removable::{ends_fault, is_fault};
 /// For each node, the position of its last change in the journal.
 type VectorClock = BTreeMap<NodeId, usize>;
 
-/// A message in flight: when it arrives, where it was sent in the journal, and what its sender knew.
+/// A message in flight. `sent` is the journal position of its send event.
 struct Message {
     arrives: Time,
     sent: usize,
-    known: VectorClock,
+    sender_clock: VectorClock,
 }
 
 /// The positions of the journal entries that led to the first violation, in order; the violation is the last one.
@@ -36,45 +36,43 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         return Vec::new();
     };
     let informing_arrivals = informing_arrivals(&journal[..violation]);
-    // Up to which position each node could influence the violation.
-    let mut until = VectorClock::new();
-    match journal[violation].node {
-        Some(node) => drop(until.insert(node, violation)),
-        None => until.extend(
-            journal
-                .iter()
-                .filter_map(|entry| Some((entry.node?, violation))),
-        ),
+    // For each node, the last journal position that could influence the violation.
+    let mut frontier = VectorClock::new();
+    if let Some(node) = journal[violation].node {
+        frontier.insert(node, violation);
+    } else {
+        let nodes = journal.iter().filter_map(|entry| entry.node);
+        frontier.extend(nodes.map(|node| (node, violation)));
     }
     let mut cause = vec![violation];
     for (at, entry) in journal[..violation].iter().enumerate().rev() {
         let Some(node) = entry.node else { continue };
-        if until.get(&node).is_none_or(|until| at > *until) {
+        if frontier.get(&node).is_none_or(|frontier| at > *frontier) {
             continue;
         }
         if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(sent)) =
             (&entry.what, informing_arrivals.get(&at))
         {
-            let until = until.entry(*from).or_default();
-            *until = (*until).max(*sent);
+            let frontier = frontier.entry(*from).or_default();
+            *frontier = (*frontier).max(*sent);
             cause.push(at);
         } else if is_change(entry) {
             cause.push(at);
         }
     }
-    cause.extend(faults(&journal[..violation], &until));
+    cause.extend(faults(&journal[..violation], &frontier));
     cause.extend(trigger(&journal[..=violation]));
     cause.sort_unstable();
     cause.dedup();
     cause
 }
 
-/// The positions of the faults. `until` says up to which position each node could influence the violation.
-fn faults(journal: &[JournalEntry], until: &VectorClock) -> Vec<usize> {
+/// The positions of the faults. `frontier` says up to which position each node could influence the violation.
+fn faults(journal: &[JournalEntry], frontier: &VectorClock) -> Vec<usize> {
     let mut lossy_links = BTreeSet::new();
     let mut is_relevant = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
         (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
-            let matters = |node| until.get(node).is_some_and(|until| at <= *until);
+            let matters = |node| frontier.get(node).is_some_and(|frontier| at <= *frontier);
             lossy_links.insert((from, *to)) && (matters(&from) || matters(to))
         }
         (JournalEvent::Saw(TraceEvent::Sent { to, .. }), Some(from)) => {
@@ -106,9 +104,9 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
             .rposition(|entry| entry.node == node && is_match(&entry.what))
     };
     let is_role =
-        |what: &JournalEvent| matches!(what, JournalEvent::Role(..) | JournalEvent::Leads(_));
-    let arrival = latest(last.node, |what| {
-        matches!(what, JournalEvent::Saw(TraceEvent::Arrived { .. }))
+        |event: &JournalEvent| matches!(event, JournalEvent::Role(..) | JournalEvent::Leads(_));
+    let arrival = latest(last.node, |event| {
+        matches!(event, JournalEvent::Saw(TraceEvent::Arrived { .. }))
     });
     let sender = arrival.and_then(|at| match before[at].what {
         JournalEvent::Saw(TraceEvent::Arrived { from, .. }) => latest(Some(from), is_role),
@@ -135,7 +133,7 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
 
 /// The arrivals that informed a node of a change that it did not know, each with the position where the message was sent.
 fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
-    let mut known: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
+    let mut clocks: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
     let mut informing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
@@ -145,7 +143,7 @@ fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
                 let message = Message {
                     arrives: *arrives,
                     sent: at,
-                    known: known.get(&node).cloned().unwrap_or_default(),
+                    sender_clock: clocks.get(&node).cloned().unwrap_or_default(),
                 };
                 in_flight
                     .entry((node, *to, kind))
@@ -161,15 +159,15 @@ fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
                 let Some(message) = messages.remove(exact.unwrap_or(0)) else {
                     continue;
                 };
-                let known_here = known.entry(node).or_default();
-                for (other, change) in message.known {
-                    if known_here.get(&other).is_none_or(|last| change > *last) {
-                        known_here.insert(other, change);
+                let receiver_clock = clocks.entry(node).or_default();
+                for (other, change) in message.sender_clock {
+                    if receiver_clock.get(&other).is_none_or(|last| change > *last) {
+                        receiver_clock.insert(other, change);
                         informing_arrivals.insert(at, message.sent);
                     }
                 }
             }
-            _ if is_change(entry) => drop(known.entry(node).or_default().insert(node, at)),
+            _ if is_change(entry) => drop(clocks.entry(node).or_default().insert(node, at)),
             _ => {}
         }
     }
@@ -190,32 +188,26 @@ fn is_change(entry: &JournalEntry) -> bool {
 mod tests {
     use super::*;
 
-    fn entry(millis: u64, node: i32, what: JournalEvent) -> JournalEntry {
+    fn entry(millis: u64, node: i32, event: JournalEvent) -> JournalEntry {
         JournalEntry {
             exception: None,
             at: Time::from_millis(millis),
             node: Some(NodeId(node)),
-            what,
+            what: event,
             data: engine::observer::EventData::None,
         }
     }
 
     fn sent(millis: u64, from: i32, to: i32) -> JournalEntry {
         let (to, kind, arrives) = (NodeId(to), "vote-request", Time::from_millis(millis + 5));
-        entry(
-            millis,
-            from,
-            JournalEvent::Saw(TraceEvent::Sent { to, kind, arrives }),
-        )
+        let event = TraceEvent::Sent { to, kind, arrives };
+        entry(millis, from, JournalEvent::Saw(event))
     }
 
-    fn arrived(millis: u64, from: i32, at: i32) -> JournalEntry {
+    fn arrived(millis: u64, from: i32, to: i32) -> JournalEntry {
         let (from, kind) = (NodeId(from), "vote-request");
-        entry(
-            millis,
-            at,
-            JournalEvent::Saw(TraceEvent::Arrived { from, kind }),
-        )
+        let event = TraceEvent::Arrived { from, kind };
+        entry(millis, to, JournalEvent::Saw(event))
     }
 
     #[test]

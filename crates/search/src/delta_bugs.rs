@@ -1,5 +1,5 @@
-//! The bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one, so by
-//! default only the profile `limits` has them.
+//! Handles the *delta bugs*: known bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one,
+//! so by default only the profile `limits` enables them.
 
 use engine::run::BugOverrides;
 use releases::Rules;
@@ -14,17 +14,12 @@ pub const DELTA_BUGS: [&str; 3] = [
 ];
 
 /// The delta bugs that these rules have and the user did not request. Bugs cannot be removed from jars.
-pub(crate) fn to_remove(rules: &[Rules], quirks: &BugOverrides) -> Vec<String> {
+pub(crate) fn to_remove(rules: &[Rules], bugs: &BugOverrides) -> Vec<String> {
+    let has_jars = rules.iter().any(|rules| rules.release.is_jars());
     let is_removed = |id: &&str| {
-        rules.iter().all(|rules| !rules.release.is_jars())
-            && rules
-                .iter()
-                .flat_map(Rules::active_bugs)
-                .any(|bug| bug.id == *id)
-            && quirks
-                .with
-                .iter()
-                .all(|added| Rules::known_bug(added) != Ok(id))
+        let mut active_bugs = rules.iter().flat_map(Rules::active_bugs);
+        let is_injected = bugs.with.iter().any(|bug| Rules::known_bug(bug) == Ok(id));
+        !has_jars && !is_injected && active_bugs.any(|bug| bug.id == *id)
     };
     DELTA_BUGS
         .into_iter()

@@ -1,4 +1,4 @@
-//! The evidence that whole runs give: what was checked, and the excuses and causes of exits.
+//! Tests what a run reports: which invariants it checked, and whether each process exit was expected (excused) or has a known cause.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ use releases::Release;
 use scenario::Scenario;
 
 use crate::explore::{BugOverrides, Exploration, FaultContract, Profile, Recipe};
-use crate::shrink::files_of;
+use crate::shrink::file_loader;
 use crate::{Given, named_causes};
 
 const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
@@ -20,21 +20,25 @@ const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.bro
                            format 1 standalone; format 11; start 1; run 1s";
 
 /// A scenario from commands that are separated by semicolons.
-fn parsed(commands: &str) -> Scenario {
+fn parse_commands(commands: &str) -> Scenario {
     let text = format!("version 2\n{}\n", commands.replace("; ", "\n"));
     scenario::parse(&text).expect(commands)
 }
 
 fn run_of(scenario: &Scenario) -> Run {
-    let attempted = attempt(scenario, &Options::default(), &mut files_of(&Given::new()));
-    let Some((run, true)) = attempted else {
+    let result = attempt(
+        scenario,
+        &Options::default(),
+        &mut file_loader(&Given::new()),
+    );
+    let Some((run, true)) = result else {
         panic!("cannot run {scenario}")
     };
     run
 }
 
 fn remarks(commands: &str) -> Remarks {
-    run_of(&parsed(commands)).remarks()
+    run_of(&parse_commands(commands)).remarks()
 }
 
 fn excuses(remarks: &Remarks) -> Vec<Option<ExitExcuse>> {
@@ -45,13 +49,15 @@ fn excuses(remarks: &Remarks) -> Vec<Option<ExitExcuse>> {
         .collect()
 }
 
-fn is_met(finding: &str, held: &BTreeSet<Circumstance>) -> bool {
+fn preconditions_hold(finding: &str, circumstances: &BTreeSet<Circumstance>) -> bool {
     let row = KnownFailure::named(finding).expect("the finding exists");
-    row.needs.iter().all(|needed| held.contains(needed))
+    row.needs
+        .iter()
+        .all(|needed| circumstances.contains(needed))
 }
 
 #[test]
-fn a_run_checks_only_what_it_has_input_for() {
+fn invariants_without_input_are_not_reported_as_checked() {
     assert_eq!(remarks("strict; controllers 1; run 1s").checked, [].into());
     let checked = remarks(DYNAMIC).checked;
     for id in ["BOOT-2", "CB-2", "DUR-1", "LOG-2"] {
@@ -81,9 +87,9 @@ fn seeds_cover_every_invariant_and_their_scenarios_agree() {
                 .all_violations()
                 .all(|violation| checked.contains(violation.id))
         );
-        let again = run_of(&outcome.scenario_with_all_violations()).remarks();
+        let replay = run_of(&outcome.scenario_with_all_violations()).remarks();
         assert_eq!(
-            (&again.checked, &again.process_exits),
+            (&replay.checked, &replay.process_exits),
             (checked, &outcome.remarks.process_exits),
             "{profile:?} {seed}"
         );
@@ -136,27 +142,20 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
 }
 
 #[test]
-fn a_dynamic_quorum_a_removal_or_a_restart_on_3_9_is_not_enough_for_a_finding() {
+fn a_finding_requires_all_its_preconditions() {
     let remarks = remarks(&format!(
         "release 3.9.2; {DYNAMIC}; restart all; run 20s; remove-voter follower; run 6s; fail leader at append of *.log; run 2s"
     ));
-    let held = &remarks.process_exits[0].circumstances;
-    assert!(
-        held.is_superset(
-            &[
-                Circumstance::DynamicVoters,
-                Circumstance::Restart,
-                Circumstance::NoPreVote
-            ]
-            .into()
-        )
-    );
+    let circumstances = &remarks.process_exits[0].circumstances;
+    assert!(circumstances.contains(&Circumstance::DynamicVoters));
+    assert!(circumstances.contains(&Circumstance::Restart));
+    assert!(circumstances.contains(&Circumstance::NoPreVote));
     for finding in [
         "leader-outside-the-voter-set",
         "removed-voter-answers",
         "vote-left-by-4.x",
     ] {
-        assert!(!is_met(finding, held), "{finding}");
+        assert!(!preconditions_hold(finding, circumstances), "{finding}");
     }
 }
 
@@ -169,7 +168,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
             "controllers 1 2 3; quorum static; format all; start all; run 12s; {}",
             steps.join("; ")
         );
-        is_met(
+        preconditions_hold(
             "voter-of-a-lost-directory",
             &remarks(&commands).circumstances_at(at, None),
         )
@@ -185,7 +184,7 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
 }
 
 #[test]
-fn a_failed_registration_needs_an_outage_or_another_cluster() {
+fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
     for (commands, excuse, skip) in [
         ("kill 1", Some(ExitExcuse::Outage), Some(Skip::Outage)),
         ("cut 1 11", Some(ExitExcuse::Outage), Some(Skip::Outage)),
@@ -199,15 +198,8 @@ fn a_failed_registration_needs_an_outage_or_another_cluster() {
     ] {
         let remarks = remarks(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
         assert_eq!(excuses(&remarks), [excuse], "{commands}");
-        assert_eq!(
-            remarks
-                .skipped
-                .iter()
-                .copied()
-                .rfind(|skip| *skip != Skip::Spin),
-            skip,
-            "{commands}"
-        );
+        let last_skip = remarks.skipped.iter().rfind(|skip| **skip != Skip::Spin);
+        assert_eq!(last_skip.copied(), skip, "{commands}");
         assert_eq!(remarks.exits.len(), usize::from(excuse.is_none()));
     }
 }
@@ -254,7 +246,7 @@ fn the_reference_model_accepts_what_kafka_does() {
         "unregister-broker 11; broker-heartbeat 11",
         "create-topic a; run 1s; kill all; back-up 1 as saved; wipe all; restore saved to 1; start 1; run 5s; delete-topic a",
     ] {
-        let run = run_of(&parsed(&format!(
+        let run = run_of(&parse_commands(&format!(
             "{WITH_BROKER}; start 11; run 3s; create-topic b; run 1s; {commands}; run 1s"
         )));
         assert_eq!(run.observer().invariants().violations(), [], "{commands}");
@@ -283,11 +275,7 @@ fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
     };
     let exploration = Exploration::of_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
     let outcome = exploration.expect("the recipe is valid").seed(44);
-    assert!(
-        outcome
-            .scenario()
-            .to_string()
-            .contains("at 76.017357s start 2")
-    );
+    let text = outcome.scenario().to_string();
+    assert!(text.contains("at 76.017357s start 2"));
     assert_eq!(outcome.violations, []);
 }

@@ -22,7 +22,7 @@ use world::Down;
 use super::fewer_nodes::without_node;
 use super::removable::{Removable, ends_fault};
 use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
-use super::shrink::{FirstOf, files_of};
+use super::shrink::{FirstOf, file_loader};
 
 /// The shortest scenario that was found in which the same expectation fails with the same message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,11 +37,11 @@ pub struct ShrunkExpectation {
     pub commands: usize,
     /// The number of candidates that were run.
     pub runs: u64,
-    /// Whether this is the given scenario, because the search found nothing shorter.
+    /// Whether `scenario` is the original, because the search found nothing shorter.
     pub is_given: bool,
 }
 
-/// Shrinks the first failed expectation of a scenario, within `effort` events. `None` if there is none, or if an invariant
+/// Shrinks the first failed expectation of a scenario, within `event_budget` events. `None` if there is none, or if an invariant
 /// is violated unexpectedly: [`shrink`](fn@crate::shrink) is for that.
 ///
 /// # Errors
@@ -49,11 +49,11 @@ pub struct ShrunkExpectation {
 /// If the scenario is invalid.
 pub fn shrink_expectation(
     scenario: &Scenario,
-    given: &Given,
-    first_of: &FirstOf<'_>,
-    effort: u64,
+    files: &Given,
+    find_first: &FirstOf<'_>,
+    event_budget: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
-    let original = run(scenario, u64::MAX, given)?;
+    let original = run(scenario, u64::MAX, files)?;
     let Some(failure) = original
         .failures
         .first()
@@ -67,9 +67,9 @@ pub fn shrink_expectation(
         message: without_time(&failure.message).to_owned(),
         circumstances: None,
         events: original.run.world().events(),
-        given,
-        first_of,
-        effort,
+        files,
+        find_first,
+        event_budget,
         runs: 1,
     };
     search.unroll(&scenario.lines);
@@ -90,12 +90,12 @@ pub fn shrink_expectation(
 /// The message of a failed expectation without the simulated time at its end.
 pub(super) fn without_time(message: &str) -> &str {
     let parts = message.rsplit_once(" (after ");
-    parts.map_or(message, |(what, _)| what)
+    parts.map_or(message, |(text, _)| text)
 }
 
-fn run(scenario: &Scenario, max_events: u64, given: &Given) -> Result<Trial, Problem> {
+fn run(scenario: &Scenario, max_events: u64, files: &Given) -> Result<Trial, Problem> {
     let (options, end) = (Options::default(), (TrialEnd::EndOfScenario, max_events));
-    trial_until(scenario, &options, end, &mut files_of(given))
+    trial_until(scenario, &options, end, &mut file_loader(files))
 }
 
 fn is_violated(trial: &Trial) -> bool {
@@ -157,7 +157,7 @@ impl Circumstances {
             .filter_map(|statement| action_of(&statement.command.value));
         let actions: BTreeSet<String> = actions.map(ToString::to_string).collect();
         let mut unanswered = original.responses.difference(&self.responses);
-        let was_down = |(id, how)| original.down.get(id) == Some(how);
+        let was_down = |(id, reason)| original.down.get(id) == Some(reason);
         self.had_active_controller == original.had_active_controller
             && self.down.iter().all(was_down)
             && self.responses.is_subset(&original.responses)
@@ -168,18 +168,18 @@ impl Circumstances {
 type Candidate<'a> = dyn Fn(&Search<'_>, usize) -> Option<Vec<Statement>> + Sync + 'a;
 
 struct Search<'a> {
-    /// The statements keep their positions in the given text, which tell equal expectations apart.
+    /// The shortest failing scenario so far. Its statements keep their source spans, which distinguish equal expectations.
     best: Vec<Statement>,
     span: Span,
     message: String,
-    /// Known once the commands after the failure are removed.
+    /// The cluster state at the original failure; `None` until the commands after the failure are removed.
     circumstances: Option<Circumstances>,
     /// The number of events of the given scenario.
     events: u64,
-    given: &'a Given,
-    first_of: &'a FirstOf<'a>,
+    files: &'a Given,
+    find_first: &'a FirstOf<'a>,
     /// The remaining budget, in events.
-    effort: u64,
+    event_budget: u64,
     runs: u64,
 }
 
@@ -200,10 +200,10 @@ impl Search<'_> {
                 || expects_failure(command)
                 || !only_prints_or_checks(command)
             {
-                let mut bare = statement.clone();
-                bare.comment = None;
-                bare.expected.value.clear();
-                self.best.push(bare);
+                let mut stripped = statement.clone();
+                stripped.comment = None;
+                stripped.expected.value.clear();
+                self.best.push(stripped);
             }
         }
     }
@@ -229,14 +229,16 @@ impl Search<'_> {
             }
         }
         self.remove_other_nodes();
-        while self.try_candidates(self.best.len(), &|search, at| search.with_waits_joined(at)) {}
+        while self.try_candidates(self.best.len(), &|search, index| {
+            search.with_waits_joined(index)
+        }) {}
         Some(())
     }
 
     /// The run of these statements, if it fails as the given scenario does.
     fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
         let max_events = self.events * 4 + 10_000;
-        let trial = run(&scenario_of(statements), max_events, self.given).ok()?;
+        let trial = run(&scenario_of(statements), max_events, self.files).ok()?;
         let failure = trial.failures.first()?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
         let is_comparable =
@@ -248,18 +250,18 @@ impl Search<'_> {
     /// Accepts the first of `count` candidates that fails in the same way. Returns whether there was one.
     fn try_candidates(&mut self, count: usize, candidate: &Candidate<'_>) -> bool {
         let cost = self.events + 100;
-        let affordable = usize::try_from(self.effort / cost).unwrap_or(usize::MAX);
-        let possible = (0..count).filter(|at| candidate(self, *at).is_some());
-        let possible: Vec<usize> = possible.take(affordable).collect();
-        let fails = |at: usize| {
-            candidate(self, possible[at])
+        let max_runs = usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX);
+        let indexes = (0..count).filter(|index| candidate(self, *index).is_some());
+        let indexes: Vec<usize> = indexes.take(max_runs).collect();
+        let fails = |index: usize| {
+            candidate(self, indexes[index])
                 .is_some_and(|candidate| self.reproduce(&candidate).is_some())
         };
-        let accepted = (self.first_of)(possible.len(), &fails);
-        let tried = accepted.map_or(possible.len(), |at| at + 1) as u64;
-        self.runs += tried;
-        self.effort -= tried * cost;
-        let better = accepted.and_then(|at| candidate(self, possible[at]));
+        let accepted = (self.find_first)(indexes.len(), &fails);
+        let runs = accepted.map_or(indexes.len(), |index| index + 1) as u64;
+        self.runs += runs;
+        self.event_budget -= runs * cost;
+        let better = accepted.and_then(|index| candidate(self, indexes[index]));
         better.map(|better| self.best = better).is_some()
     }
 
@@ -268,8 +270,8 @@ impl Search<'_> {
         let mut size = self.best.len();
         while size > 0 {
             let step = if size > 4 { size } else { 1 };
-            let without = |search: &Search<'_>, at: usize| {
-                search.without(at * step..at * step + size, includes_waits)
+            let without = |search: &Search<'_>, index: usize| {
+                search.without(index * step..index * step + size, includes_waits)
             };
             while self.try_candidates(self.best.len().div_ceil(step), &without) {}
             size = if size > 4 {
@@ -282,27 +284,27 @@ impl Search<'_> {
 
     /// The statements without the removable ones in a range; `None` if it has none.
     fn without(&self, range: Range<usize>, includes_waits: bool) -> Option<Vec<Statement>> {
-        let acts = |statement: &Statement| {
+        let is_action = |statement: &Statement| {
             !is_wait(&statement.command.value) && !self.is_failed(statement)
         };
-        let last_action = self.best.iter().rposition(acts).unwrap_or(0);
+        let last_action = self.best.iter().rposition(is_action).unwrap_or(0);
         let failed = self
             .best
             .iter()
             .find(|statement| self.is_failed(statement))?;
-        let is_removed = |at: usize, statement: &Statement| {
+        let is_removed = |index: usize, statement: &Statement| {
             let command = &statement.command.value;
             let is_needed = |action| ends_fault(action) || relies_on(&failed.command.value, action);
-            range.contains(&at)
+            range.contains(&index)
                 && !self.is_failed(statement)
                 && is_ever_removable(command)
-                && (!is_wait(command) || (includes_waits && at < last_action))
+                && (!is_wait(command) || (includes_waits && index < last_action))
                 && !action_of(command).is_some_and(is_needed)
         };
-        let left = self.best.iter().enumerate();
-        let left = left.filter(|(at, statement)| !is_removed(*at, statement));
-        let left: Vec<Statement> = left.map(|(_, statement)| statement.clone()).collect();
-        (left.len() < self.best.len()).then_some(left)
+        let remaining = self.best.iter().enumerate();
+        let remaining = remaining.filter(|(index, statement)| !is_removed(*index, statement));
+        let remaining: Vec<Statement> = remaining.map(|(_, statement)| statement.clone()).collect();
+        (remaining.len() < self.best.len()).then_some(remaining)
     }
 
     /// Removes the commands that have no effect on the run, such as a `heal` whose `cut` is gone.
@@ -312,22 +314,22 @@ impl Search<'_> {
             Some((trial.run.world().hash(), trial.run.now()))
         };
         let original = hash(self, &self.best);
-        for at in (0..self.best.len()).rev() {
+        for index in (0..self.best.len()).rev() {
             let mut shorter = self.best.clone();
-            if !is_ever_removable(&shorter.remove(at).command.value) {
+            if !is_ever_removable(&shorter.remove(index).command.value) {
                 continue;
             }
-            let Some(effort) = self.effort.checked_sub(self.events + 100) else {
+            let Some(event_budget) = self.event_budget.checked_sub(self.events + 100) else {
                 return;
             };
-            (self.effort, self.runs) = (effort, self.runs + 1);
+            (self.event_budget, self.runs) = (event_budget, self.runs + 1);
             if original.is_some() && hash(self, &shorter) == original {
                 self.best = shorter;
             }
         }
     }
 
-    /// Voters stay, because their number decides what a majority is.
+    /// Tries to remove each node that is not a voter. Removing a voter would change the size of a majority.
     fn remove_other_nodes(&mut self) {
         let script = Script::of(&scenario_of(&self.best));
         let mut others = script.all_nodes();
@@ -345,15 +347,15 @@ impl Search<'_> {
     }
 
     /// Merges the two consecutive `run` commands at this position.
-    fn with_waits_joined(&self, at: usize) -> Option<Vec<Statement>> {
-        let length = |at: usize| match self.best.get(at)?.command.value {
+    fn with_waits_joined(&self, index: usize) -> Option<Vec<Statement>> {
+        let length = |index: usize| match self.best.get(index)?.command.value {
             Command::Timing(Timing::RunFor(length)) => Some(length),
             _ => None,
         };
-        let both = length(at)? + length(at + 1)?;
+        let total = length(index)? + length(index + 1)?;
         let mut joined = self.best.clone();
-        joined.remove(at);
-        joined[at].command.value = Timing::RunFor(both).into();
+        joined.remove(index);
+        joined[index].command.value = Timing::RunFor(total).into();
         Some(joined)
     }
 }

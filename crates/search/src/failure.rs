@@ -33,8 +33,9 @@ impl Failure {
         }
     }
 
-    /// Whether the row lists its symptom or its exit reason.
+    /// Whether `row` lists this failure's symptom or exit reason.
     #[doc(hidden)]
+    #[deprecated = "RENAME matches_known"]
     pub fn is_of(&self, row: &KnownFailure) -> bool {
         row.matches(self.symptom, self.exit)
     }
@@ -85,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn the_kind_counts_and_the_wording_does_not() {
+    fn equality_ignores_the_message() {
         let differs = |offset| Breach::ImageDiffers { offset };
         assert_eq!(
             failure(differs(1), "one text"),

@@ -7,24 +7,25 @@ use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
 
 use crate::known_bugs::named_causes;
-use crate::shrink::files_of;
+use crate::shrink::file_loader;
 
 /// A scenario with everything else that its run depends on.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
+#[deprecated = "RENAME ScenarioInputs"]
 pub struct Repeatable<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
-    given: &'a Given,
+    files: &'a Given,
 }
 
 impl<'a> Repeatable<'a> {
-    /// `given` has the files that the scenario loads.
-    pub fn new(scenario: &'a Scenario, options: &'a Options, given: &'a Given) -> Self {
+    /// `files` has the files that the scenario loads.
+    pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a Given) -> Self {
         Repeatable {
             scenario,
             options,
-            given,
+            files,
         }
     }
 
@@ -40,15 +41,15 @@ impl<'a> Repeatable<'a> {
     /// Runs the scenario, and returns the known causes of the first violation that matches `end`; `None` if it has none.
     pub fn causes_of(self, end: TrialEnd) -> Option<Vec<&'static str>> {
         let (judgement, events) = self.attempt().ok()?;
-        let judged = judgement
+        let entry = judgement
             .violations()
-            .find(|judged| end.matches(&judged.violation))?;
-        let run = (std::slice::from_ref(&judged.violation), events);
-        named_causes(self.scenario, self.options, self.given, run).pop()
+            .find(|entry| end.matches(&entry.violation))?;
+        let run = (std::slice::from_ref(&entry.violation), events);
+        named_causes(self.scenario, self.options, self.files, run).pop()
     }
 
     fn attempt(self) -> Result<(Judgement, u64), Problem> {
-        judge_attempt(self.scenario, self.options, &mut files_of(self.given))
+        judge_attempt(self.scenario, self.options, &mut file_loader(self.files))
     }
 
     /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the
@@ -68,18 +69,17 @@ impl<'a> Repeatable<'a> {
             return;
         }
         let statements = self.scenario.all_statements().into_iter();
-        let declared = statements.filter_map(|statement| match &statement.command.value {
+        let declared_bugs = statements.filter_map(|statement| match &statement.command.value {
             Command::Declaration(Declaration::With(bug)) => Some(&bug.value),
             _ => None,
         });
-        let injected: Vec<String> = declared.chain(&self.options.quirks.with).cloned().collect();
+        let injected: Vec<String> = declared_bugs
+            .chain(&self.options.quirks.with)
+            .cloned()
+            .collect();
         judgement.attribute(status, &injected, |violations| {
-            named_causes(
-                self.scenario,
-                self.options,
-                self.given,
-                (violations, events),
-            )
+            let run = (violations, events);
+            named_causes(self.scenario, self.options, self.files, run)
         });
     }
 }

@@ -15,17 +15,17 @@ use scenario::{Command, Scenario};
 
 use super::attribution::{Evidence, Subject, attribute, causes};
 use super::failure::Failure;
-use super::shrink::files_of;
+use super::shrink::file_loader;
 use crate::Given;
 
 /// A scenario with everything that its run depends on.
 struct Rerun<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
-    given: &'a Given,
+    files: &'a Given,
     /// The remarks of the unchanged run, which is repeated only if they are needed.
     remarks: OnceCell<Remarks>,
-    /// The excused exits to attribute. Other excused exits are not failures.
+    /// The excused exits, such as those after a disk fault, whose causes the caller wants. Reruns ignore all other excused exits.
     excused: Vec<Failure>,
 }
 
@@ -36,14 +36,14 @@ struct Rerun<'a> {
 pub fn known_causes(
     scenario: &Scenario,
     options: &Options,
-    given: &Given,
+    files: &Given,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static KnownBug>> {
     if violations.is_empty() {
         return Vec::new();
     }
-    let subject = Rerun::new(scenario, options, given);
-    attribute(&subject, &evidence(violations, events))
+    let rerun = Rerun::new(scenario, options, files);
+    attribute(&rerun, &evidence(violations, events))
 }
 
 /// Like [`known_causes`], with the ids of the bugs, and with the names of findings that have no fix. The violation of any
@@ -51,38 +51,38 @@ pub fn known_causes(
 pub fn named_causes(
     scenario: &Scenario,
     options: &Options,
-    given: &Given,
+    files: &Given,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static str>> {
-    let mut subject = Rerun::new(scenario, options, given);
-    if subject.has_jars() {
+    let mut rerun = Rerun::new(scenario, options, files);
+    if rerun.has_jars() {
         return vec![Vec::new(); violations.len()];
     }
     let (excused, others): (Vec<_>, Vec<_>) = violations
         .iter()
-        .partition(|violation| subject.is_excused(violation));
-    let mut of_others = causes(&subject, &evidence(others, events)).into_iter();
-    subject.excused = excused.iter().copied().map(Failure::of).collect();
-    let mut of_excused = causes(&subject, &evidence(excused, events)).into_iter();
+        .partition(|violation| rerun.is_excused(violation));
+    let mut other_causes = causes(&rerun, &evidence(others, events)).into_iter();
+    rerun.excused = excused.iter().copied().map(Failure::of).collect();
+    let mut excused_causes = causes(&rerun, &evidence(excused, events)).into_iter();
     let causes = violations.iter().filter_map(|violation| {
-        if subject.is_excused(violation) {
-            of_excused.next()
+        if rerun.is_excused(violation) {
+            excused_causes.next()
         } else {
-            of_others.next()
+            other_causes.next()
         }
     });
     causes.collect()
 }
 
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
-pub fn triage(scenario: &Scenario, given: &Given) -> Vec<(Failure, Vec<&'static KnownBug>)> {
+pub fn triage(scenario: &Scenario, files: &Given) -> Vec<(Failure, Vec<&'static KnownBug>)> {
     let options = &Options::default();
-    let subject = Rerun::new(scenario, options, given);
-    let Some((run, _)) = subject.attempt(&[], None) else {
+    let rerun = Rerun::new(scenario, options, files);
+    let Some((run, _)) = rerun.attempt(&[], None) else {
         return Vec::new();
     };
     let run = evidence(run.observer().reported_violations(), run.world().events());
-    let causes = attribute(&subject, &run);
+    let causes = attribute(&rerun, &run);
     run.failures
         .into_iter()
         .map(|(failure, _)| failure)
@@ -94,24 +94,24 @@ pub fn triage(scenario: &Scenario, given: &Given) -> Vec<(Failure, Vec<&'static 
 pub fn causes_of_violation(
     scenario: &Scenario,
     id: &str,
-    given: &Given,
+    files: &Given,
 ) -> Option<Vec<&'static str>> {
     let options = &Options::default();
-    let subject = Rerun::new(scenario, options, given);
-    let (run, _) = subject.attempt(&[], None)?;
+    let rerun = Rerun::new(scenario, options, files);
+    let (run, _) = rerun.attempt(&[], None)?;
     let violation = run
         .observer()
         .reported_violations()
         .find(|violation| violation.id == id)?;
-    causes(&subject, &evidence([violation], run.world().events())).pop()
+    causes(&rerun, &evidence([violation], run.world().events())).pop()
 }
 
 /// The known bugs that cause one failure of a scenario: see [`known_causes`].
-pub fn known_bugs(scenario: &Scenario, failure: &Failure, given: &Given) -> Vec<&'static KnownBug> {
-    let found = triage(scenario, given)
+pub fn known_bugs(scenario: &Scenario, failure: &Failure, files: &Given) -> Vec<&'static KnownBug> {
+    let entry = triage(scenario, files)
         .into_iter()
         .find(|(known, _)| known == failure);
-    found.map(|(_, bugs)| bugs).unwrap_or_default()
+    entry.map(|(_, bugs)| bugs).unwrap_or_default()
 }
 
 pub(crate) fn evidence<'a>(
@@ -135,7 +135,7 @@ impl Subject for Rerun<'_> {
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
-        (!bug.affects.is_empty() || self.added().any(|id| id == bug.id))
+        (!bug.affects.is_empty() || self.injected_bugs().any(|id| id == bug.id))
             && !self.options.quirks.without.iter().any(is_removed)
     }
 
@@ -145,7 +145,7 @@ impl Subject for Rerun<'_> {
     }
 
     fn mutants(&self) -> Vec<&'static str> {
-        self.added()
+        self.injected_bugs()
             .filter(|id| Mutant::named(id).is_some())
             .collect()
     }
@@ -176,27 +176,26 @@ impl Subject for Rerun<'_> {
             JournalEvent::Started(release) => release.parse().ok(),
             _ => None,
         });
-        self.added()
-            .chain(
-                releases
-                    .flat_map(Release::changes)
-                    .map(|change| change.id()),
-            )
-            .collect()
+        let changes = releases.flat_map(Release::changes);
+        let change_ids = changes.map(|change| change.id());
+        self.injected_bugs().chain(change_ids).collect()
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        let added: Vec<&str> = self.added().collect();
-        (!added.is_empty()).then(|| self.rerun(&added, None).unwrap_or_else(|| evidence([], 0)))
+        let injected_bugs: Vec<&str> = self.injected_bugs().collect();
+        (!injected_bugs.is_empty()).then(|| {
+            self.rerun(&injected_bugs, None)
+                .unwrap_or_else(|| evidence([], 0))
+        })
     }
 }
 
 impl<'a> Rerun<'a> {
-    fn new(scenario: &'a Scenario, options: &'a Options, given: &'a Given) -> Self {
+    fn new(scenario: &'a Scenario, options: &'a Options, files: &'a Given) -> Self {
         Rerun {
             scenario,
             options,
-            given,
+            files,
             remarks: OnceCell::new(),
             excused: Vec::new(),
         }
@@ -219,7 +218,7 @@ impl<'a> Rerun<'a> {
     }
 
     /// The bugs and mutants that the options or the scenario add.
-    fn added(&self) -> impl Iterator<Item = &'static str> {
+    fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {
         let declared =
             self.scenario
                 .statements()
@@ -244,11 +243,8 @@ impl<'a> Rerun<'a> {
             .quirks
             .without
             .extend(without.iter().map(|id| (*id).to_owned()));
-        let other = schedule.map(|seed| self.scenario.with_schedule(seed));
-        attempt(
-            other.as_ref().unwrap_or(self.scenario),
-            &options,
-            &mut files_of(self.given),
-        )
+        let rescheduled = schedule.map(|seed| self.scenario.with_schedule(seed));
+        let scenario = rescheduled.as_ref().unwrap_or(self.scenario);
+        attempt(scenario, &options, &mut file_loader(self.files))
     }
 }

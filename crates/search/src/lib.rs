@@ -1,4 +1,4 @@
-//! Searches with many runs: which commands does a failure need, and which known bug causes it?
+//! Finds failures with many simulated runs, shrinks the failing scenarios, and attributes the failures to known Kafka bugs.
 //!
 //! [`explore`] generates the random runs that fail in the first place.
 //!

@@ -73,11 +73,11 @@ impl Script {
     }
 
     fn nodes(&self, ids: fn(&Declaration) -> Option<&Vec<Spanned<NodeId>>>) -> Vec<NodeId> {
-        let named = self.commands.iter().filter_map(|command| match command {
+        let declared = self.commands.iter().filter_map(|command| match command {
             Command::Declaration(declaration) => ids(declaration),
             _ => None,
         });
-        named.flatten().map(|id| id.value).collect()
+        declared.flatten().map(|id| id.value).collect()
     }
 
     pub(super) fn all_nodes(&self) -> Vec<NodeId> {
@@ -98,9 +98,10 @@ impl Script {
         is_removable: impl Fn(&Command) -> bool,
     ) -> Self {
         let commands = self.commands.iter().enumerate();
-        let left = commands.filter(|(at, command)| !range.contains(at) || !is_removable(command));
+        let remaining =
+            commands.filter(|(at, command)| !range.contains(at) || !is_removable(command));
         Script {
-            commands: left.map(|(_, command)| command.clone()).collect(),
+            commands: remaining.map(|(_, command)| command.clone()).collect(),
         }
     }
 
@@ -118,29 +119,31 @@ impl Script {
 
     /// Replaces all waits with one `run` up to `end`; `None` if an action lies between them.
     pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
-        let mut left = self.commands.clone();
-        let first = left.iter().position(is_wait)?;
-        if !left[first..]
+        let mut remaining = self.commands.clone();
+        let first = remaining.iter().position(is_wait)?;
+        if !remaining[first..]
             .iter()
             .all(|command| is_wait(command) || command.deferred().is_some())
         {
             return None;
         }
-        left.retain(|command| match command {
+        remaining.retain(|command| match command {
             Command::Timing(Timing::At(at, _)) => *at <= end,
             other => !is_wait(other),
         });
-        left.push(Timing::RunFor(end).into());
-        Some(Script { commands: left })
+        remaining.push(Timing::RunFor(end).into());
+        Some(Script {
+            commands: remaining,
+        })
     }
 
     /// Smaller variants of this script, with the largest reductions first.
     pub(super) fn simpler(&self, is_removable: impl Fn(&Command) -> bool) -> Vec<Self> {
         let nodes = self.all_nodes().into_iter().rev();
         let mut simpler: Vec<Self> = nodes.map(|id| self.without_node(id)).collect();
-        simpler.push(self.started_at_once());
+        simpler.push(self.with_simultaneous_start());
         simpler.extend(self.with_shorter_gaps());
-        simpler.extend((0..self.len()).rev().find_map(|at| self.healed_at(at)));
+        simpler.extend((0..self.len()).rev().find_map(|at| self.with_heal_at(at)));
         for size in [4, 2, 1] {
             let starts = (0..self.len()).step_by(size).rev();
             simpler.extend(starts.map(|at| self.without(at..at + size, &is_removable)));
@@ -160,34 +163,34 @@ impl Script {
 
     /// The time of the last `at` command.
     pub(super) fn last_command_time(&self) -> Time {
-        let moments = self.commands.iter().filter_map(time_of);
-        moments.max().unwrap_or(Time::ZERO)
+        let times = self.commands.iter().filter_map(time_of);
+        times.max().unwrap_or(Time::ZERO)
     }
 
     /// For each long gap between commands, variants in which all later commands happen earlier.
     fn with_shorter_gaps(&self) -> Vec<Self> {
-        let mut moments: Vec<Time> = self.commands.iter().filter_map(time_of).collect();
-        moments.push(Time::ZERO);
-        moments.sort_unstable();
-        let gaps = moments
+        let mut times: Vec<Time> = self.commands.iter().filter_map(time_of).collect();
+        times.push(Time::ZERO);
+        times.sort_unstable();
+        let gaps = times
             .windows(2)
             .map(|pair| (pair[1], pair[1].since(pair[0])));
         let long = gaps.filter(|(_, gap)| *gap >= SHORT_GAP + SHORT_GAP);
         let shorter = long.flat_map(|(from, gap)| {
             let half = Time::from_secs(gap.as_micros() / 2_000_000);
-            [gap.since(SHORT_GAP), half].map(|by| self.shifted_earlier(from, by))
+            [gap.since(SHORT_GAP), half].map(|shift| self.shifted_earlier(from, shift))
         });
         shorter.collect()
     }
 
-    /// Moves every command at or after `from` earlier by `by`.
-    fn shifted_earlier(&self, from: Time, by: Time) -> Self {
+    /// Moves every command at or after `from` earlier by `shift`.
+    fn shifted_earlier(&self, from: Time, shift: Time) -> Self {
         let mut commands = self.commands.clone();
         for command in &mut commands {
             if let Command::Timing(Timing::At(at, _)) = command
                 && *at >= from
             {
-                *at = at.since(by);
+                *at = at.since(shift);
             }
         }
         Script { commands }
@@ -203,7 +206,7 @@ impl Script {
     }
 
     /// Moves the first start of every node to the beginning.
-    pub(super) fn started_at_once(&self) -> Self {
+    pub(super) fn with_simultaneous_start(&self) -> Self {
         let mut started = BTreeSet::new();
         let mut at = None;
         let mut commands = Vec::new();
@@ -227,7 +230,7 @@ impl Script {
     }
 
     /// Replaces one `mend` command with `heal`, and removes the others.
-    fn healed_at(&self, healed: usize) -> Option<Self> {
+    fn with_heal_at(&self, index: usize) -> Option<Self> {
         let is_mend = |command: &Command| {
             let action = action_of(command);
             matches!(
@@ -238,9 +241,7 @@ impl Script {
             )
         };
         let mut commands = self.commands.clone();
-        let command = commands
-            .get_mut(healed)
-            .filter(|command| is_mend(command))?;
+        let command = commands.get_mut(index).filter(|command| is_mend(command))?;
         *action_mut(command)? = NetworkAction::Heal.into();
         commands.retain(|command| !is_mend(command));
         Some(Script { commands })
@@ -290,15 +291,15 @@ impl Script {
     /// Declares the release once if only one is used, and writes `format all` instead of listing every node.
     pub(super) fn abbreviated(&self) -> Self {
         let mut commands = self.commands.clone();
-        let named = commands.iter().filter_map(release_of);
-        let mut releases: Vec<Release> = named.collect();
+        let declared = commands.iter().filter_map(release_of);
+        let mut releases: Vec<Release> = declared.collect();
         releases.sort_unstable();
         releases.dedup();
         if let [release] = releases[..] {
             commands.retain(|command| {
                 !matches!(command, Command::Declaration(Declaration::Release(_)))
             });
-            commands.iter_mut().for_each(forget_release);
+            commands.iter_mut().for_each(clear_release);
             let declared = Command::Declaration(Declaration::Release(release));
             let is_controllers = |command: &Command| {
                 matches!(command, Command::Declaration(Declaration::Controllers(_)))
@@ -384,7 +385,7 @@ fn release_of(command: &Command) -> Option<Release> {
     }
 }
 
-fn forget_release(command: &mut Command) {
+fn clear_release(command: &mut Command) {
     match action_mut(command) {
         Some(Action::Process(ProcessAction::Start(_, release))) => *release = None,
         Some(Action::Disk(DiskAction::Format(format))) => format.release = None,

@@ -12,6 +12,7 @@ use super::removable::{Removable, majority_keeps_its_disks};
 use super::script::{Script, command_count};
 
 /// The default budget of a search, in events. It takes a few seconds on one core.
+#[deprecated = "RENAME DEFAULT_EVENT_BUDGET"]
 pub const EFFORT: u64 = 15_000_000;
 /// The number of seeds with which a simpler scenario is tried. Its schedule differs from the original, and failures are rare.
 const SEEDS: usize = 100;
@@ -29,15 +30,18 @@ const ROUNDING_STEPS: [Time; 5] = [
 const EXTRA_TIME: Time = Time::from_secs(2);
 
 /// Finds the first of a number of candidates that reproduces the failure. An implementation may try several in parallel.
+#[deprecated = "RENAME FindFirst"]
 pub type FirstOf<'a> = dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
 
 /// Tries one candidate after the other.
+#[deprecated = "RENAME find_sequentially"]
 pub fn one_by_one(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
     (0..count).find(|at| fails(*at))
 }
 
 /// The shortest scenario that was found and fails in the same way. It is never longer than the given one.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ShrunkScenario"]
 pub struct Shrunk {
     pub scenario: Scenario,
     /// The violation that the scenario reproduces.
@@ -47,24 +51,24 @@ pub struct Shrunk {
     pub commands: usize,
     /// The number of candidates that were run.
     pub runs: u64,
-    /// Whether this is the given scenario, because the search found nothing shorter.
+    /// Whether `scenario` is the original, because the search found nothing shorter.
     pub is_given: bool,
 }
 
 /// Shrinks a scenario that violates an invariant, and preserves its first violation. Returns `None` if there is no violation.
 ///
-/// `effort` is the budget in events. When it is used up, the best scenario so far is returned.
+/// `event_budget` is the budget in events. When it is used up, the best scenario so far is returned.
 ///
 /// # Errors
 ///
 /// If the scenario is invalid.
 pub fn shrink(
     scenario: &Scenario,
-    given: &Given,
-    first_of: &FirstOf<'_>,
-    effort: u64,
+    files: &Given,
+    find_first: &FirstOf<'_>,
+    event_budget: u64,
 ) -> Result<Option<Shrunk>, Problem> {
-    shrink_violation(scenario, None, given, first_of, effort)
+    shrink_violation(scenario, None, files, find_first, event_budget)
 }
 
 /// Like [`shrink`], for the violation of this invariant, even if others come before it.
@@ -75,25 +79,25 @@ pub fn shrink(
 pub fn shrink_violation(
     scenario: &Scenario,
     invariant: Option<&'static str>,
-    given: &Given,
-    first_of: &FirstOf<'_>,
-    effort: u64,
+    files: &Given,
+    find_first: &FirstOf<'_>,
+    event_budget: u64,
 ) -> Result<Option<Shrunk>, Problem> {
     let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
-    shrink_until(scenario, end, given, first_of, effort)
+    shrink_until(scenario, end, files, find_first, event_budget)
 }
 
 /// Like [`shrink`], for the first violation that matches `end`. It fails if the scenario is invalid.
 pub fn shrink_until(
     scenario: &Scenario,
     end: TrialEnd,
-    given: &Given,
-    first_of: &FirstOf<'_>,
-    effort: u64,
+    files: &Given,
+    find_first: &FirstOf<'_>,
+    event_budget: u64,
 ) -> Result<Option<Shrunk>, Problem> {
     let script = Script::of(scenario);
-    let first = |version| {
-        let trial = run(&script, (end, u64::MAX, version), given)?;
+    let run_original = |version| {
+        let trial = run(&script, (end, u64::MAX, version), files)?;
         Ok::<_, Problem>((FailingRun::of(&trial, end), version))
     };
     // Prefer version 1 of the scenario language, which needs no `try`. It runs like version 2, but reports fewer
@@ -104,18 +108,18 @@ pub fn shrink_until(
     } else {
         1
     };
-    let (found, version) = match first(lowest)? {
-        (None, _) if declared > lowest => first(declared)?,
-        found => found,
+    let (failing_run, version) = match run_original(lowest)? {
+        (None, _) if declared > lowest => run_original(declared)?,
+        failing_run => failing_run,
     };
-    let Some(found) = found else {
+    let Some(failing_run) = failing_run else {
         return Ok(None);
     };
     // The script has each `repeat` unrolled, and the search may add a `seed`.
     let commands_before = command_count(scenario);
     let size_before = (commands_before, script.last_command_time());
-    let violation_before = found.violation.clone();
-    let failure = Failure::of(&found.violation);
+    let violation_before = failing_run.violation.clone();
+    let failure = Failure::of(&failing_run.violation);
     let mut search = Search {
         removable: Removable::of(&failure),
         keeps_disks: majority_keeps_its_disks(&script),
@@ -123,10 +127,10 @@ pub fn shrink_until(
         end,
         version,
         script,
-        found,
-        given,
-        first_of,
-        effort,
+        failing_run,
+        files,
+        find_first,
+        event_budget,
         runs: 1,
     };
     search.minimize();
@@ -137,7 +141,7 @@ pub fn shrink_until(
     } else {
         (
             script.scenario_in(version),
-            search.found.violation,
+            search.failing_run.violation,
             script.len(),
         )
     };
@@ -166,7 +170,7 @@ struct FailingRun {
 
 impl FailingRun {
     fn of(trial: &Trial, end: TrialEnd) -> Option<Self> {
-        let mut violations = trial.judgement.violations().map(|judged| &judged.violation);
+        let mut violations = trial.judgement.violations().map(|entry| &entry.violation);
         Some(FailingRun {
             violation: violations.find(|violation| end.matches(violation))?.clone(),
             events: trial.run.world().events(),
@@ -181,16 +185,21 @@ impl FailingRun {
 fn run(
     script: &Script,
     (end, max_events, version): (TrialEnd, u64, u32),
-    given: &Given,
+    files: &Given,
 ) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario_in(version), Options::default());
-    trial_until(&scenario, &options, (end, max_events), &mut files_of(given))
+    trial_until(
+        &scenario,
+        &options,
+        (end, max_events),
+        &mut file_loader(files),
+    )
 }
 
 /// Finds the files of `load` commands in memory.
-pub(super) fn files_of(given: &Given) -> impl FnMut(&str) -> Result<Files, String> + '_ {
+pub(super) fn file_loader(files: &Given) -> impl FnMut(&str) -> Result<Files, String> + '_ {
     |path| {
-        let files = given.get(path).cloned();
+        let files = files.get(path).cloned();
         files.ok_or_else(|| "no files were read from this path".to_owned())
     }
 }
@@ -202,13 +211,13 @@ struct Search<'a> {
     version: u32,
     removable: Removable,
     keeps_disks: bool,
-    /// The smallest script so far. `found` describes its failure.
+    /// The smallest script so far. `failing_run` describes its failure.
     script: Script,
-    found: FailingRun,
-    given: &'a Given,
-    first_of: &'a FirstOf<'a>,
+    failing_run: FailingRun,
+    files: &'a Given,
+    find_first: &'a FirstOf<'a>,
     /// The remaining budget, in events.
-    effort: u64,
+    event_budget: u64,
     runs: u64,
 }
 
@@ -240,37 +249,35 @@ impl Search<'_> {
         candidate: &(dyn Fn(&Script, usize) -> Option<Script> + Sync),
     ) -> Option<usize> {
         // A passing run continues to its end, which takes about twice as many events.
-        let cost = 2 * self.found.events + 100;
-        let count = count.min(usize::try_from(self.effort / cost).unwrap_or(usize::MAX));
-        let (search, max_events) = (&*self, self.found.events * 4 + 10_000);
+        let cost = 2 * self.failing_run.events + 100;
+        let count = count.min(usize::try_from(self.event_budget / cost).unwrap_or(usize::MAX));
+        let (search, max_events) = (&*self, self.failing_run.events * 4 + 10_000);
         let fails = |at: usize| {
             let candidate = candidate(&search.script, at);
             let candidate = candidate.filter(|candidate| *candidate != search.script);
-            let found = candidate.and_then(|script| search.reproduce(&script, max_events));
-            found.is_some()
+            let failing_run = candidate.and_then(|script| search.reproduce(&script, max_events));
+            failing_run.is_some()
         };
-        let accepted = (self.first_of)(count, &fails);
-        let tried = accepted.map_or(count, |at| at + 1) as u64;
-        self.runs += tried;
-        self.effort = self.effort.saturating_sub(tried * cost);
+        let accepted = (self.find_first)(count, &fails);
+        let runs = accepted.map_or(count, |at| at + 1) as u64;
+        self.runs += runs;
+        self.event_budget = self.event_budget.saturating_sub(runs * cost);
         let script = candidate(&self.script, accepted?)?;
-        self.found = self.reproduce(&script, max_events)?;
+        self.failing_run = self.reproduce(&script, max_events)?;
         self.script = script;
         accepted
     }
 
-    /// How a script fails, if it does so in the same way.
+    /// Runs a script. Returns `None` unless it reproduces the original failure.
     fn reproduce(&self, script: &Script, max_events: u64) -> Option<FailingRun> {
         if self.keeps_disks && !majority_keeps_its_disks(script) {
             return None;
         }
-        let found = FailingRun::of(
-            &run(script, (self.end, max_events, self.version), self.given).ok()?,
-            self.end,
-        )?;
-        let is_same = Failure::of(&found.violation) == self.failure
-            && found.has_real_node == self.found.has_real_node;
-        (is_same && (found.is_clean || !self.found.is_clean)).then_some(found)
+        let trial = run(script, (self.end, max_events, self.version), self.files).ok()?;
+        let failing_run = FailingRun::of(&trial, self.end)?;
+        let is_same = Failure::of(&failing_run.violation) == self.failure
+            && failing_run.has_real_node == self.failing_run.has_real_node;
+        (is_same && (failing_run.is_clean || !self.failing_run.is_clean)).then_some(failing_run)
     }
 
     /// Tries to remove halves, quarters and so on, down to single commands.
@@ -280,15 +287,15 @@ impl Search<'_> {
         while size > 0 {
             let mut end = self.script.len();
             while end > 0 {
-                let portion = |at: usize| {
+                let chunk = |at: usize| {
                     let end = end - at * size;
                     end.saturating_sub(size)..end
                 };
                 let without = |script: &Script, at| {
-                    Some(script.without(portion(at), |command| removable.allows(command)))
+                    Some(script.without(chunk(at), |command| removable.allows(command)))
                 };
                 match self.try_candidates(end.div_ceil(size), &without) {
-                    Some(at) => end = portion(at).start,
+                    Some(at) => end = chunk(at).start,
                     None => break,
                 }
             }
@@ -299,15 +306,15 @@ impl Search<'_> {
     /// Removes the commands that have no effect on the run.
     fn remove_ineffective(&mut self) {
         for at in (0..self.script.len()).rev() {
-            let max_events = self.found.events;
-            let Some(effort) = self.effort.checked_sub(max_events) else {
+            let max_events = self.failing_run.events;
+            let Some(event_budget) = self.event_budget.checked_sub(max_events) else {
                 return;
             };
-            self.effort = effort;
+            self.event_budget = event_budget;
             let shorter = self.script.without(at..at + 1, |_| true);
             self.runs += 1;
-            if let Some(found) = self.reproduce(&shorter, max_events)
-                && found.hash == self.found.hash
+            if let Some(failing_run) = self.reproduce(&shorter, max_events)
+                && failing_run.hash == self.failing_run.hash
             {
                 self.script = shorter;
             }
@@ -316,15 +323,15 @@ impl Search<'_> {
 
     /// Ends the scenario in the second in which it fails.
     fn end_at_failure(&mut self) {
-        let end = next_whole_second(self.found.violation.at);
-        let timed = self.script.with_fixed_times(&self.found.began);
+        let end = next_whole_second(self.failing_run.violation.at);
+        let timed = self.script.with_fixed_times(&self.failing_run.began);
         self.try_candidates(1, &|_, _| timed.with_one_run(end));
     }
 
     /// Looks for a failing variant with less randomness. Removing a command then disturbs the rest of the run less.
     fn reduce_randomness(&mut self) {
         let script = &self.script;
-        let started = script.started_at_once();
+        let started = script.with_simultaneous_start();
         let variants = [
             started.without_delays().rounded_to(ROUNDING_STEPS[0]),
             script.without_delays().rounded_to(ROUNDING_STEPS[0]),
@@ -354,25 +361,20 @@ impl Search<'_> {
     /// Accepts the first of these scripts that fails with any of the seeds.
     fn try_with_seeds(&mut self, scripts: &[Script], seeds: usize) -> bool {
         // After the last command, allow as much time as the failure has needed so far, plus a margin.
-        let after = self
-            .found
-            .violation
-            .at
-            .since(self.script.last_command_time())
-            + EXTRA_TIME;
+        let failed_at = self.failing_run.violation.at;
+        let tail_time = failed_at.since(self.script.last_command_time()) + EXTRA_TIME;
         let candidate = |_: &Script, at: usize| {
             let script = &scripts[at % scripts.len()];
-            let longer = script.with_one_run(next_whole_second(script.last_command_time() + after));
+            let longer =
+                script.with_one_run(next_whole_second(script.last_command_time() + tail_time));
             let seed = (at / scripts.len()) as u64 + 1;
             Some(longer.as_ref().unwrap_or(script).with_seed(seed))
         };
-        let found = self
-            .try_candidates(scripts.len() * seeds, &candidate)
-            .is_some();
-        if found {
+        let accepted = self.try_candidates(scripts.len() * seeds, &candidate);
+        if accepted.is_some() {
             self.end_at_failure();
         }
-        found
+        accepted.is_some()
     }
 }
 

@@ -1,4 +1,4 @@
-//! One fault at a time: the same scenario once for each disk operation and once for each message.
+//! Reruns a scenario with one fault at a time: a crash at each disk operation, and the loss of each message.
 
 mod point;
 mod recovery;
@@ -24,12 +24,14 @@ use super::failure::Failure;
 use super::judge::Repeatable;
 use super::removable::Removable;
 use super::script::action_of;
-use super::shrink::files_of;
+use super::shrink::file_loader;
 use crate::Given;
 
 /// The outcome of a run with one fault. Runs are grouped by it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME SweepOutcome"]
 pub enum SweepEnding {
+    /// The run passed.
     Held,
     /// An invariant was violated that the scenario does not expect to be violated.
     Violated(Failure),
@@ -37,7 +39,7 @@ pub enum SweepEnding {
     Unmet(String),
     /// The scenario cannot continue with this fault.
     Stuck(String),
-    /// Unused: every run now continues past its restart.
+    /// Never produced; kept for compatibility.
     BeforeRestart,
 }
 
@@ -63,7 +65,7 @@ pub struct SweepTrial {
     pub fault: Vec<Command>,
     /// The commands that wait for the recovery.
     pub recovery: Vec<Command>,
-    /// The position in the text of the command that follows them; `None` if they end the scenario.
+    /// The source position at which [`Self::recovery`] is inserted; `None` for the end of the scenario.
     pub recovery_position: Option<usize>,
     overlaps: CrashOverlaps,
 }
@@ -72,16 +74,16 @@ pub struct SweepTrial {
 #[derive(Debug)]
 pub struct Sweep<'a> {
     scenario: &'a Scenario,
-    given: &'a Given,
+    files: &'a Given,
     options: Options,
     /// The faults are planned before this line, which starts the first process.
     line: usize,
     pub points: Vec<SweepPoint>,
     /// The result of the scenario without a fault.
     pub without: SweepRun,
-    /// The warnings of that run.
+    /// The warnings of the fault-free run.
     pub warnings: Vec<Problem>,
-    /// The verdict on that run.
+    /// The verdict on the fault-free run.
     pub judgement: Judgement,
     policy: Policy,
     recovery: Recovery,
@@ -93,8 +95,8 @@ impl<'a> Sweep<'a> {
     /// # Errors
     ///
     /// If the scenario cannot run, or starts no process at its top level.
-    pub fn of(scenario: &'a Scenario, given: &'a Given) -> Result<Self, Problem> {
-        Self::with_options(scenario, given, &Options::default())
+    pub fn of(scenario: &'a Scenario, files: &'a Given) -> Result<Self, Problem> {
+        Self::with_options(scenario, files, &Options::default())
     }
 
     /// Like [`Self::of`], for runs with these options.
@@ -104,7 +106,7 @@ impl<'a> Sweep<'a> {
     /// As [`Self::of`].
     pub fn with_options(
         scenario: &'a Scenario,
-        given: &'a Given,
+        files: &'a Given,
         options: &Options,
     ) -> Result<Self, Problem> {
         let starts = |line: &ScenarioLine| {
@@ -129,17 +131,17 @@ impl<'a> Sweep<'a> {
             detail,
             ..options.clone()
         };
-        let mut outcome = run(scenario, &traced, &mut files_of(given))?;
+        let mut outcome = run(scenario, &traced, &mut file_loader(files))?;
         outcome.ignore_transcript();
-        Repeatable::new(scenario, options, given).attribute(&mut outcome.judgement, outcome.events);
+        Repeatable::new(scenario, options, files).attribute(&mut outcome.judgement, outcome.events);
         Ok(Sweep {
             scenario,
-            given,
+            files,
             options: options.clone(),
             line,
             points: points(&outcome.journal),
             without: classify(&outcome.judgement),
-            recovery: Recovery::of(scenario, options, given, &outcome)?,
+            recovery: Recovery::of(scenario, options, files, &outcome)?,
             policy: outcome.judgement.policy_with(AddedFaults::SpareRequests),
             judgement: outcome.judgement,
             warnings: outcome.warnings,
@@ -147,13 +149,15 @@ impl<'a> Sweep<'a> {
     }
 
     /// The liveness property that does not hold after the scenario even without a fault. No run with a fault has to satisfy it.
+    #[deprecated = "RENAME unmet_liveness_property"]
     pub fn unreached(&self) -> Option<&'static str> {
-        self.recovery.unreached()
+        self.recovery.unmet_property()
     }
 
     /// The files that the scenario loads.
+    #[deprecated = "RENAME files"]
     pub fn given(&self) -> &Given {
-        self.given
+        self.files
     }
 
     /// The options of every run.
@@ -170,6 +174,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// The scenario with a fault at this point.
+    #[deprecated = "RENAME scenario_with_fault"]
     pub fn with(&self, point: &SweepPoint) -> Scenario {
         self.with_commands(point.commands())
     }
@@ -188,6 +193,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Like [`Self::run`], with other options. Also returns the whole outcome unless a command is impossible.
+    #[deprecated = "RENAME run_with_options"]
     pub fn run_under(
         &self,
         point: &SweepPoint,
@@ -201,7 +207,7 @@ impl<'a> Sweep<'a> {
     pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
         let mut trial = self.trial(point, &self.options);
         if let Some(outcome) = &mut trial.outcome {
-            Repeatable::new(&trial.scenario, &self.options, self.given)
+            Repeatable::new(&trial.scenario, &self.options, self.files)
                 .attribute(&mut outcome.judgement, outcome.events);
         }
         trial
@@ -232,18 +238,14 @@ impl<'a> Sweep<'a> {
             self.run_with_recovery(point, Some(at), 0, options)
         } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
             // The last expectations are about a cluster that has had time to recover.
-            let checks = self
-                .scenario
-                .lines
-                .iter()
-                .rev()
-                .take_while(|line| match line {
-                    ScenarioLine::Statement(statement) => matches!(
-                        statement.command.value,
-                        Command::Judging(_) | Command::Looking(_)
-                    ),
-                    _ => true,
-                });
+            let lines = self.scenario.lines.iter().rev();
+            let checks = lines.take_while(|line| match line {
+                ScenarioLine::Statement(statement) => matches!(
+                    statement.command.value,
+                    Command::Judging(_) | Command::Looking(_)
+                ),
+                _ => true,
+            });
             self.run_with_recovery(point, Some(at + DOWNTIME), checks.count(), options)
         } else {
             trial
@@ -262,7 +264,7 @@ impl<'a> Sweep<'a> {
         let (scenario, mut overlaps) =
             (self.with_commands(fault.clone()), CrashOverlaps::default());
         let (before, after) = scenario.lines.split_at(scenario.lines.len() - last_lines);
-        let (count, load) = (statements(before).count(), &mut files_of(self.given));
+        let (count, load) = (statements(before).count(), &mut file_loader(self.files));
         let recover = |cluster: &mut Continuation<'_, '_, '_>| {
             if after.is_empty() && cluster.has_failed() {
                 return Ok(());
@@ -305,7 +307,7 @@ impl<'a> Sweep<'a> {
 }
 
 fn classify(judgement: &Judgement) -> SweepRun {
-    if let Some(violation) = judgement.first_failure().map(|judged| &judged.violation) {
+    if let Some(violation) = judgement.first_failure().map(|entry| &entry.violation) {
         return SweepRun {
             ending: SweepEnding::Violated(Failure::of(violation)),
             text: violation.to_string(),
@@ -317,10 +319,10 @@ fn classify(judgement: &Judgement) -> SweepRun {
             text: "held".to_owned(),
         };
     };
-    let what = without_time(&failure.message);
+    let message = without_time(&failure.message);
     SweepRun {
-        ending: SweepEnding::Unmet(without_numbers(what)),
-        text: what.to_owned(),
+        ending: SweepEnding::Unmet(without_numbers(message)),
+        text: message.to_owned(),
     }
 }
 

@@ -15,26 +15,26 @@ fn failing_seed() -> Scenario {
         .scenario()
 }
 
-fn shrunk(scenario: &Scenario, effort: u64) -> Shrunk {
-    let shrunk = shrink(scenario, &Given::new(), &one_by_one, effort);
-    shrunk.expect("it can be run").expect("it fails")
+fn run_shrink(scenario: &Scenario, event_budget: u64) -> Shrunk {
+    let result = shrink(scenario, &Given::new(), &one_by_one, event_budget);
+    result.expect("the scenario runs").expect("the run fails")
 }
 
 #[test]
 fn a_failing_seed_becomes_a_short_scenario() {
-    let shrunk = shrunk(&failing_seed(), EFFORT / 30);
-    let text = shrunk.scenario.to_string();
-    assert!(shrunk.commands <= 15, "{text}");
-    assert_eq!(shrunk.violation.id, "BOOT-1");
-    let again = parse(&text).expect("it can be read");
-    let mut nothing = |_: &str| Err("nothing is loaded".to_owned());
-    let outcome = run(&again, &Options::default(), &mut nothing).expect("it can be run");
-    assert_eq!(outcome.violations.first(), Some(&shrunk.violation));
-    let on_another = Options {
+    let result = run_shrink(&failing_seed(), EFFORT / 30);
+    let text = result.scenario.to_string();
+    assert!(result.commands <= 15, "{text}");
+    assert_eq!(result.violation.id, "BOOT-1");
+    let reparsed = parse(&text).expect("the scenario parses");
+    let mut no_files = |_: &str| Err("nothing is loaded".to_owned());
+    let outcome = run(&reparsed, &Options::default(), &mut no_files).expect("the scenario runs");
+    assert_eq!(outcome.violations.first(), Some(&result.violation));
+    let on_fixed_release = Options {
         release: Some(Release::V4_1_2),
         ..Options::default()
     };
-    let outcome = run(&again, &on_another, &mut nothing).expect("it can be run");
+    let outcome = run(&reparsed, &on_fixed_release, &mut no_files).expect("the scenario runs");
     assert_eq!(
         outcome.violations,
         [],
@@ -45,7 +45,7 @@ fn a_failing_seed_becomes_a_short_scenario() {
 #[test]
 fn an_exhausted_budget_preserves_the_failure() {
     let scenario = failing_seed();
-    let (first, other) = (shrunk(&scenario, 0), shrunk(&scenario, 20_000));
+    let (first, other) = (run_shrink(&scenario, 0), run_shrink(&scenario, 20_000));
     assert_eq!(Failure::of(&first.violation), Failure::of(&other.violation));
     assert!(other.commands < first.commands);
 }
@@ -54,33 +54,39 @@ fn an_exhausted_budget_preserves_the_failure() {
 fn the_result_is_never_longer_than_the_given_scenario() {
     // Written out, this `repeat` has 40 commands.
     let repeated = "repeat 20\ncut 1 2\nmend 1 2\nend\n";
-    let text = shrunk(&failing_seed(), EFFORT / 30).scenario.to_string();
+    let text = run_shrink(&failing_seed(), EFFORT / 30)
+        .scenario
+        .to_string();
     let start = text.find("start").expect("a node starts");
     let line = text[..start].rfind('\n').map_or(0, |end| end + 1);
     let text = format!("{}{repeated}{}", &text[..line], &text[line..]);
-    let scenario = parse(&text).expect("it can be read");
-    for effort in [0, 2_000, 20_000, 200_000] {
-        let shrunk = shrunk(&scenario, effort);
-        assert!(shrunk.commands <= shrunk.commands_before, "{effort}");
-        let lines = shrunk.scenario.to_string().lines().count();
-        assert!(lines <= text.lines().count(), "{effort}");
-        assert_eq!(shrunk.is_given, shrunk.scenario == scenario, "{effort}");
-        assert!(effort > 0 || shrunk.is_given);
+    let scenario = parse(&text).expect("the scenario parses");
+    for event_budget in [0, 2_000, 20_000, 200_000] {
+        let result = run_shrink(&scenario, event_budget);
+        assert!(result.commands <= result.commands_before, "{event_budget}");
+        let lines = result.scenario.to_string().lines().count();
+        assert!(lines <= text.lines().count(), "{event_budget}");
+        assert_eq!(
+            result.is_given,
+            result.scenario == scenario,
+            "{event_budget}"
+        );
+        assert!(event_budget > 0 || result.is_given);
     }
 }
 
 #[test]
 fn a_passing_scenario_is_not_shrunk() {
     let scenario = parse("controllers 1\nformat 1\nstart 1\nrun 2s\n").unwrap();
-    let shrunk = shrink(&scenario, &Given::new(), &one_by_one, EFFORT);
-    assert_eq!(shrunk, Ok(None));
+    let result = shrink(&scenario, &Given::new(), &one_by_one, EFFORT);
+    assert_eq!(result, Ok(None));
 }
 
 #[test]
-fn waits_between_actions_become_times() {
+fn waits_are_replaced_by_timestamps() {
     let text = "controllers 1 2 3\nrelease 4.4.0\nwith KAFKA-15489\nformat all\nstart all\n\
                 run until quiet within 30s\nisolate leader\nrun 30s\n";
-    let text = shrunk(&parse(text).expect("it can be read"), 50_000)
+    let text = run_shrink(&parse(text).expect("the scenario parses"), 50_000)
         .scenario
         .to_string();
     assert_eq!(text.matches("run ").count(), 1, "{text}");

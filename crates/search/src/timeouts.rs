@@ -1,4 +1,4 @@
-//! How long a cluster can look healthy after a fault.
+//! Upper bounds on the time that a cluster takes to detect a fault.
 
 use config::ProcessRole;
 use determinism::Time;

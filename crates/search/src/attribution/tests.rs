@@ -20,10 +20,10 @@ fn run(symptoms: &[Symptom], events: u64) -> Evidence {
     }
 }
 
-/// The first symptom of a run with these bugs.
+/// Returns the first symptom of a run. The argument tells whether the run has the bug with a given id.
 type SymptomFn = fn(&dyn Fn(&str) -> bool) -> Option<Symptom>;
 
-struct Scripted {
+struct MockRun {
     bugs: Vec<&'static str>,
     symptom_of: SymptomFn,
     mutants: Vec<&'static str>,
@@ -37,9 +37,9 @@ struct Scripted {
     released: Option<Evidence>,
 }
 
-impl Scripted {
+impl MockRun {
     fn new(bugs: &[&'static str], symptom_of: SymptomFn) -> Self {
-        Scripted {
+        MockRun {
             bugs: bugs.to_vec(),
             symptom_of,
             mutants: Vec::new(),
@@ -59,7 +59,7 @@ impl Scripted {
     }
 }
 
-impl Subject for Scripted {
+impl Subject for MockRun {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         self.bugs.contains(&bug.id)
     }
@@ -74,33 +74,22 @@ impl Subject for Scripted {
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let has = |id: &str| {
-            self.bugs
-                .iter()
-                .chain(&self.mutants)
-                .any(|other| *other == id)
-                && !without.contains(&id)
+            (self.bugs.contains(&id) || self.mutants.contains(&id)) && !without.contains(&id)
         };
-        let own = (self.symptom_of)(&has);
+        let original_symptom = (self.symptom_of)(&has);
         let symptom = if schedule.is_none() || self.recurs {
-            own
+            original_symptom
         } else {
             self.control
         };
-        let mut found = run(symptom.as_slice(), 9 + without.len() as u64);
-        let earlier = run(&[EpochsIncomplete], 0).failures.remove(0).0;
+        let mut evidence = run(symptom.as_slice(), 9 + without.len() as u64);
         if self.has_earlier_damage && has(A) {
-            found.failures.push((
-                Failure {
-                    id: "Y-1",
-                    ..earlier
-                },
-                Time::from_secs(1),
-            ));
+            let (mut earlier, _) = run(&[EpochsIncomplete], 0).failures.remove(0);
+            earlier.id = "Y-1";
+            evidence.failures.push((earlier, Time::from_secs(1)));
         }
-        Some(Evidence {
-            stuck_at: self.stuck_at,
-            ..found
-        })
+        evidence.stuck_at = self.stuck_at;
+        Some(evidence)
     }
 
     fn circumstances(&self) -> BTreeSet<Circumstance> {
@@ -119,7 +108,7 @@ const C: &str = "ABORTED-RECORDS";
 #[test]
 fn several_bugs_are_named_whether_they_act_together_or_alone() {
     let both = BTreeSet::from([A, B]);
-    let causes = |symptom_of: SymptomFn| Scripted::new(&[A, B, C], symptom_of).causes();
+    let causes = |symptom_of: SymptomFn| MockRun::new(&[A, B, C], symptom_of).causes();
     assert_eq!(causes(|has| has(A).then_some(ImageDiffers)), [A].into());
     assert_eq!(
         causes(|has| (has(A) && has(B)).then_some(ImageDiffers)),
@@ -139,50 +128,50 @@ fn several_bugs_are_named_whether_they_act_together_or_alone() {
 
 #[test]
 fn a_failure_is_new_unless_each_condition_holds() {
-    let is_new = |subject: Scripted| subject.causes().is_empty();
-    let known = || Scripted::new(&[A], |has| has(A).then_some(ImageDiffers));
+    let is_new = |subject: MockRun| subject.causes().is_empty();
+    let known = || MockRun::new(&[A], |has| has(A).then_some(ImageDiffers));
     assert!(!is_new(known()));
     assert!(
-        is_new(Scripted::new(&[A], |has| has(A).then_some(TwoLeaders))),
+        is_new(MockRun::new(&[A], |has| has(A).then_some(TwoLeaders))),
         "an unusual symptom vanished only once"
     );
     assert!(
-        is_new(Scripted::new(&[A, B], |_| Some(ImageDiffers))),
-        "it stays"
+        is_new(MockRun::new(&[A, B], |_| Some(ImageDiffers))),
+        "the failure persists after the fixes"
     );
-    let hides: SymptomFn = |has| Some(if has(A) { ImageDiffers } else { TwoLeaders });
+    let masking_bug: SymptomFn = |has| Some(if has(A) { ImageDiffers } else { TwoLeaders });
     assert!(
-        is_new(Scripted::new(&[A, B], hides)),
-        "it hid an unknown one"
+        is_new(MockRun::new(&[A, B], masking_bug)),
+        "the failure masked an unknown failure"
     );
-    assert!(is_new(Scripted {
+    assert!(is_new(MockRun {
         stuck_at: Some(Time::from_secs(1)),
         ..known()
     }));
     let needs_mutant: SymptomFn = |has| (has(A) && has("MUTANT")).then_some(ImageDiffers);
-    assert!(is_new(Scripted {
+    assert!(is_new(MockRun {
         mutants: vec!["MUTANT"],
         symptom_of: needs_mutant,
         ..known()
     }));
     let delay = || {
-        Scripted::new(&["KAFKA-14145"], |has| {
+        MockRun::new(&["KAFKA-14145"], |has| {
             has("KAFKA-14145").then_some(NodeBehind)
         })
     };
     assert!(!is_new(delay()));
     assert!(
-        is_new(Scripted {
+        is_new(MockRun {
             control: Some(NodeBehind),
             ..delay()
         }),
-        "it vanished by luck"
+        "the failure disappeared by coincidence"
     );
 }
 
 #[test]
 fn a_finding_needs_its_circumstances_and_no_injected_bug() {
-    let mut subject = Scripted::new(&[], |_| Some(ProcessExits));
+    let mut subject = MockRun::new(&[], |_| Some(ProcessExits));
     assert!(subject.causes().is_empty());
     subject.circumstances.insert(Circumstance::SmallSegments);
     assert_eq!(subject.causes(), ["batch-larger-than-a-segment"].into());
@@ -190,10 +179,10 @@ fn a_finding_needs_its_circumstances_and_no_injected_bug() {
     assert!(subject.causes().is_empty());
 }
 
-/// A process that exits for a finding after 5 seconds, and at this time with KAFKA-19192.
-struct ExitsAt(Time);
+/// A run whose process exits at the wrapped time with KAFKA-19192, and after 5 seconds for another cause without it.
+struct ExitingRun(Time);
 
-impl Subject for ExitsAt {
+impl Subject for ExitingRun {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         bug.id == "KAFKA-19192"
     }
@@ -223,7 +212,7 @@ impl Subject for ExitsAt {
 #[test]
 fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
     let causes = |seconds| {
-        let subject = ExitsAt(Time::from_secs(seconds));
+        let subject = ExitingRun(Time::from_secs(seconds));
         causes(&subject, &subject.rerun(&[], None).unwrap()).remove(0)
     };
     assert_eq!(causes(1), ["first-level-too-old", "KAFKA-19192"]);
@@ -231,14 +220,14 @@ fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
 }
 
 #[test]
-fn reruns_decide_an_unusual_symptom_and_excuse_no_mutant() {
+fn an_unlisted_symptom_is_attributed_unless_a_mutant_causes_it() {
     for (recurs, has_earlier_damage) in [(true, false), (false, true)] {
         let causes = |symptom_of: SymptomFn| {
-            Scripted {
+            MockRun {
                 recurs,
                 has_earlier_damage,
                 mutants: vec!["MUTANT"],
-                ..Scripted::new(&[A, B], symptom_of)
+                ..MockRun::new(&[A, B], symptom_of)
             }
             .causes()
         };

@@ -1,4 +1,4 @@
-//! Random changes by an administrator while faults happen.
+//! Generates random voter changes, feature updates and release changes during fault injection.
 
 use determinism::{Rng, Time};
 use engine::run::Run;
@@ -6,18 +6,17 @@ use node::NodeView;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, ReplicaKey};
-use releases::Release;
-use scenario::Spanned;
+use releases::{Release, Rules};
 use scenario::action::{Change, ClientAction};
 
-use super::selector;
+use super::{Cluster, Faults, selector, update_feature};
 
 /// Draws the administrator's next action and its time.
 #[derive(Clone, Debug)]
 pub(crate) struct Administration {
     rng: Rng,
     pause_ms: u64,
-    /// The minimum number of voters that must remain, because of the fault contract.
+    /// The minimum number of voters, so that the nodes that can lose data remain a minority.
     min_voters: usize,
     /// The releases that nodes can run.
     releases: Vec<Release>,
@@ -33,13 +32,14 @@ pub(crate) enum AdminAction {
 }
 
 impl Administration {
-    pub(crate) fn draw(mut rng: Rng, min_voters: usize, releases: Vec<Release>) -> Self {
-        let pause_ms = *rng.pick(&[800, 3_000]).expect("there are two paces");
+    pub(crate) fn draw(cluster: &Cluster, faults: &Faults, rules: &[Rules]) -> Self {
+        let mut rng = cluster.rng("administration");
+        let pause_ms = *rng.pick(&[800, 3_000]).expect("the list is not empty");
         Administration {
             rng,
             pause_ms,
-            min_voters,
-            releases,
+            min_voters: if faults.can_lose_data() { 3 } else { 2 },
+            releases: rules.iter().map(|rules| rules.release).collect(),
         }
     }
 
@@ -75,29 +75,22 @@ impl Administration {
         } else {
             Execution::Apply
         };
-        Some(AdminAction::Request(ClientAction::UpdateFeature {
-            feature: Spanned::made(name.to_owned()),
-            level: Spanned::made(level.to_string()),
-            change,
-            execution,
-        }))
+        let request = update_feature(name, &level.to_string(), change, execution);
+        Some(AdminAction::Request(request))
     }
 
     /// The actions that are possible now from the leader's point of view; empty if there is no leader.
     fn possible_actions(&self, run: &Run, ids: &[NodeId]) -> Vec<AdminAction> {
-        let Some((voters, dynamic)) = leader_voters(run) else {
+        let Some((voters, is_dynamic)) = leader_voters(run) else {
             return Vec::new();
         };
         let mut actions = Vec::new();
-        if dynamic {
-            let outside = non_voters(ids, &voters).into_iter();
-            actions.extend(outside.map(|id| AdminAction::Request(add(id))));
+        if is_dynamic {
+            let observers = non_voters(ids, &voters).into_iter();
+            actions.extend(observers.map(|id| AdminAction::Request(add_voter(id))));
             if voters.len() > self.min_voters {
-                actions.extend(
-                    voters
-                        .iter()
-                        .map(|voter| AdminAction::Request(remove(voter.id))),
-                );
+                let removals = voters.iter().map(|voter| remove_voter(voter.id));
+                actions.extend(removals.map(AdminAction::Request));
             }
         } else {
             let request = upgrade_request(KRAFT_VERSION, "1", Execution::Apply);
@@ -150,20 +143,15 @@ fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
 }
 
 pub(crate) fn upgrade_request(feature: &str, level: &str, execution: Execution) -> ClientAction {
-    ClientAction::UpdateFeature {
-        feature: Spanned::made(feature.to_owned()),
-        level: Spanned::made(level.to_owned()),
-        change: Change::Upgrade,
-        execution,
-    }
+    update_feature(feature, level, Change::Upgrade, execution)
 }
 
-pub(crate) fn add(id: NodeId) -> ClientAction {
+pub(crate) fn add_voter(id: NodeId) -> ClientAction {
     ClientAction::AddVoter(selector(id))
 }
 
 /// The removal of a voter, which can be the leader.
-pub(crate) fn remove(id: NodeId) -> ClientAction {
+pub(crate) fn remove_voter(id: NodeId) -> ClientAction {
     ClientAction::RemoveVoter {
         node: selector(id),
         directory: None,
@@ -178,6 +166,6 @@ pub(crate) fn leader_voters(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
 }
 
 pub(crate) fn non_voters(ids: &[NodeId], voters: &[ReplicaKey]) -> Vec<NodeId> {
-    let is_outside = |id: &NodeId| voters.iter().all(|voter| voter.id != *id);
-    ids.iter().copied().filter(is_outside).collect()
+    let is_observer = |id: &NodeId| voters.iter().all(|voter| voter.id != *id);
+    ids.iter().copied().filter(is_observer).collect()
 }

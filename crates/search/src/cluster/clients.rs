@@ -1,4 +1,4 @@
-//! Random requests of clients while faults happen.
+//! Generates random client requests during fault injection.
 
 use determinism::{Rng, Time};
 use engine::run::Run;
@@ -29,7 +29,7 @@ pub(crate) struct Clients {
 
 impl Clients {
     pub(crate) fn draw(mut rng: Rng) -> Self {
-        let pause_ms = *rng.pick(&[300, 2_000]).expect("there are two paces");
+        let pause_ms = *rng.pick(&[300, 2_000]).expect("the list is not empty");
         Clients {
             pause_ms,
             topics: 0,
@@ -41,7 +41,7 @@ impl Clients {
 
     /// Clients that also change voters and features, and send requests that must be refused.
     pub(crate) fn unrestricted(mut rng: Rng) -> Self {
-        let pause_ms = *rng.pick(&[60, 400, 2_000]).expect("there are three paces");
+        let pause_ms = *rng.pick(&[60, 400, 2_000]).expect("the list is not empty");
         Clients {
             pause_ms,
             is_unrestricted: true,
@@ -65,7 +65,7 @@ impl Clients {
         if self.is_unrestricted {
             return (super::requests::any_request(&mut self.rng, run), pause);
         }
-        let broker = BROKERS.into_iter().find(|id| !is_in_service(run, *id));
+        let broker = BROKERS.into_iter().find(|id| !is_unfenced(run, *id));
         let request = match self.rng.below(12) {
             0..=3 => self.rng.pick(ids).map(|id| {
                 let node = selector(*id);
@@ -83,7 +83,7 @@ impl Clients {
             11 if self.injects_errors && self.rng.chance(1, 5) => Some(ClientAction::MeetBug),
             _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
-                key: Spanned::made((*self.rng.pick(&SETTINGS).expect("there are some")).to_owned()),
+                key: Spanned::made((*self.rng.pick(&SETTINGS).expect("not empty")).to_owned()),
                 value: Spanned::made(self.rng.range(1, 3).to_string()),
             }),
         };
@@ -99,10 +99,10 @@ impl Clients {
 }
 
 /// Whether the leader knows this broker, and can assign replicas to it.
-fn is_in_service(run: &Run, broker: NodeId) -> bool {
-    let known = run
+fn is_unfenced(run: &Run, broker: NodeId) -> bool {
+    let registration = run
         .leading_process()
         .map(NodeView::image)
         .and_then(|image| image.cluster().broker(broker));
-    known.is_some_and(|known| !known.fenced)
+    registration.is_some_and(|registration| !registration.fenced)
 }

@@ -1,6 +1,6 @@
 use std::collections::BTreeMap;
 
-use determinism::Time;
+use determinism::{Rng, Time};
 use engine::run::Run;
 use invariants::Skip;
 use records::NodeId;
@@ -14,8 +14,8 @@ use world::Machine;
 use super::custom_invariant::BoxedInvariant;
 use super::director::{Director, Supervision};
 
-/// A run with its director. The run is recorded: the commands from [`Cluster::into_script`] are a scenario with the
-/// same events and the same hash.
+/// A simulated cluster with the director that schedules its actions and faults. Every action is recorded, so [`Cluster::into_script`]
+/// returns a scenario with the same events and the same hash.
 #[derive(Clone, Debug)]
 pub struct Cluster {
     pub run: Run,
@@ -25,6 +25,7 @@ pub struct Cluster {
 
 impl Cluster {
     /// Takes over a prepared run. `preamble` contains the commands that prepared it.
+    #[deprecated = "RENAME from_run"]
     pub fn over(
         run: Run,
         preamble: Vec<Command>,
@@ -55,6 +56,11 @@ impl Cluster {
         self.run.world().machines()
     }
 
+    /// Returns the run's random number stream with this label.
+    pub(crate) fn rng(&self, label: &str) -> Rng {
+        self.run.world().stream(label)
+    }
+
     /// All nodes except one.
     pub(crate) fn others(&self, excluded: NodeId) -> Vec<NodeId> {
         let mut ids = self.ids();
@@ -68,13 +74,12 @@ impl Cluster {
         machine.expect("every node of the cluster has a machine")
     }
 
-    // A director never returns an error. Only a signal stops these runs early, and then their outcome is discarded.
-
     // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Advances time up to `deadline`, or until `until` holds, without recording that in the script.
     pub(crate) fn advance(&mut self, deadline: Time, until: impl FnMut(&Run) -> bool) -> bool {
         let is_met = self.run.advance(deadline, &mut self.director, until);
+        // Only a signal causes an error, and the outcome of an interrupted run is discarded.
         is_met.unwrap_or(false)
     }
 
@@ -82,59 +87,59 @@ impl Cluster {
     pub fn wait(
         &mut self,
         condition: impl Into<Condition>,
-        within: Time,
+        timeout: Time,
         invariant: Option<&str>,
     ) -> Option<Time> {
-        let (condition, began) = (condition.into(), self.run.now());
-        let waited = self
+        let (condition, start) = (condition.into(), self.run.now());
+        let result = self
             .run
-            .wait(&condition, within, invariant, &mut self.director);
-        let is_met = waited.is_ok_and(|waited| waited.is_ok());
-        let command = Timing::RunUntil(condition, within, else_clause(invariant));
+            .wait(&condition, timeout, invariant, &mut self.director);
+        let is_met = result.is_ok_and(|result| result.is_ok());
+        let command = Timing::RunUntil(condition, timeout, else_clause(invariant));
         self.director.record(command.into());
-        is_met.then(|| self.run.now().since(began))
+        is_met.then(|| self.run.now().since(start))
     }
 
     /// Advances time by a fixed length. If the condition stops holding in this time, `invariant` is violated.
     pub(crate) fn run_while(
         &mut self,
         condition: impl Into<Condition>,
-        length: Time,
+        duration: Time,
         invariant: &str,
     ) {
         let condition = condition.into();
-        // The violations already contain the result.
+        // The run records a failure as a violation.
         let _ = self
             .run
-            .stay(&condition, length, Some(invariant), &mut self.director);
-        let command = Timing::RunWhile(condition, length, else_clause(Some(invariant)));
+            .stay(&condition, duration, Some(invariant), &mut self.director);
+        let command = Timing::RunWhile(condition, duration, else_clause(Some(invariant)));
         self.director.record(command.into());
     }
 
     /// Checks that a condition holds now. If not, `invariant` is violated.
     pub(crate) fn expect(&mut self, condition: impl Into<Condition>, invariant: &str) {
         let condition = condition.into();
-        // The violations already contain the result.
+        // The run records a failure as a violation.
         let _ = self.run.expect(&condition, Some(invariant));
         let command = Judging::Expect(condition, else_clause(Some(invariant)));
         self.director.record(Command::Judging(command));
     }
 
     /// Advances time, and records that in the script.
-    pub fn run_for(&mut self, length: Time) {
-        self.advance(self.run.now() + length, |_| false);
-        self.director.record(Timing::RunFor(length).into());
+    pub fn run_for(&mut self, duration: Time) {
+        self.advance(self.run.now() + duration, |_| false);
+        self.director.record(Timing::RunFor(duration).into());
     }
 
-    /// Advances time until `until` holds, but at most by `within`, and returns whether it holds. The script records
+    /// Advances time until `until` holds, but at most by `timeout`, and returns whether it holds. The script records
     /// only the elapsed time.
-    pub fn run_until(&mut self, within: Time, until: impl FnMut(&Run) -> bool) -> bool {
-        let began = self.run.now();
-        let is_met = self.advance(began + within, until);
+    pub fn run_until(&mut self, timeout: Time, until: impl FnMut(&Run) -> bool) -> bool {
+        let start = self.run.now();
+        let is_met = self.advance(start + timeout, until);
         // Other events at the same moment happen before the next command.
         self.advance(self.run.now(), |_| false);
-        let length = self.run.now().since(began);
-        self.director.record(Timing::RunFor(length).into());
+        let duration = self.run.now().since(start);
+        self.director.record(Timing::RunFor(duration).into());
         is_met
     }
 
@@ -150,6 +155,7 @@ impl Cluster {
     }
 
     /// Records a declaration. The caller makes the corresponding change.
+    #[deprecated = "RENAME record_declaration"]
     pub fn note(&mut self, declaration: Declaration) {
         self.run.record_declaration(&declaration);
         self.director.record(Command::Declaration(declaration));
@@ -157,8 +163,8 @@ impl Cluster {
 
     /// Applies and records a declaration, such as a line of `server.properties`.
     pub(crate) fn declare(&mut self, declaration: Declaration) {
-        let declared = self.run.declare(&declaration, &(0..0));
-        declared.expect("a director declares only what every release accepts");
+        let result = self.run.declare(&declaration, &(0..0));
+        result.expect("a director declares only what every release accepts");
         self.director.record(Command::Declaration(declaration));
     }
 
@@ -170,6 +176,7 @@ impl Cluster {
     }
 
     /// Crashes a process. The supervisor will not restart it.
+    #[deprecated = "RENAME crash_without_restart"]
     pub fn hold_down(&mut self, id: NodeId) {
         self.director.hold(id);
         self.act(ProcessAction::Crash(Nodes::one(id)));

@@ -18,7 +18,7 @@ impl Invariant for BoxedInvariant {
         self.0.source()
     }
 
-    fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        self.0.observe(logs, seen)
+    fn observe(&mut self, logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        self.0.observe(logs, observation)
     }
 }

@@ -21,7 +21,7 @@ enum Task {
     Start(NodeId),
     /// Inject a fault on a random node.
     Fault,
-    /// Inject a fault on a node that has just reached a new stage.
+    /// Inject a fault on this node.
     FaultOn(NodeId),
     Administer,
     ClientRequest,
@@ -30,8 +30,8 @@ enum Task {
 /// The progress of a process: the epoch in which it leads, and the epoch in which its controller is active.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Stage {
-    leads: Option<i32>,
-    active: Option<i32>,
+    leader_epoch: Option<i32>,
+    active_epoch: Option<i32>,
 }
 
 /// The processes that a supervisor restarts.
@@ -63,13 +63,13 @@ pub struct Director {
     starting: BTreeSet<NodeId>,
     stages: BTreeMap<NodeId, Stage>,
     supervisor: Rng,
-    /// How long a process stays down while no faults are drawn.
+    /// How long a process stays down while fault injection is off.
     restart_pause: Time,
     script: Vec<Command>,
     faults_done: u64,
     pauses: u64,
     /// Number of journal entries that were already read.
-    journal_read: usize,
+    journal_position: usize,
 }
 
 impl Director {
@@ -94,35 +94,37 @@ impl Director {
             script: Vec::new(),
             faults_done: 0,
             pauses: 0,
-            journal_read: 0,
+            journal_position: 0,
         }
     }
 
     // ── Planning ────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    fn plan(&mut self, at: Time, task: Task) {
+    fn schedule(&mut self, at: Time, task: Task) {
         self.task_sequence += 1;
         self.tasks.insert((at, self.task_sequence), task);
     }
 
     /// Plans an action.
     pub fn act_at(&mut self, at: Time, action: impl Into<Action>) {
-        self.plan(at, Task::Act(action.into()));
+        self.schedule(at, Task::Act(action.into()));
     }
 
     /// Plans the start of a process, unless its start is already planned.
     pub(crate) fn start_at(&mut self, at: Time, id: NodeId) {
         if !self.held_down.contains(&id) && self.starting.insert(id) {
-            self.plan(at, Task::Start(id));
+            self.schedule(at, Task::Start(id));
         }
     }
 
     /// From now on, the supervisor does not start this node.
+    #[deprecated = "RENAME disable_restart"]
     pub fn hold(&mut self, id: NodeId) {
         self.held_down.insert(id);
     }
 
     /// Sets the release for the next process of a node.
+    #[deprecated = "RENAME set_next_release"]
     pub fn next_runs(&mut self, id: NodeId, release: Release) {
         self.nodes.insert(id, release);
     }
@@ -151,10 +153,10 @@ impl Director {
     /// From now on, faults happen at random times.
     pub(crate) fn begin_faults(&mut self, now: Time, faults: Faults) {
         self.faults = Some(faults);
-        self.plan(now, Task::Fault);
+        self.schedule(now, Task::Fault);
     }
 
-    /// Enables faults only at the moments when a node reaches a new stage.
+    /// Injects faults only just after a node becomes leader or its controller becomes active.
     pub fn begin_stage_faults(&mut self, faults: Faults) {
         self.faults = Some(faults);
     }
@@ -164,31 +166,32 @@ impl Director {
         self.faults_done += 1;
     }
 
+    #[deprecated = "RENAME fault_count"]
     pub fn faults_done(&self) -> u64 {
         self.faults_done
     }
 
     pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
         self.administration = Some(administration);
-        self.plan(now, Task::Administer);
+        self.schedule(now, Task::Administer);
     }
 
     pub(crate) fn begin_clients(&mut self, now: Time, clients: Clients) {
         self.clients = Some(clients);
-        self.plan(now, Task::ClientRequest);
+        self.schedule(now, Task::ClientRequest);
     }
 
-    /// Restarts killed processes after this time, instead of a drawn one.
+    /// Sets the restart delay that applies while fault injection is off.
     pub(crate) fn restart_after(&mut self, pause: Time) {
         self.restart_pause = pause;
     }
 
     /// Adds the state that determines the director's later actions. Valid only without faults, administrator and clients.
-    pub(crate) fn fingerprint(&self, into: &mut Fingerprint) {
-        into.add(&(&self.nodes, &self.held_down, &self.starting));
+    pub(crate) fn fingerprint(&self, fingerprint: &mut Fingerprint) {
+        fingerprint.add(&(&self.nodes, &self.held_down, &self.starting));
         self.tasks
             .iter()
-            .for_each(|((at, _), task)| into.add(&(at, task)));
+            .for_each(|((at, _), task)| fingerprint.add(&(at, task)));
     }
 
     /// Ends all faults. Afterwards, every process is running or has a planned start.
@@ -210,8 +213,8 @@ impl Director {
                 self.act_at(now, steady);
             }
             if machine.disk().disk_state() != DiskState::Works {
-                let works = MachineAction::Disk(Nodes::one(machine.id()), DiskState::Works);
-                self.act_at(now, works);
+                let repair = MachineAction::Disk(Nodes::one(machine.id()), DiskState::Works);
+                self.act_at(now, repair);
             }
             if machine.process().is_none() {
                 self.start_at(now + Time::from_millis(10), machine.id());
@@ -221,7 +224,7 @@ impl Director {
 
     // ── Recording ───────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Records a command that takes time. The actions during this time are already recorded before it.
+    /// Appends a command to the script. A wait is recorded after the actions that happened during it.
     pub(crate) fn record(&mut self, command: Command) {
         self.script.push(command);
     }
@@ -259,8 +262,8 @@ impl Director {
 
     /// Performs an action, which the caller records.
     pub(super) fn apply(&mut self, run: &mut Run, action: &Action) {
-        let done = run.perform(action, &(0..0));
-        done.expect("a director performs only valid actions");
+        let result = run.perform(action, &(0..0));
+        result.expect("a director performs only valid actions");
         run.take_output();
         if let Action::Process(ProcessAction::Pause(..)) = action {
             self.pauses += u64::from(run.world().machines().any(Machine::is_paused));
@@ -300,7 +303,7 @@ impl Director {
             }
             None => {}
         }
-        self.plan(now + pause, Task::Administer);
+        self.schedule(now + pause, Task::Administer);
     }
 
     fn send_client_request(&mut self, run: &Run) {
@@ -315,9 +318,9 @@ impl Director {
             self.act_at(now, request);
         }
         if let (Some(after), Some(leader)) = (delay, run.leader()) {
-            self.plan(now + after, Task::FaultOn(leader));
+            self.schedule(now + after, Task::FaultOn(leader));
         }
-        self.plan(now + pause, Task::ClientRequest);
+        self.schedule(now + pause, Task::ClientRequest);
     }
 
     /// Checks a node after an event: injects a fault if the node has reached a new stage, and restarts a process that has exited.
@@ -326,8 +329,8 @@ impl Director {
             return;
         };
         let stage = machine.process().map_or_else(Stage::default, |node| Stage {
-            leads: (node.role() == raft::Role::Leader).then(|| node.epoch()),
-            active: node.claim_epoch(),
+            leader_epoch: (node.role() == raft::Role::Leader).then(|| node.epoch()),
+            active_epoch: node.claim_epoch(),
         });
         let before = self.stages.get(&id).copied().unwrap_or_default();
         let has_exited = self.needs_restart(machine);
@@ -336,12 +339,12 @@ impl Director {
         }
         self.stages.insert(id, stage);
         let now = run.now();
-        if (stage.leads.is_some() && stage.leads != before.leads)
-            || (stage.active.is_some() && stage.active != before.active)
+        if (stage.leader_epoch.is_some() && stage.leader_epoch != before.leader_epoch)
+            || (stage.active_epoch.is_some() && stage.active_epoch != before.active_epoch)
         {
             let delay = self.faults.as_mut().and_then(Faults::stage_reached);
             if let Some(after) = delay {
-                self.plan(now + after, Task::FaultOn(id));
+                self.schedule(now + after, Task::FaultOn(id));
             }
         }
         if has_exited && !self.held_down.contains(&id) && !self.starting.contains(&id) {
@@ -393,7 +396,7 @@ impl Agent for Director {
                     return Ok(());
                 };
                 let (pause, node) = faults.next(&ids);
-                self.plan(run.now() + pause, Task::Fault);
+                self.schedule(run.now() + pause, Task::Fault);
                 if let Some(node) = node {
                     self.inject_fault(run, node);
                 }
@@ -408,7 +411,7 @@ impl Agent for Director {
     fn touched(&mut self, run: &mut Run, node: Option<NodeId>) -> Result<(), Problem> {
         // The relevant events are in the journal, and most events add no entry to it.
         let length = run.observer().journal().len();
-        let read = std::mem::replace(&mut self.journal_read, length);
+        let read = std::mem::replace(&mut self.journal_position, length);
         if let Some(id) = node.filter(|_| length > read) {
             self.check_node(run, id);
         }

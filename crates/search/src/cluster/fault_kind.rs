@@ -33,7 +33,7 @@ pub(crate) enum FaultKind {
     /// A link has low bandwidth.
     NarrowLink,
     /// Some of the next messages of one kind are lost or delayed.
-    OfOneKind,
+    TargetedMessages,
     /// The connections of some messages break, and their requests arrive after newer ones.
     Stranded,
     /// For a while, the host name of a node does not resolve, or resolves to another node.
@@ -63,7 +63,7 @@ pub(super) const KINDS: [(FaultKind, &str); 21] = [
     (FaultKind::ReadError, "read errors"),
     (FaultKind::ClockSkew, "wrong clocks"),
     (FaultKind::NarrowLink, "narrow links"),
-    (FaultKind::OfOneKind, "messages of one kind"),
+    (FaultKind::TargetedMessages, "messages of one kind"),
     (FaultKind::Stranded, "overtaken requests"),
     (FaultKind::DnsError, "wrong names"),
     (FaultKind::EarlyStop, "hasty stops"),
@@ -72,7 +72,7 @@ pub(super) const KINDS: [(FaultKind, &str); 21] = [
 ];
 
 /// The built-in profiles draw from this many leading entries of [`KINDS`]. A larger number would change the run of every seed.
-pub(super) const DRAWN_KINDS: usize = 9;
+pub(super) const DEFAULT_KIND_COUNT: usize = 9;
 
 /// A profile names a fault that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -94,7 +94,7 @@ pub fn stored_fault(fault: &str) -> &str {
     alias.map_or(fault, |(old, _)| old)
 }
 
-/// The name that a description in [`KINDS`] gives, such as `power-loss`.
+/// Converts a description in [`KINDS`] to a fault name, such as `power-loss`.
 pub(super) fn name_of(description: &str) -> String {
     description.replace(' ', "-")
 }

@@ -4,7 +4,7 @@ use std::fmt;
 use determinism::{Rng, Time};
 use records::NodeId;
 
-use super::fault_kind::{DRAWN_KINDS, FaultKind, KINDS, UnknownFault, kind_named, name_of};
+use super::fault_kind::{DEFAULT_KIND_COUNT, FaultKind, KINDS, UnknownFault, kind_named, name_of};
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -15,12 +15,12 @@ pub enum FaultTiming {
     AtAnyTime,
 }
 
-/// Whether the faults of a run stay within the fault contract (docs/random-testing.md).
+/// Whether a run is limited to faults from which a correct cluster must recover (docs/random-testing.md).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FaultContract {
-    /// Only a minority can lose unsynced data, and no process crashes there between an append and its sync.
+    /// Within the contract: only a minority can lose unsynced data, and those nodes never crash between an append and its sync.
     Kept,
-    /// Every node can lose unsynced data, so the cluster is not required to recover.
+    /// Outside the contract: every node can lose unsynced data, so the cluster is not required to recover.
     Left,
 }
 
@@ -72,22 +72,15 @@ impl FaultPlan {
 }
 
 impl Faults {
-    /// First draws which kinds of faults are possible at all. A run with only a few kinds explores each of them more
-    /// thoroughly.
+    /// Enables a random subset of the default fault kinds. A run with only a few kinds tests each of them more thoroughly.
     pub(crate) fn draw(mut rng: Rng, mut ids: Vec<NodeId>, timing: FaultTiming) -> Self {
-        let mut kinds = KINDS[..DRAWN_KINDS].to_vec();
+        let mut kinds = KINDS[..DEFAULT_KIND_COUNT].to_vec();
         kinds.retain(|_| rng.chance(1, 2));
         rng.shuffle(&mut ids);
         let can_lose_data = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
-        let minority = if can_lose_data {
-            (ids.len() - 1) / 2
-        } else {
-            0
-        };
-        ids.truncate(minority);
-        let pause_ms = *rng
-            .pick(&[300, 1_500, 4_000])
-            .expect("there are three paces");
+        let minority = ids.len().saturating_sub(1) / 2;
+        ids.truncate(if can_lose_data { minority } else { 0 });
+        let pause_ms = *rng.pick(&[300, 1_500, 4_000]).expect("not empty");
         let timing = match timing {
             FaultTiming::AtStages if rng.chance(3, 4) => FaultTiming::AtStages,
             _ => FaultTiming::AtAnyTime,
@@ -104,11 +97,14 @@ impl Faults {
 
     /// Draws a subset of the plan's fault kinds for one run.
     pub(crate) fn planned(mut rng: Rng, mut ids: Vec<NodeId>, plan: &FaultPlan) -> Self {
-        let missing: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
+        let is_disabled: Vec<bool> = KINDS.iter().map(|_| rng.chance(1, 3)).collect();
         let mut kinds = plan.kinds.clone();
-        kinds.retain(|(kind, _)| !missing[*kind as usize]);
+        kinds.retain(|(kind, _)| !is_disabled[*kind as usize]);
         rng.shuffle(&mut ids);
-        if plan.contract == FaultContract::Kept {
+        if kinds.iter().all(|(kind, _)| *kind != FaultKind::PowerLoss) {
+            // Without power losses, every node can crash at any disk operation.
+            ids.clear();
+        } else if plan.contract == FaultContract::Kept {
             ids.truncate((ids.len() - 1) / 2);
         }
         Faults {
@@ -119,10 +115,9 @@ impl Faults {
             contract: plan.contract,
             rng,
         }
-        .without_unused_lossy_nodes()
     }
 
-    /// Draws a subset of the kinds with these weights. Faults happen at stages and at random times.
+    /// Enables a random subset of the weighted fault kinds, with [`FaultTiming::AtStages`].
     pub(crate) fn weighted(
         rng: Rng,
         ids: Vec<NodeId>,
@@ -139,26 +134,12 @@ impl Faults {
             FaultTiming::AtStages,
             FaultContract::Kept,
         );
-        Faults::planned(
-            rng,
-            ids,
-            &plan.expect("a built-in profile names known faults"),
-        )
-    }
-
-    /// Without power losses, every node can crash at any disk operation.
-    fn without_unused_lossy_nodes(mut self) -> Self {
-        if self
-            .kinds
-            .iter()
-            .all(|(kind, _)| *kind != FaultKind::PowerLoss)
-        {
-            self.lossy_nodes.clear();
-        }
-        self
+        let plan = plan.expect("a built-in profile names known faults");
+        Faults::planned(rng, ids, &plan)
     }
 
     /// Only one kind of fault: a node that has just become leader or active is isolated from all others.
+    #[deprecated = "RENAME isolating_leaders"]
     pub fn of_leaders(rng: Rng) -> Self {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
@@ -212,21 +193,17 @@ impl fmt::Display for Faults {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut names: Vec<&str> = self.kinds.iter().map(|(_, name)| *name).collect();
         names.dedup();
-        match names.as_slice() {
-            [] => f.write_str("no faults"),
-            names => {
-                write!(f, "faults: {}", names.join(", "))?;
-                if self.timing == FaultTiming::AtStages {
-                    f.write_str("; some come just after an election or an activation")?;
-                }
-                match self.contract {
-                    FaultContract::Kept => Ok(()),
-                    FaultContract::Left => {
-                        f.write_str("; outside of the fault contract, so only safety is judged")
-                    }
-                }
-            }
+        if names.is_empty() {
+            return f.write_str("no faults");
         }
+        write!(f, "faults: {}", names.join(", "))?;
+        if self.timing == FaultTiming::AtStages {
+            f.write_str("; some come just after an election or an activation")?;
+        }
+        if self.contract == FaultContract::Left {
+            f.write_str("; outside of the fault contract, so only safety is judged")?;
+        }
+        Ok(())
     }
 }
 
@@ -247,7 +224,7 @@ mod tests {
 
     #[test]
     fn both_names_of_a_fault_give_the_same_plan_and_only_one_is_listed() {
-        let listed = plan("none").unwrap_err().to_string();
+        let message = plan("none").unwrap_err().to_string();
         for (standard, alias) in [
             ("clock-skew", "wrong-clocks"),
             ("dns-errors", "wrong-names"),
@@ -255,8 +232,8 @@ mod tests {
         ] {
             assert_eq!(plan(standard).unwrap(), plan(alias).unwrap());
             assert!(
-                listed.contains(standard) && !listed.contains(alias),
-                "{listed}"
+                message.contains(standard) && !message.contains(alias),
+                "{message}"
             );
         }
     }

@@ -1,4 +1,4 @@
-//! Draws single faults.
+//! Generates the scenario actions that begin and end one random fault.
 
 use determinism::{Rng, Time};
 use disk::Operation;
@@ -37,9 +37,11 @@ struct FaultParams {
     others: Vec<NodeId>,
     other: Option<NodeId>,
     length: Time,
-    small_draw: u64,
-    large_draw: u64,
-    coin: bool,
+    /// A random number below 6.
+    variant: u64,
+    /// A random number below [`OPERATIONS_AHEAD`], from which counts and durations are derived.
+    magnitude: u64,
+    coin_flip: bool,
     is_up: bool,
     /// Before 3.9, a vote request does not name its receiver, so a wrong host name lets one vote count twice.
     may_misroute: bool,
@@ -72,16 +74,16 @@ impl Faults {
         let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
         let other = rng.pick(&others).copied();
         let length = Time::from_millis(rng.range(100, 6_000));
-        let (small_draw, large_draw, coin) =
+        let (variant, magnitude, coin_flip) =
             (rng.below(6), rng.below(OPERATIONS_AHEAD), rng.chance(1, 2));
         let params = FaultParams {
             id,
             others,
             other,
             length,
-            small_draw,
-            large_draw,
-            coin,
+            variant,
+            magnitude,
+            coin_flip,
             is_up: run.is_up(id),
             may_misroute: run
                 .world()
@@ -111,7 +113,7 @@ impl Faults {
             | FaultKind::BrokenConnections
             | FaultKind::NarrowLink
             | FaultKind::DnsError => params.network_fault(kind, rng)?,
-            FaultKind::Drop | FaultKind::OfOneKind | FaultKind::Stranded => {
+            FaultKind::Drop | FaultKind::TargetedMessages | FaultKind::Stranded => {
                 one_shot(params.message_fault(kind, rng)?)
             }
         };
@@ -124,7 +126,7 @@ impl FaultParams {
         let node = Nodes::one(self.id);
         let point = |what| DiskPoint {
             what,
-            nth: 1 + self.large_draw as u32,
+            nth: 1 + self.magnitude as u32,
         };
         let action = match kind {
             FaultKind::Crash if self.is_up => ProcessAction::Crash(node),
@@ -133,7 +135,7 @@ impl FaultParams {
             }
             // What is on the disk after a power loss is durable, so the next process finds no unsynced batch.
             FaultKind::PowerLoss if self.risk != UnsyncedRisk::Crash => {
-                let at = self.coin.then_some(point(None));
+                let at = self.coin_flip.then_some(point(None));
                 let torn = rng.chance(3, 4).then(|| rng.below(1_000_000));
                 ProcessAction::LoseUnsynced(node, PowerLoss { at, torn })
             }
@@ -146,12 +148,12 @@ impl FaultParams {
             }
             FaultKind::Stop if self.is_up => ProcessAction::Stop(node, None),
             FaultKind::EarlyStop if self.is_up => {
-                let limit = Time::from_millis(1 << (self.large_draw % 12));
+                let limit = Time::from_millis(1 << (self.magnitude % 12));
                 ProcessAction::Stop(node, Some(limit))
             }
             FaultKind::Pause if self.is_up => ProcessAction::Pause(node, Some(self.length)),
             FaultKind::LongPause if self.is_up => {
-                let length = Time::from_secs(60 + 3 * self.large_draw);
+                let length = Time::from_secs(60 + 3 * self.magnitude);
                 ProcessAction::Pause(node, Some(length))
             }
             _ => return None,
@@ -159,24 +161,25 @@ impl FaultParams {
         Some(action)
     }
 
-    /// An append that fails leaves unsynced batches, as a crash does, so no node that loses power has a full disk.
+    /// Makes the disk slow, full or read-only. A failed append leaves unsynced batches, so a node that can lose power only gets a slow
+    /// disk.
     fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
         let disk = |condition| Action::from(MachineAction::Disk(Nodes::one(self.id), condition));
         let condition = match kind {
-            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.large_draw)),
+            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
-            _ if self.coin => DiskState::Full,
+            _ if self.coin_flip => DiskState::Full,
             _ => DiskState::ReadOnly,
         };
         Some((vec![disk(condition)], vec![disk(DiskState::Works)]))
     }
 
-    /// A clock that is still behind does not jump back again, because the quorum could then not recover in time.
+    /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
     fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
         let clock = |change| Action::from(MachineAction::Clock(Nodes::one(self.id), change));
-        let jump = |max_ms| Time::from_millis(1 + self.large_draw * max_ms / OPERATIONS_AHEAD);
+        let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / OPERATIONS_AHEAD);
         let gain = Time::from_millis(1 + rng.below(50));
-        let (change, is_drift) = match (self.small_draw, self.coin) {
+        let (change, is_drift) = match (self.variant, self.coin_flip) {
             (0..3, true) if machine.clock_behind_until() > now => return None,
             (0..3, true) => (ClockChange::Back(jump(MAX_BACK_MS)), false),
             (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_MS)), false),
@@ -198,7 +201,7 @@ impl FaultParams {
         };
         let actions = match kind {
             FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
-            FaultKind::Cut if self.coin => (
+            FaultKind::Cut if self.coin_flip => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
                 vec![NetworkAction::MendOneWay(link(id, other)).into()],
             ),
@@ -220,17 +223,18 @@ impl FaultParams {
                         on: Some(Nodes::one(id)),
                     })
                 };
-                let wrong = rng.pick(&self.others).copied().map(selector);
-                let wrong =
-                    wrong.filter(|wrong| self.coin && self.may_misroute && *wrong != peer());
-                (vec![resolve(wrong)], vec![resolve(Some(peer()))])
+                let wrong_node = rng.pick(&self.others).copied().map(selector);
+                let wrong_node = wrong_node.filter(|wrong_node| {
+                    self.coin_flip && self.may_misroute && *wrong_node != peer()
+                });
+                (vec![resolve(wrong_node)], vec![resolve(Some(peer()))])
             }
             FaultKind::Slow => {
-                let by = Time::from_millis(50 * (1 + self.large_draw));
-                both_directions(&|direction| NetworkAction::Delay(direction, by))
+                let delay = Time::from_millis(50 * (1 + self.magnitude));
+                both_directions(&|direction| NetworkAction::Delay(direction, delay))
             }
             FaultKind::NarrowLink => {
-                let bytes_per_second = 500 << (self.large_draw % 8);
+                let bytes_per_second = 500 << (self.magnitude % 8);
                 both_directions(&|direction| NetworkAction::Limit(direction, bytes_per_second))
             }
             _ => return None,
@@ -242,9 +246,9 @@ impl FaultParams {
     fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
         let (dropped, late) = (MessageFate::Dropped, MessageFate::Delayed(self.length));
-        let count = 1 + self.large_draw as u32 % 3;
+        let count = 1 + self.magnitude as u32 % 3;
         let (fate, kind, count) = match kind {
-            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.large_draw as u32 % 8),
+            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.magnitude as u32 % 8),
             FaultKind::Stranded => {
                 let kind = rng.pick(&TARGETED_KINDS).copied()?;
                 (MessageFate::Stranded(self.length), kind, count)
@@ -255,7 +259,7 @@ impl FaultParams {
                 (fate, kind, count)
             }
         };
-        let direction = if self.coin {
+        let direction = if self.coin_flip {
             link(other, id)
         } else {
             link(id, other)
@@ -266,7 +270,7 @@ impl FaultParams {
             link: Some(direction),
             which: Which::Next {
                 count,
-                after: self.small_draw as u32,
+                after: self.variant as u32,
             },
         })
     }

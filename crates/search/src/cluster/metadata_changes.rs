@@ -1,4 +1,4 @@
-//! Gives a cluster metadata of every kind, so that an audit has something to compare.
+//! Populates a cluster with random metadata, which an audit then compares with the reference model.
 
 use determinism::{Rng, Time};
 use scenario::action::{ClientAction, Incarnation, MetadataRequest};
@@ -15,14 +15,8 @@ impl Cluster {
     /// if a request gets no response.
     pub fn change_metadata(&mut self, rng: &mut Rng, requests: u64) -> Option<()> {
         for broker in BROKERS {
-            if self
-                .run
-                .leading_process()?
-                .image()
-                .cluster()
-                .broker(broker)
-                .is_none()
-            {
+            let image = self.run.leading_process()?.image();
+            if image.cluster().broker(broker).is_none() {
                 self.request(ClientAction::Metadata(MetadataRequest::RegisterBroker {
                     broker,
                     directories: rng.range(1, 2) as u32,

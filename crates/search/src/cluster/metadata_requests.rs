@@ -1,4 +1,4 @@
-//! Requests about brokers, partitions, configs and security. Most fit the leader's metadata, so that runs reach deep states.
+//! Generates requests about brokers, partitions, configs and security. Most are valid for the leader's current metadata image.
 
 use determinism::Rng;
 use image::MetadataImage;
@@ -37,7 +37,7 @@ const TOPIC_CONFIGS: [(&str, &[&str]); 10] = [
     ),
     ("no.such.config", &["1"]),
 ];
-/// A controller does not validate these.
+/// Broker config keys with candidate values, which a controller does not validate.
 const BROKER_CONFIGS: [(&str, &[&str]); 3] = [
     ("min.insync.replicas", &["1", "2", "3"]),
     ("unclean.leader.election.enable", &["true", "false"]),
@@ -65,7 +65,7 @@ const QUOTAS: [&str; 5] = [
     "no_such_rate",
 ];
 
-/// Draws one request.
+/// A generator of random requests.
 pub(crate) struct MetadataRequests<'a> {
     pub(crate) rng: &'a mut Rng,
     pub(crate) image: &'a MetadataImage,
@@ -99,8 +99,8 @@ impl<'a> MetadataRequests<'a> {
                 }
             }
             9 => {
-                let (topic, partition, known) = self.partition();
-                let broker = self.replica(known);
+                let (topic, partition, record) = self.partition();
+                let broker = self.replica(record);
                 MetadataRequest::AssignDirectory {
                     topic,
                     partition,
@@ -176,16 +176,10 @@ impl<'a> MetadataRequests<'a> {
 
     /// Draws a topic name and a partition index, with the partition's record if it was taken from the image.
     fn partition(&mut self) -> (String, i32, Option<&'a PartitionRecord>) {
-        let choices: Vec<_> = self
-            .image
-            .topics()
-            .iter()
-            .flat_map(|topic| {
-                topic
-                    .partitions()
-                    .map(move |partition| (topic.name(), partition))
-            })
-            .collect();
+        let mut choices = Vec::new();
+        for topic in self.image.topics().iter() {
+            choices.extend(topic.partitions().map(|record| (topic.name(), record)));
+        }
         match self.rng.pick(&choices).filter(|_| self.rng.chance(14, 15)) {
             Some((name, partition)) => {
                 ((*name).to_owned(), partition.partition_id, Some(partition))
@@ -196,20 +190,17 @@ impl<'a> MetadataRequests<'a> {
 
     fn heartbeat(&mut self) -> ClientAction {
         let (broker, choice) = (self.broker(), self.rng.below(16));
-        let wish = match choice {
+        let requested_state = match choice {
             0..3 => RequestedBrokerState::Fence,
             3..8 => RequestedBrokerState::ShutDown,
             8 => RequestedBrokerState::FenceAndShutDown,
             _ => RequestedBrokerState::Serve,
         };
-        let is_fenced = self
-            .image
-            .cluster()
-            .broker(broker)
-            .is_some_and(|broker| broker.fenced);
+        let registration = self.image.cluster().broker(broker);
+        let is_fenced = registration.is_some_and(|broker| broker.fenced);
         ClientAction::Metadata(MetadataRequest::Heartbeat {
             broker,
-            wish,
+            wish: requested_state,
             is_behind: choice == 9 || choice == 10 || (choice == 11 && is_fenced),
             is_stale: choice == 12,
             offline: (choice == 11 && !is_fenced).then(|| self.pick(&[1, 2])),
@@ -252,22 +243,17 @@ impl<'a> MetadataRequests<'a> {
                     self.pick(&[1, 2, 3, 6])
                 }
             }),
-            replication_factor: is_auto_assigned.then(|| {
-                if variant == 2 {
-                    self.pick(&[-2, 0, 5])
-                } else if variant < 6 {
-                    -1
-                } else {
-                    factor as i32
-                }
+            replication_factor: is_auto_assigned.then(|| match variant {
+                2 => self.pick(&[-2, 0, 5]),
+                0..6 => -1,
+                _ => factor as i32,
             }),
-            assignments: (0..if is_auto_assigned {
-                0
+            assignments: if is_auto_assigned {
+                Vec::new()
             } else {
-                self.rng.range(1, 2)
-            })
-                .map(|_| self.brokers(factor))
-                .collect(),
+                let partitions = self.rng.range(1, 2);
+                (0..partitions).map(|_| self.brokers(factor)).collect()
+            },
             configs: (0..self.pick(&[0, 0, 1, 2]))
                 .map(|_| self.config(&TOPIC_CONFIGS))
                 .collect(),
@@ -276,24 +262,24 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn new_partitions(&mut self) -> MetadataRequest {
-        let (topic, _, known) = self.partition();
+        let (topic, _, record) = self.partition();
         let current = self
             .image
             .topics()
             .named(&topic)
             .map_or(0, |topic| topic.partitions().count() as i32);
-        let more = if current > 8 {
+        let increase = if current > 8 {
             0
         } else {
             self.pick(&[-1, 0, 1, 1, 2])
         };
-        let assigned = self.pick(&[0, 0, 0, more, more, 1]);
+        let assigned = self.pick(&[0, 0, 0, increase, increase, 1]);
         let assignments = (0..assigned)
-            .map(|_| self.brokers(known.map_or(1, |partition| partition.replicas.len())))
+            .map(|_| self.brokers(record.map_or(1, |partition| partition.replicas.len())))
             .collect();
         MetadataRequest::CreatePartitions {
             topic,
-            count: current + more,
+            count: current + increase,
             assignments,
             execution: self.execution(),
         }
@@ -301,7 +287,7 @@ impl<'a> MetadataRequests<'a> {
 
     fn isr(&mut self) -> MetadataRequest {
         use WrongEpoch::{NewLeader, NewPartition, OldBroker, OldLeader, OldPartition, OldReplica};
-        let (topic, partition, known) = self.partition();
+        let (topic, partition, record) = self.partition();
         let is_in_service = |id: &i32| {
             self.image
                 .cluster()
@@ -309,21 +295,20 @@ impl<'a> MetadataRequests<'a> {
                 .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
         let keep_odds = self.rng.range(1, 4);
-        let members = known.iter().flat_map(|partition| {
-            partition
-                .replicas
-                .iter()
-                .map(move |id| (*id, *id == partition.leader))
-        });
-        let members = members
-            .filter(|(id, leads)| *leads || (is_in_service(id) && self.rng.chance(keep_odds, 4)));
-        let mut isr: Vec<NodeId> = members.map(|(id, _)| NodeId(id)).collect();
+        let mut isr = Vec::new();
+        if let Some(record) = record {
+            for id in &record.replicas {
+                if *id == record.leader || (is_in_service(id) && self.rng.chance(keep_odds, 4)) {
+                    isr.push(NodeId(*id));
+                }
+            }
+        }
         let variant = self.rng.below(16);
         if variant == 0 {
             isr.clear();
         }
         if isr.is_empty() || variant == 1 {
-            isr.push(self.replica(known));
+            isr.push(self.replica(record));
         }
         MetadataRequest::AlterPartition {
             topic,
@@ -331,8 +316,8 @@ impl<'a> MetadataRequests<'a> {
             isr,
             is_recovering: variant == 2
                 || (variant > 10
-                    && known.is_some_and(|partition| partition.leader_recovery_state != 0)),
-            sender: (variant == 3).then(|| self.replica(known)),
+                    && record.is_some_and(|partition| partition.leader_recovery_state != 0)),
+            sender: (variant == 3).then(|| self.replica(record)),
             wrong_epoch: (variant == 4 || variant == 5).then(|| {
                 self.pick(&[
                     OldLeader,
@@ -347,8 +332,8 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn reassignment(&mut self) -> MetadataRequest {
-        let (topic, partition, known) = self.partition();
-        let is_moving = known.is_some_and(|partition| {
+        let (topic, partition, record) = self.partition();
+        let is_reassigning = record.is_some_and(|partition| {
             !partition.adding_replicas.is_empty() || !partition.removing_replicas.is_empty()
         });
         let count = self.pick(&[1, 2, 3, 3, 4]);
@@ -357,7 +342,7 @@ impl<'a> MetadataRequests<'a> {
             FactorChange::Allowed,
             FactorChange::Refused,
         ]);
-        let target = (!self.rng.chance(if is_moving { 6 } else { 1 }, 10))
+        let target = (!self.rng.chance(if is_reassigning { 6 } else { 1 }, 10))
             .then(|| (self.brokers(count), factor));
         MetadataRequest::Reassign {
             topic,
@@ -396,8 +381,7 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
-    /// The numbers are Kafka's wire codes for resource types, operations, permissions and pattern types. In a filter, 1
-    /// is `ANY`.
+    /// Creates or deletes ACLs. The numbers are Kafka's wire codes, in which 1 means `ANY`.
     fn acl(&mut self) -> MetadataRequest {
         let name = self.text(&["a", "a", "ab", "ab", "b", "*", ""]);
         let principal = self.text(&["User:alice", "User:alice", "User:alice", "User:bob", "bob"]);

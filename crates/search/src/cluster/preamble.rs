@@ -13,6 +13,7 @@ use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind
 use scenario::{Action, Command, Spanned};
 
 use super::cluster::Cluster;
+use super::commands::set_config;
 use super::director::Supervision;
 use super::shape::ClusterShape;
 
@@ -57,12 +58,8 @@ impl ClusterShape {
             Declaration::Seed(self.world_seed),
             Declaration::Controllers(spanned(&voters)),
         ];
-        // The configurations are written for this release: see `LEGACY_SMALL_SEGMENTS`.
-        declarations.extend(
-            self.first_release
-                .or(self.oldest_release())
-                .map(Declaration::Release),
-        );
+        // Some config keys differ between releases, so the scenario names the release that they are meant for.
+        declarations.extend(self.initial_release().map(Declaration::Release));
         if !observers.is_empty() {
             declarations.push(Declaration::Observers(spanned(&observers)));
         }
@@ -75,11 +72,9 @@ impl ClusterShape {
         declarations.extend(self.is_strict.then_some(Declaration::Strict));
         declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.small_appends.map(Declaration::SmallAppends));
-        declarations.extend(
-            self.quirks
-                .declarations()
-                .filter(|_| self.first_release.is_none()),
-        );
+        if self.first_release.is_none() {
+            declarations.extend(self.bugs.declarations());
+        }
         declarations.extend(self.properties());
         let declarations = declarations.into_iter().map(Command::Declaration);
         let flag = match self.quorum {
@@ -108,19 +103,14 @@ impl ClusterShape {
 
     /// The lines of `server.properties`.
     fn properties(&self) -> Vec<Declaration> {
-        let set = |node: Option<NodeId>, key: &str, value: String| Declaration::Set {
-            node: node.map(Spanned::made),
-            key: Spanned::made(key.to_owned()),
-            value,
-        };
         let settings = self.settings.iter();
         let mut lines: Vec<Declaration> = settings
-            .map(|(key, value)| set(None, key, (*value).to_owned()))
+            .map(|(key, value)| set_config(None, key, value))
             .collect();
         for (id, directories) in self.log_dirs() {
-            lines.push(set(Some(id), "log.dirs", directories.to_owned()));
+            lines.push(set_config(Some(id), "log.dirs", directories));
             if !directories.starts_with(DIRECTORY) {
-                lines.push(set(Some(id), "metadata.log.dir", DIRECTORY.to_owned()));
+                lines.push(set_config(Some(id), "metadata.log.dir", DIRECTORY));
             }
         }
         let (_, observers) = self.members();
@@ -133,7 +123,7 @@ impl ClusterShape {
             .filter(|_| self.quorum == QuorumKind::Dynamic && !observers.is_empty());
         for id in observers.iter().chain(brokers) {
             let key = "controller.quorum.bootstrap.servers";
-            lines.push(set(Some(*id), key, servers.join(",")));
+            lines.push(set_config(Some(*id), key, &servers.join(",")));
         }
         let joiners = match self.quorum {
             QuorumKind::Static => observers,
@@ -142,7 +132,7 @@ impl ClusterShape {
         if self.auto_join == AutoJoin::Enabled {
             for id in joiners.into_iter().filter(|id| self.may_join(*id)) {
                 let key = "controller.quorum.auto.join.enable";
-                lines.push(set(Some(id), key, "true".to_owned()));
+                lines.push(set_config(Some(id), key, "true"));
             }
         }
         lines
@@ -153,34 +143,26 @@ impl ClusterShape {
         rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
     }
 
-    fn oldest_release(&self) -> Option<Release> {
-        let releases = self.nodes.iter().map(|(_, rules)| rules.release);
-        releases
-            .chain(self.brokers.iter().map(|(_, release)| *release))
-            .min()
+    /// The release on which the cluster first starts. The default is the oldest release of any node.
+    fn initial_release(&self) -> Option<Release> {
+        let nodes = self.releases().chain(self.brokers.iter().copied());
+        let oldest = nodes.map(|(_, release)| release).min();
+        self.first_release.or(oldest)
     }
 
     fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
         Format {
             metadata_version: self.release_version.clone(),
-            ..Format::plain(
-                ids,
-                self.tool.or(self.first_release).or(self.oldest_release()),
-                voters,
-            )
+            ..Format::plain(ids, self.tool.or(self.initial_release()), voters)
         }
     }
 }
 
 impl Cluster {
     /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
-    pub(crate) fn prepared_by(preamble: Vec<Command>) -> Self {
-        Cluster::over(
-            run_preamble(&preamble),
-            preamble,
-            [].into(),
-            Supervision::OfTheKilled,
-        )
+    pub(crate) fn from_preamble(preamble: Vec<Command>) -> Self {
+        let run = run_preamble(&preamble);
+        Cluster::over(run, preamble, [].into(), Supervision::OfTheKilled)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Requests that ignore the state of the cluster. About half of them must be refused.
+//! Generates arbitrary admin requests, about half of which are invalid.
 
 use determinism::Rng;
 use engine::run::Run;
@@ -8,10 +8,10 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
 use scenario::action::{Change, ClientAction, RELEASE_VERSION};
 
-use super::administration::{add, remove, supports};
+use super::administration::{add_voter, remove_voter, supports};
 use super::selector;
 
-/// There are few names, so that requests hit the same topics. Two of them collide in metrics, and two are illegal.
+/// A small set of topic names, so that requests interact. Two of the names collide in metrics, and two are illegal.
 pub(super) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
 const CONFIGS: [&str; 5] = [
     "min.insync.replicas",
@@ -37,10 +37,10 @@ pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let node = selector(id);
     let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {
-        0..4 => add(id),
+        0..4 => add_voter(id),
         // A sole voter has no contested elections, so most quorums keep two voters. The leader of two is never
         // removed: see docs/findings/leader-of-two-removes-itself.md.
-        4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove(id),
+        4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove_voter(id),
         7 => ClientAction::RemoveVoter {
             node,
             directory: Some(one_of(rng, &[OTHER_DIRECTORY])),
@@ -100,12 +100,12 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     } else {
         name
     };
-    let is_known = |release| supports(release, feature, level);
+    let is_supported = |release| supports(release, feature, level);
     let mut releases = run
         .world()
         .machines()
         .map(|machine| machine.rules().release);
-    let strands_a_node = is_known(leader.rules().release) && !releases.all(is_known);
+    let breaks_a_node = is_supported(leader.rules().release) && !releases.all(is_supported);
     Some(ClientAction::UpdateFeature {
         feature: Spanned::made(name.to_owned()),
         level: Spanned::made(level.to_string()),
@@ -116,7 +116,7 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
             Change::Downgrade,
             Change::UnsafeDowngrade,
         ])?,
-        execution: if rng.chance(1, 5) || strands_a_node {
+        execution: if rng.chance(1, 5) || breaks_a_node {
             Execution::ValidateOnly
         } else {
             Execution::Apply

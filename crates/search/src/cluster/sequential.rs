@@ -1,4 +1,4 @@
-//! Commands that are recorded without a time, as a person writes them. Their scenario stays valid if a fix changes its timing.
+//! Runs commands in sequence, and records them without timestamps. The resulting scenario stays valid if a fix changes the timing.
 
 use determinism::Time;
 use engine::run::Run;
@@ -12,8 +12,8 @@ use world::STOP_LIMIT;
 
 use super::cluster::Cluster;
 
-/// Whether a process has exited in a way that fails a scenario of version 3.
-fn has_exit(run: &Run) -> bool {
+/// Whether a process has exited in a way that fails a scenario that declares `version 3`.
+fn has_unexpected_exit(run: &Run) -> bool {
     let mut exits = run.observer().invariants().process_exits().iter();
     exits.any(|exit| {
         exit.excuse
@@ -57,22 +57,29 @@ impl Cluster {
     pub(crate) fn wait_unless_exited(
         &mut self,
         condition: Condition,
-        within: Time,
+        timeout: Time,
         invariant: &str,
     ) -> bool {
-        let began = self.run.now();
-        let is_in_time = self.advance(began + within, |run| has_exit(run) || run.holds(&condition));
-        if has_exit(&self.run) {
+        let start = self.run.now();
+        let is_in_time = self.advance(start + timeout, |run| {
+            has_unexpected_exit(run) || run.holds(&condition)
+        });
+        if has_unexpected_exit(&self.run) {
             self.advance(self.run.now(), |_| false);
             self.director
-                .record(Timing::RunFor(self.run.now().since(began)).into());
+                .record(Timing::RunFor(self.run.now().since(start)).into());
             return false;
         }
         self.run
-            .conclude_wait(&condition, within, Some(invariant), is_in_time)
+            .conclude_wait(&condition, timeout, Some(invariant), is_in_time)
             .ok();
         self.director.record(
-            Timing::RunUntil(condition, within, Some(Spanned::made(invariant.to_owned()))).into(),
+            Timing::RunUntil(
+                condition,
+                timeout,
+                Some(Spanned::made(invariant.to_owned())),
+            )
+            .into(),
         );
         is_in_time
     }

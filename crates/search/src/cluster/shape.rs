@@ -31,7 +31,7 @@ pub struct ClusterShape {
     pub(super) auto_join: AutoJoin,
     /// Number of records in a batch of the bootstrap transaction, if it has several batches.
     pub(super) small_appends: Option<u32>,
-    pub(super) quirks: BugOverrides,
+    pub(super) bugs: BugOverrides,
     pub(super) seed: u64,
     /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
     /// read the files.
@@ -43,7 +43,7 @@ pub struct ClusterShape {
     pub(super) is_pedantic: bool,
     /// An older release on which the cluster first starts. The caller declares the known bugs when it leaves this release.
     pub(super) first_release: Option<Release>,
-    /// The seed of the world, which decides delays and faults. It differs from `seed` only in a control run.
+    /// The seed for delays and faults. It differs from `seed` only when the same cluster is rerun with another schedule.
     pub(crate) world_seed: u64,
     /// The run ends soon after this time.
     pub(crate) horizon: Time,
@@ -104,11 +104,11 @@ impl ClusterShape {
     pub(crate) fn draw(
         seed: u64,
         sizes: &[u64],
-        (rules, quirks): (&[Rules], &BugOverrides),
+        (rules, bugs): (&[Rules], &BugOverrides),
         (quorum, voters): (Option<QuorumKind>, Option<u64>),
     ) -> Self {
         let mut rng = Rng::from_seed(seed).fork("shape");
-        let drawn = if rng.chance(1, 2) {
+        let random_choice = if rng.chance(1, 2) {
             QuorumKind::Static
         } else {
             QuorumKind::Dynamic
@@ -116,23 +116,23 @@ impl ClusterShape {
         let quorum = if has_only_static_voters(rules) {
             QuorumKind::Static
         } else {
-            quorum.unwrap_or(drawn)
+            quorum.unwrap_or(random_choice)
         };
-        let drawn = rng.pick(sizes).copied().unwrap_or(3);
-        let size = voters.unwrap_or(drawn);
+        let random_choice = rng.pick(sizes).copied().unwrap_or(3);
+        let size = voters.unwrap_or(random_choice);
         let mut shape = Self::new(seed, quorum, size, |_| {
             rng.pick(rules).cloned().expect("some release is explored")
         });
         shape.ensure_mixed_releases(rules, &mut rng);
-        shape.quirks = quirks.clone();
+        shape.bugs = bugs.clone();
         shape.is_strict = true;
-        shape.with_drawn_directories()
+        shape.with_random_directories()
     }
 
     /// For some seeds, gives the real nodes several directories. Modelled nodes keep one, so that existing seeds stay reproducible.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_drawn_directories(mut self) -> Self {
+    pub fn with_random_directories(mut self) -> Self {
         self.has_several_directories = Rng::from_seed(self.seed)
             .fork("several directories")
             .chance(1, 3);
@@ -163,8 +163,8 @@ impl ClusterShape {
             return;
         }
         if let Some(other) = rng.pick(&others) {
-            let at = rng.below(self.nodes.len() as u64) as usize;
-            self.nodes[at].1 = (*other).clone();
+            let index = rng.below(self.nodes.len() as u64) as usize;
+            self.nodes[index].1 = (*other).clone();
         }
     }
 
@@ -191,7 +191,7 @@ impl ClusterShape {
             has_several_directories: false,
             auto_join: AutoJoin::Disabled,
             small_appends: None,
-            quirks: BugOverrides::default(),
+            bugs: BugOverrides::default(),
             seed,
             tool: None,
             release_version: None,
@@ -205,8 +205,9 @@ impl ClusterShape {
 
     /// Adds or removes known bugs in every release.
     #[must_use]
-    pub fn with_quirks(self, quirks: BugOverrides) -> Self {
-        ClusterShape { quirks, ..self }
+    #[deprecated = "RENAME with_bug_overrides"]
+    pub fn with_quirks(self, bugs: BugOverrides) -> Self {
+        ClusterShape { bugs, ..self }
     }
 
     /// Formats with the tool of this release, at this metadata.version or at the default.
@@ -319,7 +320,7 @@ impl ClusterShape {
     /// Enables small snapshots for some seeds, so that their logs begin at a later offset.
     ///
     /// `rules` are the rules of all releases that nodes run now or later.
-    pub(crate) fn with_drawn_snapshots(mut self, rules: &[Rules]) -> Self {
+    pub(crate) fn with_random_snapshots(mut self, rules: &[Rules]) -> Self {
         if Rng::from_seed(self.seed).fork("checkpoints").chance(1, 5) {
             self = self.with_short_logs(rules);
         }
@@ -341,24 +342,24 @@ impl ClusterShape {
     ///
     /// Kafka does not survive a log that ends within the bootstrap transaction. Therefore all of [`TRANSACTION_BUGS`] must be
     /// removed, or one of them must be added by name, which shows that the user wants to find it.
-    pub(crate) fn with_drawn_chunk_sizes(mut self, rules: &[Rules]) -> Self {
+    pub(crate) fn with_random_chunk_sizes(mut self, rules: &[Rules]) -> Self {
         let mut rng = Rng::from_seed(self.seed).fork("pieces");
         let (small_appends, small_fetches) = (rng.chance(1, 3), rng.chance(1, 3));
         let records = rng.range(2, 4) as u32;
         let bytes = rng.pick(&["100", "300", "900"]).copied();
         let is_transaction_bug = |id: &str| TRANSACTION_BUGS.contains(&id);
-        let survives = !rules
+        let are_bugs_fixed = !rules
             .iter()
             .flat_map(Rules::active_bugs)
             .any(|bug| is_transaction_bug(bug.id));
-        let is_wanted = self.quirks.with.iter().any(|id| is_transaction_bug(id));
+        let is_bug_injected = self.bugs.with.iter().any(|id| is_transaction_bug(id));
         let is_modelled = rules.iter().all(|rules| !rules.release.is_jars());
-        if small_appends && is_modelled && (survives || is_wanted) {
+        if small_appends && is_modelled && (are_bugs_fixed || is_bug_injected) {
             self.small_appends = Some(records);
         }
         for key in FETCH_SIZE_KEYS {
-            let knows = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
-            if small_fetches && rules.iter().all(knows) {
+            let has_key = |rules: &Rules| Definitions::of(rules.release).get(key).is_some();
+            if small_fetches && rules.iter().all(has_key) {
                 self.settings.extend(bytes.map(|bytes| (key, bytes)));
             }
         }
@@ -367,7 +368,7 @@ impl ClusterShape {
 
     /// For some seeds, makes an idle leader write only every few seconds. The log of a node that was isolated is then as long as
     /// the others.
-    pub(crate) fn with_drawn_idle_interval(mut self) -> Self {
+    pub(crate) fn with_random_idle_interval(mut self) -> Self {
         let is_long = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
         if is_long && self.settings.is_empty() {
             self.settings.push(LONG_IDLE_INTERVAL);

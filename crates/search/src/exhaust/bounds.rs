@@ -1,12 +1,12 @@
 use determinism::Time;
 
-/// How many deviations of each kind a path may have, and when.
+/// Limits the deviations (injected faults) on each path of an exhaustive search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Bounds {
-    /// `kill -9` before any operation that changes a disk, or after any step in which the process wrote or sent something.
+    /// The number of crashes. A process can be killed before any disk change, or after any step in which it wrote or sent something.
     pub crashes: u32,
-    /// The same with the loss of unsynced data.
+    /// The number of crashes that also lose unsynced data.
     pub power_losses: u32,
     /// How many messages never arrive.
     pub drops: u32,

@@ -1,4 +1,4 @@
-//! The deviations that are possible between two instants. A copy of the world shows what the next instant does without them.
+//! Lists the deviations (injected faults) that are possible before the next instant, by running that instant on a copy of the cluster.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,16 @@ use determinism::Time;
 use engine::observer::JournalEvent;
 use engine::run::{Agent as _, Run};
 use records::NodeId;
+use scenario::Action;
 use scenario::action::{
     ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
-    NodeSelector, Nodes, PowerLoss, ProcessAction, Which,
+    Nodes, PowerLoss, ProcessAction, Which,
 };
 use scenario::verbs::network::MESSAGE_KINDS;
-use scenario::{Action, Spanned};
 use world::{Detail, Machine, TraceEvent};
 
 use super::bounds::{Budget, Kind};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, selector};
 
 /// The maximum delay of a message. After this time, its request has timed out as if it were lost.
 const MAX_DELAY: Time = Time::from_secs(2);
@@ -24,7 +24,7 @@ const HANDOFF: Time = Time::from_millis(1);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Deviation {
-    /// The only node whose next instant it changes.
+    /// The only node that the deviation affects in the next instant.
     pub(super) node: NodeId,
     pub(super) kind: Kind,
     pub(super) cost: u32,
@@ -33,7 +33,7 @@ pub(super) struct Deviation {
 
 /// A message of the next instant.
 #[derive(Clone, Copy)]
-struct Sent {
+struct SentMessage {
     from: NodeId,
     to: NodeId,
     kind: MessageKind,
@@ -42,9 +42,9 @@ struct Sent {
     arrives: Time,
 }
 
-impl Sent {
+impl SentMessage {
     fn action(self, fate: MessageFate) -> Action {
-        let [from, to] = [self.from, self.to].map(|id| Spanned::made(NodeSelector::Number(id)));
+        let [from, to] = [self.from, self.to].map(selector);
         let which = Which::Next {
             count: 1,
             after: self.after,
@@ -61,16 +61,11 @@ impl Sent {
 
 /// The time of the next event or restart.
 pub(super) fn next_instant(cluster: &Cluster) -> Option<Time> {
-    cluster
-        .run
-        .world()
-        .next_at()
-        .into_iter()
-        .chain(cluster.director.next_at())
-        .min()
+    let times = [cluster.run.world().next_at(), cluster.director.next_at()];
+    times.into_iter().flatten().min()
 }
 
-fn traced(cluster: &Cluster) -> Cluster {
+fn clone_with_tracing(cluster: &Cluster) -> Cluster {
     let mut probe = cluster.clone();
     probe.run.record_trace(Detail {
         messages: true,
@@ -82,20 +77,24 @@ fn traced(cluster: &Cluster) -> Cluster {
 /// The effects of the next instant, and the deviations that are possible in it.
 pub(super) struct Lookahead {
     pub(super) deviations: Vec<Deviation>,
-    /// The nodes that write or send in it.
-    pub(super) acting: Vec<NodeId>,
+    /// The nodes that write or send in the next instant.
+    pub(super) active_nodes: Vec<NodeId>,
 }
 
-/// Lists the deviations that fit the budget. Only the nodes in `acted`, which wrote or sent in the last instant, can
+/// Lists the deviations that fit the budget. Only the nodes in `last_active_nodes`, which wrote or sent in the last instant, can
 /// crash or time out immediately: for any other node, the result would be indistinguishable from an earlier deviation.
-pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) -> Lookahead {
-    let mut probe = traced(cluster);
+pub(super) fn look_ahead(
+    cluster: &Cluster,
+    last_active_nodes: &[NodeId],
+    budget: Budget,
+) -> Lookahead {
+    let mut probe = clone_with_tracing(cluster);
     let journal_position = probe.run.observer().journal().len();
     probe.advance(next_instant(cluster).unwrap_or(cluster.run.now()), |_| {
         false
     });
     let sent = sent_since(&probe.run, journal_position);
-    let (mut deviations, mut acting) = (Vec::new(), Vec::new());
+    let (mut deviations, mut active_nodes) = (Vec::new(), Vec::new());
     for (before, after) in cluster.machines().zip(probe.machines()) {
         let node = before.id();
         let operations = after
@@ -104,7 +103,7 @@ pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) ->
             .saturating_sub(before.disk().operations()) as u32;
         let outgoing = || sent.iter().filter(|message| message.from == node);
         if operations > 0 || outgoing().next().is_some() {
-            acting.push(node);
+            active_nodes.push(node);
         }
         let mut add = |kind, cost, action| {
             deviations.extend((budget.remaining(kind) >= cost).then_some(Deviation {
@@ -114,7 +113,7 @@ pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) ->
                 action,
             }));
         };
-        let has_acted = acted.contains(&node) && before.process().is_some();
+        let has_acted = last_active_nodes.contains(&node) && before.process().is_some();
         let points = (1..=operations).map(|nth| Some(DiskPoint { what: None, nth }));
         for at in has_acted.then_some(None).into_iter().chain(points) {
             let crash = at
@@ -136,23 +135,21 @@ pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) ->
         }
         for message in outgoing() {
             add(Kind::Drop, 1, message.action(MessageFate::Dropped));
-            for (cost, delay) in (1..).zip(delays(
-                cluster,
-                *message,
-                budget.remaining(Kind::Reordering),
-            )) {
-                add(
-                    Kind::Reordering,
-                    cost,
-                    message.action(MessageFate::Delayed(delay)),
-                );
+            let delays = delays(cluster, *message, budget.remaining(Kind::Reordering));
+            for (cost, delay) in (1..).zip(delays) {
+                let action = message.action(MessageFate::Delayed(delay));
+                add(Kind::Reordering, cost, action);
             }
         }
     }
-    Lookahead { deviations, acting }
+    Lookahead {
+        deviations,
+        active_nodes,
+    }
 }
 
-/// A leader resigns after one and a half fetch timeouts, and an election timeout is drawn up to twice its setting.
+/// A time after which every raft timer has expired: a leader resigns after 1.5 fetch timeouts, and an election timeout is at most twice
+/// its setting.
 fn longest_timeout(machine: &Machine) -> Time {
     let quorum = &machine.started_config().server().quorum;
     let [fetch, election] = [quorum.fetch_timeout_ms, quorum.election_timeout_ms]
@@ -160,7 +157,7 @@ fn longest_timeout(machine: &Machine) -> Time {
     Time::from_millis((3 * fetch / 2).max(2 * election) + 1)
 }
 
-fn sent_since(run: &Run, journal_position: usize) -> Vec<Sent> {
+fn sent_since(run: &Run, journal_position: usize) -> Vec<SentMessage> {
     let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u32> = BTreeMap::new();
     let mut messages = Vec::new();
     for entry in &run.observer().journal()[journal_position..] {
@@ -176,11 +173,9 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<Sent> {
             .find(|(name, _)| name == kind)
             .map_or(MessageKind::Any, |(_, kind)| *kind);
         let after = counts.get(&(from, *to, kind)).copied().unwrap_or(0);
-        for counted in [kind, MessageKind::Any]
-            .into_iter()
-            .skip(usize::from(kind == MessageKind::Any))
-        {
-            *counts.entry((from, *to, counted)).or_default() += 1;
+        *counts.entry((from, *to, kind)).or_default() += 1;
+        if kind != MessageKind::Any {
+            *counts.entry((from, *to, MessageKind::Any)).or_default() += 1;
         }
         // The administrator has no link that a command could name.
         if let JournalEvent::Saw(TraceEvent::Sent { arrives, .. }) = entry.what
@@ -188,7 +183,7 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<Sent> {
                 .iter()
                 .all(|id| run.world().machine(*id).is_some())
         {
-            messages.push(Sent {
+            messages.push(SentMessage {
                 from,
                 to: *to,
                 kind,
@@ -202,12 +197,12 @@ fn sent_since(run: &Run, journal_position: usize) -> Vec<Sent> {
 
 /// The delays with which a message arrives just after the next input of its receiver, after the next two, and so on. Its order
 /// among the events of other nodes is not varied: they share no state, so both orders lead to the same result.
-fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
+fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
     let mut delays = Vec::new();
     if count == 0 {
         return delays;
     }
-    let mut probe = traced(cluster);
+    let mut probe = clone_with_tracing(cluster);
     probe.act(message.action(MessageFate::Delayed(MAX_DELAY + HANDOFF)));
     let mut journal_position = probe.run.observer().journal().len();
     let mut events = probe.run.world().events();
@@ -218,19 +213,13 @@ fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
-        if is_event
-            && run
-                .world()
-                .touched()
-                .is_some_and(|machine| machine.id() == message.to)
-        {
+        if is_event && run.world().touched().map(Machine::id) == Some(message.to) {
             let is_input = has_arrived || run.now().since(last) >= HANDOFF;
             last = run.now();
             let delay = last.since(message.arrives) + Time::from_micros(1);
-            delays.extend(
-                (is_input && last >= message.arrives && delays.last() != Some(&delay))
-                    .then_some(delay),
-            );
+            if is_input && last >= message.arrives && delays.last() != Some(&delay) {
+                delays.push(delay);
+            }
         }
         delays.len() as u32 >= count
     });

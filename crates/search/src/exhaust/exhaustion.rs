@@ -12,12 +12,13 @@ use super::deviation::look_ahead;
 use super::walk::{Reductions, Searched, State, Walk};
 use crate::Given;
 use crate::cluster::{Cluster, Supervision};
-use crate::shrink::files_of;
+use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
 
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
+#[deprecated = "RENAME StartError"]
 pub enum NoStart {
     /// The scenario cannot run, fails, or leaves a pending command that the search would not execute.
     #[error("{}", .0.message)]
@@ -33,9 +34,11 @@ const STORED_STATE_INTERVAL: usize = 32;
 /// The maximum number of states on the path without deviations. Each of them branches, so a larger search would never finish.
 const MAX_TASKS: usize = 20_000;
 
-/// A search. Its tasks are the states of the path without deviations; they are independent, and can run in parallel.
+/// An exhaustive search over deviations (injected faults). Each state of the fault-free path is an independent task, so tasks can run
+/// in parallel.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
+#[deprecated = "RENAME ExhaustiveSearch"]
 pub struct Exhaustion {
     pub reductions: Reductions,
     /// Whether results have the fingerprints of their end states.
@@ -46,7 +49,7 @@ pub struct Exhaustion {
     pub expectations: Vec<Spanned<Condition>>,
     bounds: Bounds,
     /// Every [`STORED_STATE_INTERVAL`]th state of the path without deviations.
-    trunk: Vec<State>,
+    stored_states: Vec<State>,
     tasks: usize,
     window_end: Time,
 }
@@ -56,11 +59,11 @@ impl Exhaustion {
     pub fn of(
         scenario: &Scenario,
         options: &Options,
-        given: &Given,
+        files: &Given,
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
         let (before, expectations) = without_last_expectations(scenario);
-        let mut search = Self::from_end_of(&before, options, expectations, given, bounds)?;
+        let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
         if !scenario.demands_effects() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
@@ -72,20 +75,20 @@ impl Exhaustion {
     fn drop_preconditions(&mut self) {
         let fault_free = self.search(0, self.tasks - 1, &|| false).outcomes;
         let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());
-        let start = &self.trunk[0].cluster.run;
+        let start = &self.stored_states[0].cluster.run;
         let true_at_start = self
             .expectations
             .iter()
             .take_while(|expectation| start.holds(&expectation.value))
             .count();
-        let Some(last) = unmet.filter(|at| *at < true_at_start).max() else {
+        let Some(last) = unmet.filter(|index| *index < true_at_start).max() else {
             return;
         };
-        let why = "this is checked only before the search; in version 2, it is checked at the end of every path";
+        let message = "this is checked only before the search; in version 2, it is checked at the end of every path";
         self.warnings.extend(
             self.expectations
                 .drain(..=last)
-                .map(|expectation| Problem::new(expectation.span, why)),
+                .map(|expectation| Problem::new(expectation.span, message)),
         );
     }
 
@@ -93,12 +96,13 @@ impl Exhaustion {
         scenario: &Scenario,
         options: &Options,
         expectations: Vec<Spanned<Condition>>,
-        given: &Given,
+        files: &Given,
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
         let (run, mut lines, warnings) =
-            OpenLines::after(scenario, options, &mut files_of(given)).map_err(NoStart::Scenario)?;
-        let began = run.now();
+            OpenLines::after(scenario, options, &mut file_loader(files))
+                .map_err(NoStart::Scenario)?;
+        let start_time = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
                 machine.rules().release
@@ -112,7 +116,7 @@ impl Exhaustion {
             .map(|machine| (machine.id(), release(machine)))
             .collect();
         let mut cluster = Cluster::over(run, Vec::new(), releases, Supervision::OfTheKilled);
-        cluster.advance(began, |run| {
+        cluster.advance(start_time, |run| {
             lines.watch(run);
             false
         });
@@ -120,23 +124,25 @@ impl Exhaustion {
         for id in cluster.ids() {
             if !cluster.run.is_up(id) {
                 // A later instant, so that a crash within the start can be planned before it.
-                cluster.director.start_at(began + Time::from_millis(1), id);
+                cluster
+                    .director
+                    .start_at(start_time + Time::from_millis(1), id);
             }
         }
         let budget = Budget {
             counts: bounds.counts(),
             total: 0,
         };
-        let window_end = began + bounds.window;
-        let acted = cluster.ids();
+        let window_end = start_time + bounds.window;
+        let last_active_nodes = cluster.ids();
         let mut state = State {
             cluster,
             lines,
             budget,
-            acted,
+            last_active_nodes,
             deviations: Vec::new(),
-            last_deviation: began,
-            recorded_until: began,
+            last_deviation: start_time,
+            recorded_until: start_time,
         };
         let mut search = Exhaustion {
             reductions: Reductions::On,
@@ -144,7 +150,7 @@ impl Exhaustion {
             warnings,
             expectations,
             bounds,
-            trunk: Vec::new(),
+            stored_states: Vec::new(),
             tasks: 0,
             window_end,
         };
@@ -154,7 +160,7 @@ impl Exhaustion {
         }
         for task in 0..MAX_TASKS {
             if task.is_multiple_of(STORED_STATE_INTERVAL) {
-                search.trunk.push(state.clone());
+                search.stored_states.push(state.clone());
             }
             if walk.is_end(&state) {
                 search.tasks = task + 1;
@@ -198,7 +204,7 @@ impl Exhaustion {
             expectations,
             must_stop,
             visited: BTreeSet::new(),
-            searched: Searched::default(),
+            result: Searched::default(),
         }
     }
 
@@ -216,7 +222,7 @@ impl Exhaustion {
                 ..Searched::default()
             };
         }
-        let mut state = self.trunk[task / STORED_STATE_INTERVAL].clone();
+        let mut state = self.stored_states[task / STORED_STATE_INTERVAL].clone();
         (0..task % STORED_STATE_INTERVAL).for_each(|_| step(&mut state));
         state.budget = Budget {
             counts: self.bounds.counts(),
@@ -227,13 +233,13 @@ impl Exhaustion {
         } else if task + 1 < self.tasks {
             walk.branch(&state, &[]);
         }
-        walk.searched
+        walk.result
     }
 }
 
 fn step(state: &mut State) {
-    let acting = look_ahead(&state.cluster, &[], state.budget).acting;
-    Walk::step(state, acting);
+    let active_nodes = look_ahead(&state.cluster, &[], state.budget).active_nodes;
+    Walk::step(state, active_nodes);
 }
 
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.

@@ -1,12 +1,12 @@
 use engine::playback::{Options, run};
 use scenario::parse;
 
-use super::{Bounds, Exhaustion, NoStart, Reductions, Searched};
+use super::{Bounds, Counterexample, Exhaustion, NoStart, Reductions, Searched};
 use crate::Given;
 
-const ONE: &str = "controllers 1\nformat 1\n";
+const ONE_NODE: &str = "controllers 1\nformat 1\n";
 /// Both followers get the first records in the same instant.
-const THREE: &str = "controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
+const THREE_NODES: &str = "controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 100\nformat all\nstart all\n\
                      run until quiet within 10s\nrun until log-end at-least 14 within 1s\nrun 4ms\n";
 
 fn bounds(crashes: u32, drops: u32) -> Bounds {
@@ -39,10 +39,17 @@ fn search_tasks(search: &Exhaustion, depth: u32, tasks: std::ops::Range<usize>) 
     all
 }
 
+fn counterexample(search: &Exhaustion, depth: u32) -> Option<Counterexample> {
+    search_tasks(search, depth, 0..search.tasks()).counterexample
+}
+
 #[test]
 fn reductions_prune_paths_but_keep_every_end_state() {
     let window = determinism::Time::from_millis(2);
-    for (text, bounds) in [(ONE, bounds(2, 0)), (THREE, drops_within(2, window))] {
+    for (text, bounds) in [
+        (ONE_NODE, bounds(2, 0)),
+        (THREE_NODES, drops_within(2, window)),
+    ] {
         let mut search = search(text, bounds);
         search.keeps_ends = true;
         let reduced = search_tasks(&search, 2, 0..1);
@@ -61,22 +68,13 @@ fn reductions_prune_paths_but_keep_every_end_state() {
 
 #[test]
 fn a_counterexample_is_a_scenario_with_the_same_hash() {
-    let text = ONE.to_owned();
-    let search = search(
-        &text,
-        Bounds {
-            power_losses: 1,
-            ..bounds(0, 0)
-        },
-    );
-    assert_eq!(
-        search_tasks(&search, 0, 0..search.tasks()).counterexample,
-        None
-    );
-    let found = search_tasks(&search, 1, 0..search.tasks())
-        .counterexample
-        .unwrap();
-    let text = found
+    let text = ONE_NODE.to_owned();
+    let mut bounds = bounds(0, 0);
+    bounds.power_losses = 1;
+    let search = search(&text, bounds);
+    assert_eq!(counterexample(&search, 0), None);
+    let example = counterexample(&search, 1).unwrap();
+    let text = example
         .commands
         .iter()
         .fold(text, |text, command| format!("{text}{command}\n"));
@@ -86,7 +84,7 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
     .unwrap();
     assert_eq!(
         (outcome.hash, &outcome.violations[..1]),
-        (found.hash, &[found.violation][..])
+        (example.hash, &[example.violation][..])
     );
 }
 
@@ -101,10 +99,10 @@ fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
         ("isolate 3\ncreate-acl allow User:a read topic t", "LIVE-3"),
     ] {
         let bounds = drops_within(0, window);
-        let search = search(&format!("{THREE}{fault}\n"), bounds);
-        let found = search_tasks(&search, 0, 0..search.tasks()).counterexample;
-        let found = found.map(|found| (found.violation.id, found.deviations.len()));
-        assert_eq!(found, Some((invariant, 0)), "{fault}");
+        let search = search(&format!("{THREE_NODES}{fault}\n"), bounds);
+        let example = counterexample(&search, 0);
+        let example = example.map(|example| (example.violation.id, example.deviations.len()));
+        assert_eq!(example, Some((invariant, 0)), "{fault}");
     }
 }
 
@@ -116,8 +114,8 @@ fn a_node_that_is_stuck_in_a_cluster_at_rest_is_a_counterexample() {
         );
         let window = determinism::Time::from_millis(600);
         let search = search(&text, drops_within(drops, window));
-        let found = search_tasks(&search, drops, 0..search.tasks()).counterexample;
-        found.map(|found| found.violation.id)
+        let example = counterexample(&search, drops);
+        example.map(|example| example.violation.id)
     };
     let without_no_ops = "set metadata.max.idle.interval.ms 0";
     assert_eq!(stuck(without_no_ops, "", 1), None);
@@ -130,8 +128,9 @@ fn a_node_that_is_stuck_in_a_cluster_at_rest_is_a_counterexample() {
 #[test]
 fn a_path_ends_only_when_the_last_follower_has_the_records() {
     let tasks = |delay| {
-        let text =
-            format!("{THREE}delay any 1 to 3 by {delay}\ncreate-acl allow User:a read topic t\n");
+        let text = format!(
+            "{THREE_NODES}delay any 1 to 3 by {delay}\ncreate-acl allow User:a read topic t\n"
+        );
         search(&text, bounds(0, 0)).tasks()
     };
     assert!(tasks("900ms") > tasks("1ms") + 5);
@@ -139,20 +138,24 @@ fn a_path_ends_only_when_the_last_follower_has_the_records() {
 
 #[test]
 fn a_fault_without_effect_is_a_warning() {
-    let warnings = |rest| search(&format!("{ONE}{rest}"), bounds(0, 0)).warnings.len();
+    let warnings = |rest| {
+        search(&format!("{ONE_NODE}{rest}"), bounds(0, 0))
+            .warnings
+            .len()
+    };
     assert_eq!(warnings(""), 0);
     assert_eq!(warnings("isolate all\ncrash 1 at append 300 of *.log\n"), 2);
 }
 
 #[test]
-fn a_search_that_is_stopped_says_so() {
-    let searched = search(ONE, bounds(1, 0)).search(1, 0, &|| true);
-    assert!(searched.is_incomplete && searched.paths == 0);
+fn a_stopped_search_is_incomplete() {
+    let result = search(ONE_NODE, bounds(1, 0)).search(1, 0, &|| true);
+    assert!(result.is_incomplete && result.paths == 0);
 }
 
 #[test]
 fn an_invalid_start_state_is_refused() {
-    let refusal = |rest: &str| try_search(&format!("{ONE}{rest}"), Bounds::default()).err();
+    let refusal = |rest: &str| try_search(&format!("{ONE_NODE}{rest}"), Bounds::default()).err();
     assert_eq!(refusal("start 1\nrun 200ms\n"), Some(NoStart::Settled));
     for rest in ["at 5s crash 1\n", "expect active\nrun 1ms\n"] {
         assert!(
@@ -166,7 +169,7 @@ fn an_invalid_start_state_is_refused() {
 fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
     let fingerprint_after = |rest: &str| {
         let run = engine::playback::finished(
-            &parse(&format!("{THREE}{rest}")).unwrap(),
+            &parse(&format!("{THREE_NODES}{rest}")).unwrap(),
             &Options::default(),
             &mut |_| Err(String::new()),
         );

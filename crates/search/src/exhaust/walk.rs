@@ -1,4 +1,4 @@
-//! The depth-first search of one task.
+//! Searches depth-first from one state. A path is a run with some deviations (injected faults) between its instants.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,7 @@ const FIRST_PROBE_BROKER: i32 = 1_000;
 #[non_exhaustive]
 pub enum Reductions {
     On,
-    /// For checking the reductions.
+    /// Follows every path, which is used to test the reductions.
     Off,
 }
 
@@ -38,7 +38,7 @@ pub struct Counterexample {
     pub violation: Violation,
     /// The commands that follow those of the given scenario.
     pub commands: Vec<Command>,
-    /// The deviations among them, each with its time.
+    /// The commands that inject the deviations, each with its time.
     pub deviations: Vec<Command>,
     /// The hash of the whole run.
     pub hash: u64,
@@ -51,7 +51,7 @@ pub struct PathEnd {
     pub outcome: BootstrapOutcome,
     /// The [expectations](super::Exhaustion::expectations) that are not true at the end, by index.
     pub unmet: Vec<usize>,
-    /// The start and end in the text of each line that fails: those expectations, a `never`, or a refused request.
+    /// The source range of each failed scenario line: an unmet expectation, a `never`, or a refused request.
     pub failed_lines: BTreeSet<(usize, usize)>,
     /// The first invariant that the path violates.
     pub violated: Option<&'static str>,
@@ -60,6 +60,7 @@ pub struct PathEnd {
 /// The result of a part of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
+#[deprecated = "RENAME SearchResult"]
 pub struct Searched {
     /// The visited states between two instants.
     pub states: u64,
@@ -99,12 +100,12 @@ impl Searched {
         for (end, (count, commands)) in other.outcomes {
             self.outcomes.entry(end).or_insert((0, commands)).0 += count;
         }
-        let both = self
+        let candidates = self
             .counterexample
             .take()
             .into_iter()
             .chain(other.counterexample);
-        self.counterexample = both.min_by_key(|example| example.violation.at);
+        self.counterexample = candidates.min_by_key(|example| example.violation.at);
     }
 }
 
@@ -115,7 +116,7 @@ pub(super) struct State {
     pub(super) lines: OpenLines,
     pub(super) budget: Budget,
     /// The nodes that wrote or sent in the last instant.
-    pub(super) acted: Vec<NodeId>,
+    pub(super) last_active_nodes: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
     /// The time of the last deviation.
     pub(super) last_deviation: Time,
@@ -151,7 +152,7 @@ pub(super) struct Walk<'a> {
     pub(super) expectations: &'a [Spanned<Condition>],
     pub(super) must_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
-    pub(super) searched: Searched,
+    pub(super) result: Searched,
 }
 
 /// The condition for a settled cluster. `caught-up` alone is not enough: it holds for a node that does not know that it lags.
@@ -190,11 +191,11 @@ impl Walk<'_> {
         state.last_deviation.max(self.window_end) + LIVENESS_BOUND
     }
 
-    /// Runs the next instant. `acting` are the nodes that write or send in it.
-    pub(super) fn step(state: &mut State, acting: Vec<NodeId>) {
+    /// Runs the next instant. `active_nodes` are the nodes that write or send in it.
+    pub(super) fn step(state: &mut State, active_nodes: Vec<NodeId>) {
         let next = next_instant(&state.cluster).unwrap_or(state.cluster.run.now());
         state.advance(next, |_| false);
-        state.acted = acting;
+        state.last_active_nodes = active_nodes;
     }
 
     /// Searches the paths from this state that use up the budget. The others belong to a smaller depth.
@@ -202,11 +203,11 @@ impl Walk<'_> {
         // Paths that differ in a crash often converge after disk recovery, so the states around a restart are compared.
         let mut may_converge = false;
         while !self.is_end(&state) {
-            self.searched.states += 1;
-            if self.searched.states.is_multiple_of(64) && (self.must_stop)()
-                || self.searched.is_incomplete
+            self.result.states += 1;
+            if self.result.states.is_multiple_of(64) && (self.must_stop)()
+                || self.result.is_incomplete
             {
-                self.searched.is_incomplete = true;
+                self.result.is_incomplete = true;
                 return;
             }
             if state.budget.total == 0 {
@@ -214,13 +215,13 @@ impl Walk<'_> {
                 continue;
             }
             if may_converge && self.was_visited(&state) {
-                self.searched.pruned += 1;
+                self.result.pruned += 1;
                 return;
             }
-            let acting = self.branch(&state, &std::mem::take(&mut sleep_set));
+            let active_nodes = self.branch(&state, &std::mem::take(&mut sleep_set));
             let starts = total_starts(&state.cluster);
             let is_first = state.cluster.run.now() == state.last_deviation;
-            Self::step(&mut state, acting);
+            Self::step(&mut state, active_nodes);
             may_converge = is_first || starts != total_starts(&state.cluster);
         }
         self.finish(state);
@@ -231,11 +232,11 @@ impl Walk<'_> {
     /// Deviations at different nodes commute, so of two orders only one is followed: `sleep_set` holds the deviations that
     /// were already explored.
     pub(super) fn branch(&mut self, state: &State, sleep_set: &[Deviation]) -> Vec<NodeId> {
-        let ahead = look_ahead(&state.cluster, &state.acted, state.budget);
+        let lookahead = look_ahead(&state.cluster, &state.last_active_nodes, state.budget);
         let mut explored = sleep_set.to_vec();
-        for deviation in ahead.deviations {
+        for deviation in lookahead.deviations {
             if self.reductions == Reductions::On && sleep_set.contains(&deviation) {
-                self.searched.pruned += 1;
+                self.result.pruned += 1;
                 continue;
             }
             let mut next = state.clone();
@@ -256,7 +257,7 @@ impl Walk<'_> {
             self.follow(next, commuting);
             explored.extend(is_deferred.then_some(deviation));
         }
-        ahead.acting
+        lookahead.active_nodes
     }
 
     fn was_visited(&mut self, state: &State) -> bool {
@@ -267,7 +268,7 @@ impl Walk<'_> {
         state
             .lines
             .fingerprint(&state.cluster.run, &mut fingerprint);
-        fingerprint.add(&(state.budget, &state.acted, state.last_deviation));
+        fingerprint.add(&(state.budget, &state.last_active_nodes, state.last_deviation));
         !self.visited.insert(fingerprint.value())
     }
 
@@ -282,7 +283,7 @@ impl Walk<'_> {
 
     /// Adds a finished path to the results. `settled_after` is the number of commands before the search wrote its own record.
     fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
-        let violated = judgement.first_failure().map(|judged| judged.violation.id);
+        let violated = judgement.first_failure().map(|entry| entry.violation.id);
         // A violation ends the path before its expectations are due.
         let failed: Vec<_> = judgement
             .failed_lines()
@@ -302,9 +303,9 @@ impl Walk<'_> {
                 .collect(),
             violated,
         };
-        self.searched.checks.merge(judgement.checks());
+        self.result.checks.merge(judgement.checks());
         for warning in judgement.warnings() {
-            self.searched
+            self.result
                 .warnings
                 .entry(warning.span.start)
                 .or_insert_with(|| warning.clone());
@@ -314,12 +315,9 @@ impl Walk<'_> {
             commands.truncate(violated.map_or(settled_after, |_| usize::MAX));
             (0, commands)
         };
-        self.searched.outcomes.entry(end).or_insert_with(first).0 += 1;
-        self.searched.hash = self
-            .searched
-            .hash
-            .wrapping_add(cluster.run.hash_with_files());
-        self.searched.paths += 1;
+        self.result.outcomes.entry(end).or_insert_with(first).0 += 1;
+        self.result.hash = self.result.hash.wrapping_add(cluster.run.hash_with_files());
+        self.result.paths += 1;
     }
 
     /// Requires that the cluster has settled by this deadline, and records the time that has passed.
@@ -336,20 +334,20 @@ impl Walk<'_> {
 
     /// Requires that every node commits one more record.
     fn require_progress(&self, state: &mut State) {
-        let grown = write_a_record(&mut state.cluster);
+        let log_has_grown = write_probe_record(&mut state.cluster);
         // If the request is refused, a no-op record serves the same purpose.
         state.advance(state.cluster.run.now() + LIVENESS_BOUND, |run| {
-            run.holds(&grown)
+            run.holds(&log_has_grown)
         });
         let deadline = self.settle(state);
         self.require_settled(state, deadline);
-        state.require(grown, "LIVE-1");
+        state.require(log_has_grown, "LIVE-1");
     }
 
     /// Checks the final state of a path.
     pub(super) fn finish(&mut self, mut state: State) {
         if (self.must_stop)() {
-            self.searched.is_incomplete = true;
+            self.result.is_incomplete = true;
             return;
         }
         let mut deadline = self.deadline(&state);
@@ -381,32 +379,25 @@ impl Walk<'_> {
         if state.budget.total == 0 && !state.is_violated() {
             self.require_progress(&mut state);
         }
-        let State {
-            cluster,
-            lines,
-            deviations,
-            budget,
-            ..
-        } = state;
+        let cluster = state.cluster;
         if self.keeps_ends {
-            self.searched.ends.insert(fingerprint(&cluster).value());
+            self.result.ends.insert(fingerprint(&cluster).value());
         }
-        let judgement = lines.judge(&cluster.run, AddedFaults::MayLoseRequests);
-        if budget.total == 0 {
+        let judgement = state
+            .lines
+            .judge(&cluster.run, AddedFaults::MayLoseRequests);
+        if state.budget.total == 0 {
             self.record_path(&cluster, &judgement, settled_after);
         }
-        if let Some(violation) = judgement
-            .first_failure()
-            .map(|judged| judged.violation.clone())
-        {
+        if let Some(failure) = judgement.first_failure() {
             let (hash, commands) = (cluster.run.hash(), cluster.into_script().0);
             let counterexample = Some(Counterexample {
-                violation,
+                violation: failure.violation.clone(),
                 commands,
-                deviations,
+                deviations: state.deviations,
                 hash,
             });
-            self.searched.merge(Searched {
+            self.result.merge(Searched {
                 counterexample,
                 ..Searched::default()
             });
@@ -417,7 +408,7 @@ impl Walk<'_> {
 /// Writes a record, because a stuck node only falls behind once the log grows. A new broker's registration writes one on every release.
 ///
 /// Returns the condition that the log has grown.
-fn write_a_record(cluster: &mut Cluster) -> Condition {
+fn write_probe_record(cluster: &mut Cluster) -> Condition {
     let active = cluster.run.active_process();
     let end = active.map_or(0, node::NodeView::log_end_offset);
     let brokers = active.map(|node| node.image().cluster());

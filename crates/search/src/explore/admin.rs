@@ -1,15 +1,16 @@
-//! Profile `admin`: any request at any time, in clusters that write snapshots after almost every record.
+//! Profile `admin`: sends arbitrary admin requests during faults, often with very frequent snapshots.
 
 use determinism::{Rng, Time};
 use engine::run::setting::address;
 use releases::Rules;
-use scenario::Spanned;
-use scenario::action::{ClientAction, Declaration};
+use scenario::action::ClientAction;
 use scenario::condition::Fact;
 
 use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request};
+use crate::cluster::{
+    Clients, Cluster, ClusterShape, Faults, Supervision, any_request, set_config,
+};
 
 /// None of these faults loses data, so any voter may be removed.
 const FAULTS: [(&str, u32); 7] = [
@@ -36,7 +37,9 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             pick(&SNAPSHOT_BYTES),
         ),
     ];
-    let mut shape = shape.with_settings(&settings).with_drawn_chunk_sizes(rules);
+    let mut shape = shape
+        .with_settings(&settings)
+        .with_random_chunk_sizes(rules);
     if rng.chance(2, 3) {
         shape = shape.with_observers(rng.range(1, 4), rules);
     }
@@ -49,48 +52,30 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
     set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
-    let faults = Faults::weighted(
-        cluster.run.world().stream("faults"),
-        cluster.ids(),
-        &FAULTS,
-        5_000,
-    );
-    let drawn = format!(
+    let faults = Faults::weighted(cluster.rng("faults"), cluster.ids(), &FAULTS, 5_000);
+    let description = format!(
         "{shape}, idle interval {} ms, snapshots after {} bytes; {faults}",
         settings[0].1, settings[1].1
     );
-    let clients = Clients::unrestricted(cluster.run.world().stream("clients"));
+    let clients = Clients::unrestricted(cluster.rng("clients"));
     cluster.director.begin_clients(Time::ZERO, clients);
     cluster.director.begin_faults(Time::ZERO, faults);
     cluster.run_for(Time::from_millis(rng.range(10_000, 40_000)));
     cluster.director.end_faults(&cluster.run);
     let recovered_in = cluster.await_controller();
-    let checked = recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng));
-    liveness::outcome(
-        cluster,
-        seed,
-        drawn,
-        recovered_in.filter(|_| checked.is_some()),
-    )
+    let final_check = recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng));
+    liveness::outcome(cluster, seed, description, final_check.and(recovered_in))
 }
 
-/// The requests may replace all initial voters, so they need every node as a bootstrap server. For some seeds, an observer is configured with
-/// only one of the voters.
+/// Gives the initial voters every node as a bootstrap server, because requests may replace all voters. For some seeds, an observer gets
+/// only one voter.
 pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
-    let servers_of = |id, value| Declaration::Set {
-        node: Some(Spanned::made(id)),
-        key: Spanned::made(SERVERS.to_owned()),
-        value,
-    };
     let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
     let setting = cluster.run.setting();
-    let initial_voters = if setting.observers.is_empty() {
-        Vec::new()
-    } else {
-        setting.controllers.clone()
-    };
-    for id in initial_voters {
-        cluster.declare(servers_of(id, addresses.join(",")));
+    if !setting.observers.is_empty() {
+        for id in setting.controllers.clone() {
+            cluster.declare(set_config(Some(id), SERVERS, &addresses.join(",")));
+        }
     }
     let setting = cluster.run.setting();
     if let (Some(observer), Some(voter), true) = (
@@ -98,7 +83,7 @@ pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
         rng.pick(&setting.controllers),
         rng.chance(1, 3),
     ) {
-        cluster.declare(servers_of(*observer, address(*voter)));
+        cluster.declare(set_config(Some(*observer), SERVERS, &address(*voter)));
     }
 }
 
@@ -114,7 +99,7 @@ fn check_without_faults(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     liveness::check_prompt_handover(cluster)?;
     liveness::await_catch_up(cluster)?;
     cluster.await_controller()?;
-    let more = liveness::beyond(cluster.run.high_watermark());
+    let next_offset = liveness::greater_than(cluster.run.high_watermark());
     cluster.act(ClientAction::BrokerHeartbeat(records::NodeId(109)));
-    cluster.eventually(Fact::Committed(more, None), CLUSTER_RECOVERS)
+    cluster.eventually(Fact::Committed(next_offset, None), CLUSTER_RECOVERS)
 }

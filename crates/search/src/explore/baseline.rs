@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-/// A code change shifts the timing, so a failure of only one build is searched for in this many more schedules of the other.
+/// The number of extra schedules in which a build is searched for a failure that only the other build had.
 pub const OTHER_SCHEDULES: u64 = 4;
 
 /// The failures of one seed or scenario, by the side that has them.
@@ -20,8 +20,8 @@ impl<F: Ord + Clone> Comparison<F> {
     /// Each argument is a build's failures, with a function that returns its failures under another schedule. That
     /// function is called only while it can change the result.
     pub fn of(
-        (of_candidate, mut candidate): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
-        (of_baseline, mut baseline): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
+        (candidate_failures, mut candidate): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
+        (baseline_failures, mut baseline): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
     ) -> Self {
         let absent_from = |mut failures: BTreeSet<F>, other: &mut dyn FnMut(u64) -> BTreeSet<F>| {
             for schedule in 1..=OTHER_SCHEDULES {
@@ -31,9 +31,9 @@ impl<F: Ord + Clone> Comparison<F> {
             }
             failures
         };
-        let introduced = absent_from(&of_candidate - &of_baseline, &mut baseline);
-        let fixed = absent_from(&of_baseline - &of_candidate, &mut candidate);
-        let shared = &(&(&of_candidate | &of_baseline) - &introduced) - &fixed;
+        let introduced = absent_from(&candidate_failures - &baseline_failures, &mut baseline);
+        let fixed = absent_from(&baseline_failures - &candidate_failures, &mut candidate);
+        let shared = &(&(&candidate_failures | &baseline_failures) - &introduced) - &fixed;
         Comparison {
             introduced,
             fixed,
@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn a_failure_is_shared_if_the_other_side_has_it_in_any_schedule() {
         let set = |text: &str| text.chars().collect::<BTreeSet<char>>();
-        let last = |text: &'static str| {
+        let in_last_schedule = |text: &'static str| {
             move |schedule| {
                 set(if schedule == OTHER_SCHEDULES {
                     text
@@ -58,17 +58,20 @@ mod tests {
                 })
             }
         };
-        let compared = Comparison::of((set("abc"), last("de")), (set("adf"), last("be")));
+        let comparison = Comparison::of(
+            (set("abc"), in_last_schedule("de")),
+            (set("adf"), in_last_schedule("be")),
+        );
         assert_eq!(
-            (compared.introduced, compared.fixed, compared.shared),
+            (comparison.introduced, comparison.fixed, comparison.shared),
             (set("c"), set("f"), set("abd"))
         );
     }
 
     #[test]
     fn equal_failures_need_no_other_schedule() {
-        let never = |_| panic!("nothing is open");
-        let compared = Comparison::of(([1].into(), never), ([1].into(), never));
-        assert_eq!(compared.shared, [1].into());
+        let never = |_| panic!("no rerun is needed");
+        let comparison = Comparison::of(([1].into(), never), ([1].into(), never));
+        assert_eq!(comparison.shared, [1].into());
     }
 }

@@ -1,4 +1,4 @@
-//! The profiles `brokers` and `combined`.
+//! Profiles `brokers` and `combined`: inject faults into clusters with brokers, and check sessions, fencing and replica directories.
 
 use config::ProcessRole;
 use determinism::{Rng, Time};
@@ -6,13 +6,15 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::{Release, Rules};
-use scenario::action::{Change, ClientAction, FileRef, NodeSelector, Nodes, ProcessAction};
+use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Clause, Count, Fact, PartitionState, Sense};
 use scenario::{Condition, Spanned};
 
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key};
+use crate::cluster::{
+    Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key, upgrade_request,
+};
 
 const BROKERS_SERVE: &str = "LIVE-2";
 
@@ -26,7 +28,7 @@ const SETTINGS: [(&str, &str); 3] = [
 const TOPICS: u64 = 4;
 const MAX_PARTITIONS: u64 = 4;
 /// As in [`SETTINGS`].
-const SESSION: Time = Time::from_secs(3);
+const SESSION_TIMEOUT: Time = Time::from_secs(3);
 const HEARTBEAT: Time = Time::from_secs(1);
 
 /// `min.insync.replicas` changes only before the faults: later it can leave a partition permanently without a leader
@@ -56,7 +58,7 @@ pub(super) fn run_seed(
     // A replica exits if it fetches more than its own segments hold, so all nodes need the same size.
     let is_uniform = rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
     if is_uniform {
-        shape = shape.with_drawn_snapshots(rules);
+        shape = shape.with_random_snapshots(rules);
     }
     let shape = shape
         .with_brokers(&brokers, is_combined)
@@ -67,13 +69,9 @@ pub(super) fn run_seed(
         .ids()
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::draw(
-        cluster.run.world().stream("faults"),
-        voters,
-        FaultTiming::AtStages,
-    )
-    .allow_data_loss_on(others);
-    let drawn = format!("{shape}; {faults}");
+    let faults = Faults::draw(cluster.rng("faults"), voters, FaultTiming::AtStages)
+        .allow_data_loss_on(others);
+    let description = format!("{shape}; {faults}");
     let mut recovered_in = cluster
         .await_controller()
         .and_then(|_| await_brokers(&mut cluster));
@@ -101,7 +99,7 @@ pub(super) fn run_seed(
             check_sessions(&mut cluster, &mut rng);
         }
     }
-    liveness::outcome(cluster, seed, drawn, recovered_in)
+    liveness::outcome(cluster, seed, description, recovered_in)
 }
 
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
@@ -116,18 +114,18 @@ fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
 /// Without faults, a broker is fenced only when its session has expired, and a controlled shutdown does not wait for that.
 fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Requests that were lost before the faults ended still have to time out.
-    cluster.run_for(SESSION + SESSION);
+    cluster.run_for(SESSION_TIMEOUT + SESSION_TIMEOUT);
     await_brokers(cluster)?;
-    no_broker_is_fenced(cluster);
+    check_no_fencing(cluster);
     check_replica_dirs(cluster)?;
-    let mut separate = cluster.ids();
-    separate.retain(|id| !cluster.run.has_role(*id, ProcessRole::Controller));
-    let id = *rng.pick(&separate)?;
+    let mut brokers = cluster.ids();
+    brokers.retain(|id| !cluster.run.has_role(*id, ProcessRole::Controller));
+    let id = *rng.pick(&brokers)?;
     cluster.director.hold(id);
     if rng.chance(1, 2) {
-        session_expires(cluster, id);
+        check_session_expiry(cluster, id);
     } else {
-        shutdown_is_prompt(cluster, id);
+        check_prompt_shutdown(cluster, id);
     }
     cluster.allow_restart(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
@@ -135,40 +133,39 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     if cluster.run.has_real_node() {
         await_brokers(cluster)?;
         cluster.director.hold(id);
-        session_expires_after_a_failover(cluster, id);
+        check_expiry_after_failover(cluster, id);
         cluster.allow_restart(id, Time::ZERO);
         cluster.run_for(HEARTBEAT);
     }
     await_brokers(cluster)
 }
 
-/// The next controller never hears from the broker, and must start its session itself.
-fn session_expires_after_a_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    cluster.act(ProcessAction::Crash(Nodes::some([
-        id,
-        cluster.run.leader()?,
-    ])));
+/// Crashes a broker together with the leader. The next controller gets no heartbeat, and must still fence the broker.
+fn check_expiry_after_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+    let leader = cluster.run.leader()?;
+    cluster.act(ProcessAction::Crash(Nodes::some([id, leader])));
     cluster.eventually(Fact::Fenced(Nodes::one(id)), BROKERS_SERVE)
 }
 
-fn no_broker_is_fenced(cluster: &mut Cluster) {
+fn check_no_fencing(cluster: &mut Cluster) {
     let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
-    cluster.run_while(Fact::Unfenced(brokers), SESSION + HEARTBEAT, BROKERS_SERVE);
+    cluster.run_while(
+        Fact::Unfenced(brokers),
+        SESSION_TIMEOUT + HEARTBEAT,
+        BROKERS_SERVE,
+    );
 }
 
-fn session_expires(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     cluster.act(ProcessAction::Crash(Nodes::one(id)));
-    cluster.wait(
-        Fact::Fenced(Nodes::one(id)),
-        SESSION + HEARTBEAT,
-        Some(BROKERS_SERVE),
-    )
+    let fenced = Fact::Fenced(Nodes::one(id));
+    cluster.wait(fenced, SESSION_TIMEOUT + HEARTBEAT, Some(BROKERS_SERVE))
 }
 
-fn shutdown_is_prompt(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+fn check_prompt_shutdown(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     cluster.act(ProcessAction::Stop(Nodes::one(id), None));
-    let gone = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
-    cluster.wait(gone, SESSION, Some(PROMPTNESS))
+    let is_shut_down = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
+    cluster.wait(is_shut_down, SESSION_TIMEOUT, Some(PROMPTNESS))
 }
 
 /// Checks that each broker has the directories of its replicas, and none of a deleted partition.
@@ -197,7 +194,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
             });
         }
     }
-    // One condition with all clauses would fill a page.
+    // Wait only for the first unmet clause, to keep the recorded scenario short.
     let mut conditions = clauses.into_iter().map(|clause| Condition {
         clauses: vec![clause],
     });
@@ -218,19 +215,17 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         }),
         5 => cluster.act(ClientAction::DeleteTopic(topic)),
         6..8 => {
-            let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("there are some");
+            let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("the list is not empty");
             cluster.act(ClientAction::SetTopicConfig {
                 topic,
                 key: spanned(key),
                 value: spanned(value),
             });
         }
-        8 => cluster.act(ClientAction::UpdateFeature {
-            feature: spanned(METADATA_VERSION),
-            level: spanned(&release.rules().features.latest_production.0.to_string()),
-            change: Change::Upgrade,
-            execution: Execution::Apply,
-        }),
+        8 => {
+            let level = release.rules().features.latest_production.0.to_string();
+            cluster.act(upgrade_request(METADATA_VERSION, &level, Execution::Apply));
+        }
         // Upgrades to the newest release, so that no node is ever downgraded.
         _ => {
             let id = *rng.pick(&cluster.ids()).expect("a cluster has nodes");
@@ -249,7 +244,7 @@ mod tests {
     use crate::cluster::FIRST_BROKER;
 
     /// The first invariant that `check` reports after these commands, in a cluster with one broker.
-    fn violated(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {
+    fn first_violation(commands: &str, check: fn(&mut Cluster)) -> Option<&'static str> {
         let shape = ClusterShape::plain(1, QuorumKind::Static, 1, &Release::V4_4_0.rules());
         let shape = shape
             .with_brokers(&[Release::V4_4_0], false)
@@ -273,21 +268,21 @@ mod tests {
     const BROKER: NodeId = NodeId(FIRST_BROKER);
 
     #[test]
-    fn each_check_of_a_broker_at_rest_can_fail() {
+    fn each_broker_check_detects_its_fault() {
         let checks: [(fn(&mut Cluster), _, _); 5] = [
-            (no_broker_is_fenced, "isolate B", BROKERS_SERVE),
+            (check_no_fencing, "isolate B", BROKERS_SERVE),
             (
-                |cluster| _ = session_expires(cluster, BROKER),
+                |cluster| _ = check_session_expiry(cluster, BROKER),
                 "pause 1",
                 BROKERS_SERVE,
             ),
             (
-                |cluster| _ = session_expires_after_a_failover(cluster, BROKER),
+                |cluster| _ = check_expiry_after_failover(cluster, BROKER),
                 "set 1 broker.session.timeout.ms 90000",
                 BROKERS_SERVE,
             ),
             (
-                |cluster| _ = shutdown_is_prompt(cluster, BROKER),
+                |cluster| _ = check_prompt_shutdown(cluster, BROKER),
                 "isolate B",
                 PROMPTNESS,
             ),
@@ -298,9 +293,9 @@ mod tests {
             ),
         ];
         for (check, fault, expected) in checks {
-            assert_eq!(violated("create-topic t0", check), None, "{fault}");
+            assert_eq!(first_violation("create-topic t0", check), None, "{fault}");
             let commands = format!("create-topic t0\n{fault}");
-            assert_eq!(violated(&commands, check), Some(expected), "{fault}");
+            assert_eq!(first_violation(&commands, check), Some(expected), "{fault}");
         }
     }
 }

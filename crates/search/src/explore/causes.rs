@@ -17,9 +17,9 @@ use crate::known_bugs::evidence;
 const MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
-    fn subject<'a>(&'a self, outcome: &'a SeedOutcome) -> Seed<'a> {
-        Seed {
-            runs: self,
+    fn seed_run<'a>(&'a self, outcome: &'a SeedOutcome) -> SeedRun<'a> {
+        SeedRun {
+            exploration: self,
             outcome,
         }
     }
@@ -27,7 +27,7 @@ impl Exploration {
     /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also names findings.
     pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static KnownBug>> {
         attribute(
-            &self.subject(outcome),
+            &self.seed_run(outcome),
             &evidence(&outcome.violations, outcome.events),
         )
     }
@@ -38,20 +38,20 @@ impl Exploration {
             return Vec::new();
         }
         causes(
-            &self.subject(outcome),
+            &self.seed_run(outcome),
             &evidence(outcome.all_violations(), outcome.events),
         )
     }
 }
 
-struct Seed<'a> {
-    runs: &'a Exploration,
+struct SeedRun<'a> {
+    exploration: &'a Exploration,
     outcome: &'a SeedOutcome,
 }
 
-impl Seed<'_> {
-    fn injected(&self) -> impl Iterator<Item = &'static str> {
-        self.runs
+impl SeedRun<'_> {
+    fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {
+        self.exploration
             .quirks()
             .with
             .iter()
@@ -62,35 +62,29 @@ impl Seed<'_> {
     /// bug, which can show at any time.
     fn horizon(&self, without: &[&str]) -> Time {
         let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
-        let has_wait = self
-            .outcome
-            .violations
-            .iter()
-            .any(|violation| violation.node.is_none());
-        let last = self.outcome.remarks.last_symptom.values().max();
-        match last {
-            Some(last)
-                if !has_wait
-                    && self.injected().next().is_none()
-                    && !without.iter().any(is_disruptive) =>
-            {
-                *last + MARGIN
-            }
-            _ => Time::MAX,
+        let violations = &self.outcome.violations;
+        let has_wait = violations.iter().any(|violation| violation.node.is_none());
+        if has_wait || self.injected_bugs().next().is_some() || without.iter().any(is_disruptive) {
+            return Time::MAX;
         }
+        let last_symptom = self.outcome.remarks.last_symptom.values().max();
+        last_symptom.map_or(Time::MAX, |time| *time + MARGIN)
     }
 }
 
-impl Subject for Seed<'_> {
+impl Subject for SeedRun<'_> {
     fn has_jars(&self) -> bool {
-        self.runs.releases().any(releases::Release::is_jars)
+        self.exploration.releases().any(releases::Release::is_jars)
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
-        let is_present = self.runs.releases().any(|release| bug.is_in(release))
-            || self.injected().any(|id| id == bug.id);
-        is_present && !self.runs.quirks().without.iter().any(is_removed)
+        let is_present = self
+            .exploration
+            .releases()
+            .any(|release| bug.is_in(release))
+            || self.injected_bugs().any(|id| id == bug.id);
+        is_present && !self.exploration.quirks().without.iter().any(is_removed)
     }
 
     fn loses_unsynced_tail(&self) -> bool {
@@ -101,7 +95,7 @@ impl Subject for Seed<'_> {
     }
 
     fn mutants(&self) -> Vec<&'static str> {
-        self.injected()
+        self.injected_bugs()
             .filter(|id| Mutant::named(id).is_some())
             .collect()
     }
@@ -109,16 +103,16 @@ impl Subject for Seed<'_> {
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let horizon = schedule.map_or(self.horizon(without), |_| Time::MAX);
         let run = self
-            .runs
+            .exploration
             .rerun(without, horizon, schedule)
             .seed(self.outcome.seed);
-        let mut found = evidence(
+        let mut result = evidence(
             run.all_violations()
                 .filter(|violation| violation.at < horizon),
             run.events,
         );
-        found.events = found.events.filter(|_| horizon == Time::MAX);
-        Some(found)
+        result.events = result.events.filter(|_| horizon == Time::MAX);
+        Some(result)
     }
 
     fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
@@ -126,14 +120,17 @@ impl Subject for Seed<'_> {
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        let changes = self.runs.releases().flat_map(releases::Release::changes);
-        self.injected()
+        let changes = self
+            .exploration
+            .releases()
+            .flat_map(releases::Release::changes);
+        self.injected_bugs()
             .chain(changes.map(|change| change.id()))
             .collect()
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        let injected: Vec<&str> = self.injected().collect();
-        (!injected.is_empty()).then(|| self.rerun(&injected, None))?
+        let injected_bugs: Vec<&str> = self.injected_bugs().collect();
+        (!injected_bugs.is_empty()).then(|| self.rerun(&injected_bugs, None))?
     }
 }

@@ -1,13 +1,12 @@
-//! Profile `directories`: the first start of nodes whose directories are in any state of KIP-1170, and differ from each other.
+//! Profile `directories`: starts nodes for the first time with any combination of the bootstrap files of KIP-1170.
 
 use determinism::{Rng, Time};
 use records::NodeId;
 use releases::Release;
 use releases::storage::BootstrapFile;
 use scenario::action::{DiskAction, Format, FormatVoters, Formatted, QuorumKind};
-use scenario::{Command, parse_command};
 
-use crate::cluster::{Cluster, ClusterShape};
+use crate::cluster::{Cluster, ClusterShape, parse_action};
 
 const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
@@ -26,9 +25,9 @@ struct Directory {
 pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) -> String {
     let mut rng = Rng::from_seed(seed).fork("directories");
     let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
-    let first = draw(shape, &mut rng);
+    let first = random_directory(shape, &mut rng);
     let descriptions = shape.releases().map(|(id, _)| {
-        let mut directory = draw(shape, &mut rng);
+        let mut directory = random_directory(shape, &mut rng);
         if !states_differ {
             directory.state = first.state;
         }
@@ -48,7 +47,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
     format!("directories in states {states}, formatted with {options} options")
 }
 
-fn draw(shape: &ClusterShape, rng: &mut Rng) -> Directory {
+fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
     let newest = shape.releases().map(|(_, release)| release).max();
     let new_tool = newest
@@ -58,13 +57,10 @@ fn draw(shape: &ClusterShape, rng: &mut Rng) -> Directory {
         })
         .unwrap_or(Release::V4_4_0);
     let is_supported = |name: &&str| {
-        shape.releases().all(|(_, release)| {
-            release
-                .rules()
-                .features
-                .metadata_version_named(name)
-                .is_some()
-        })
+        let mut tables = shape
+            .releases()
+            .map(|(_, release)| release.rules().features);
+        tables.all(|table| table.metadata_version_named(name).is_some())
     };
     // A dynamic quorum needs 3.9-IV0.
     let versions: Vec<&str> = VERSIONS
@@ -92,17 +88,14 @@ fn draw(shape: &ClusterShape, rng: &mut Rng) -> Directory {
 }
 
 fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
-    let format = |cluster: &mut Cluster, at: usize| {
+    let format = |cluster: &mut Cluster, index: usize| {
         let nodes = scenario::action::Nodes::one(id);
         cluster.act(DiskAction::Format(Format {
             nodes,
-            ..formats[at].clone()
+            ..formats[index].clone()
         }));
     };
-    let edit = |cluster: &mut Cluster, text: String| match parse_command(&text) {
-        Ok(Command::Action(action)) => cluster.act(action),
-        _ => unreachable!("`{text}` is an action"),
-    };
+    let edit = |cluster: &mut Cluster, text: String| cluster.act(parse_action(&text));
     let legacy = format!("{id}:bootstrap.checkpoint");
     let has_legacy = matches!(state, 1 | 2 | 4);
     if has_legacy {
@@ -137,8 +130,8 @@ mod tests {
     use crate::cluster::Supervision;
 
     #[test]
-    fn the_disks_are_in_all_five_states_and_in_different_ones() {
-        let (mut states, mut mixed) = (BTreeSet::new(), 0);
+    fn seeds_cover_all_five_states_and_mixed_clusters() {
+        let (mut states, mut mixed_clusters) = (BTreeSet::new(), 0);
         for seed in 0..20 {
             let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
             let mut cluster = shape.cluster(Supervision::OfAll);
@@ -152,11 +145,11 @@ mod tests {
                     .is_empty();
                 (!legacy_records(machine).is_empty(), has_zero, has_records)
             };
-            let drawn: BTreeSet<_> = cluster.machines().map(state).collect();
-            mixed += usize::from(drawn.len() > 1);
-            states.extend(drawn);
+            let node_states: BTreeSet<_> = cluster.machines().map(state).collect();
+            mixed_clusters += usize::from(node_states.len() > 1);
+            states.extend(node_states);
         }
         assert_eq!(states.len(), 5);
-        assert!((3..17).contains(&mixed), "{mixed}");
+        assert!((3..17).contains(&mixed_clusters), "{mixed_clusters}");
     }
 }

@@ -1,15 +1,15 @@
-//! Damage to one disk while all others have the same log: an administrator mounts the wrong disk, or it loses data.
+//! Damages or replaces the disk of one voter while all nodes have the same log.
 
 use determinism::{Rng, Time};
 use disk::Operation;
 use records::NodeId;
+use scenario::Spanned;
 use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::Fact;
-use scenario::{Condition, Spanned};
 
-use super::liveness::{CLUSTER_RECOVERS, beyond};
-use super::staging::{lose_disk, new_disk};
-use crate::cluster::{Cluster, selector};
+use super::liveness::CLUSTER_RECOVERS;
+use super::staging::{await_log_past, lose_disk, new_disk};
+use crate::cluster::Cluster;
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;
@@ -28,27 +28,27 @@ enum DiskDamage {
     /// The disk is lost, and an empty one is formatted.
     Lost,
     /// The disk is restored to its state from before the faults.
-    Old,
+    StaleBackup,
     /// Two nodes start with each other's disk.
     Swapped,
     /// The node starts with a copy of another node's disk.
     Cloned,
     /// An empty disk is formatted for another cluster, as if by mistake, and the node runs with it for some time.
-    Foreign,
+    WrongCluster,
     /// A read at the next start returns log data with a flipped bit.
     FlippedBit,
     /// The directory entry of a file is lost.
-    LostName,
+    MissingFile,
 }
 
 const DAMAGE_KINDS: [(DiskDamage, &str); 7] = [
     (DiskDamage::Lost, "a lost disk"),
-    (DiskDamage::Old, "an old disk"),
+    (DiskDamage::StaleBackup, "an old disk"),
     (DiskDamage::Swapped, "swapped disks"),
     (DiskDamage::Cloned, "a cloned disk"),
-    (DiskDamage::Foreign, "a disk of another cluster"),
+    (DiskDamage::WrongCluster, "a disk of another cluster"),
     (DiskDamage::FlippedBit, "a wrong bit in the log"),
-    (DiskDamage::LostName, "a lost file name"),
+    (DiskDamage::MissingFile, "a lost file name"),
 ];
 
 /// The files that a process does not need in order to start.
@@ -70,7 +70,7 @@ pub(super) struct PlannedDamage {
 impl PlannedDamage {
     /// Draws damage for this percentage of clusters; always `None` if there are too few voters.
     pub(super) fn draw(cluster: &Cluster, percentage: u64) -> Option<Self> {
-        let mut rng = cluster.run.world().stream("mishap");
+        let mut rng = cluster.rng("mishap");
         let voters = &cluster.run.setting().controllers;
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
             return None;
@@ -87,7 +87,7 @@ impl PlannedDamage {
 
     /// Backs up the disk if it will be restored later.
     pub(super) fn prepare(&self, cluster: &mut Cluster) {
-        if self.kind == DiskDamage::Old {
+        if self.kind == DiskDamage::StaleBackup {
             cluster.act(back_up(self.victim));
         }
     }
@@ -98,7 +98,7 @@ impl PlannedDamage {
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
         match self.kind {
             DiskDamage::Lost => lose_disk(cluster, victim),
-            DiskDamage::Old => {
+            DiskDamage::StaleBackup => {
                 cluster.hold_down(victim);
                 cluster.act(restore(victim));
             }
@@ -108,7 +108,7 @@ impl PlannedDamage {
                 cluster.hold_down(victim);
                 cluster.hold_down(other);
                 cluster.act(swap());
-                run_for_a_while(cluster, &[victim, other], WRONG_DISK_TIME);
+                run_temporarily(cluster, &[victim, other], WRONG_DISK_TIME);
                 cluster.act(swap());
                 cluster.allow_restart(other, Time::from_millis(self.rng.range(0, 3_000)));
             }
@@ -120,14 +120,14 @@ impl PlannedDamage {
                     from: Spanned::made(other),
                     to: Spanned::made(victim),
                 });
-                run_for_a_while(cluster, &[victim], WRONG_DISK_TIME);
+                run_temporarily(cluster, &[victim], WRONG_DISK_TIME);
                 cluster.act(restore(victim));
             }
-            DiskDamage::Foreign => {
+            DiskDamage::WrongCluster => {
                 cluster.hold_down(victim);
                 cluster.act(back_up(victim));
                 cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER)));
-                run_for_a_while(cluster, &[victim], FOREIGN_CLUSTER_TIME);
+                run_temporarily(cluster, &[victim], FOREIGN_CLUSTER_TIME);
                 cluster.act(restore(victim));
             }
             DiskDamage::FlippedBit => {
@@ -141,13 +141,13 @@ impl PlannedDamage {
                     bit: FIRST_CHECKED_BIT + self.rng.below(300),
                 });
             }
-            DiskDamage::LostName => {
+            DiskDamage::MissingFile => {
                 cluster.hold_down(victim);
                 cluster.run_for(Time::ZERO);
                 let machine = cluster.machine(victim);
-                let folder = machine.partition_dir().to_owned();
+                let directory = machine.partition_dir().to_owned();
                 let exists = |name: &&&str| {
-                    let path = disk::path::join(&folder, name);
+                    let path = disk::path::join(&directory, name);
                     machine.disk().look(&path).is_some()
                 };
                 let existing: Vec<&str> = OPTIONAL_FILES.iter().filter(exists).copied().collect();
@@ -160,13 +160,7 @@ impl PlannedDamage {
             }
         }
         cluster.allow_restart(victim, Time::from_millis(self.rng.range(200, 5_000)));
-        let node = selector(victim);
-        let caught_up = Condition::all([
-            Fact::Working,
-            Fact::Running(Nodes::one(victim)),
-            Fact::LogEnd(beyond(committed), Some(node)),
-        ]);
-        cluster.eventually(caught_up, CLUSTER_RECOVERS)
+        await_log_past(cluster, victim, committed)
     }
 }
 
@@ -189,15 +183,15 @@ pub(super) fn restore(node: NodeId) -> DiskAction {
 
 /// Starts processes on disks that are not theirs. Kafka compares `node.id` with `meta.properties`, and refuses to start on the disk
 /// of another node. A process that starts anyway is killed after `length`.
-pub(super) fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
+pub(super) fn run_temporarily(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
     for id in ids {
         let release = cluster.machine(*id).rules().release;
         cluster.act(ProcessAction::Start(Nodes::one(*id), Some(release)));
     }
     cluster.run_for(length);
     let is_up = |id: &&NodeId| cluster.machine(**id).process().is_some();
-    let up: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
-    for id in up {
+    let running_nodes: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
+    for id in running_nodes {
         cluster.hold_down(id);
     }
 }

@@ -46,20 +46,21 @@ enum SeedKind {
     Recipe(Box<Recipe>, FaultPlan),
 }
 
-/// A profile, with the rule sets that its nodes may run.
+/// Generates one random run per seed, from a profile and the releases that its nodes may run.
 #[derive(Clone, Debug)]
 pub struct Exploration {
     kind: SeedKind,
     rules: Vec<Rules>,
-    quirks: BugOverrides,
+    bugs: BugOverrides,
     selection: Selection,
-    /// These two are set only in the runs that look for the cause of a failure.
+    /// The time at which a run is cut short. Only reruns for failure attribution have a limit.
     horizon: Time,
+    /// The number of an alternative schedule; `None` for the seed's original schedule.
     schedule: Option<u64>,
 }
 
 impl Exploration {
-    /// Creates the runs of `profile`. Each node draws one of `releases`, with known bugs injected or fixed as `quirks` specifies.
+    /// Creates the runs of `profile`. Each node draws one of `releases`, with known bugs injected or fixed as `bugs` specifies.
     ///
     /// # Errors
     ///
@@ -67,9 +68,9 @@ impl Exploration {
     pub fn new(
         profile: Profile,
         releases: &[Release],
-        quirks: BugOverrides,
+        bugs: BugOverrides,
     ) -> Result<Self, UnknownBug> {
-        Self::of(SeedKind::Profile(profile), releases, quirks)
+        Self::of(SeedKind::Profile(profile), releases, bugs)
     }
 
     /// Like [`Self::new`], for a profile that is not built in.
@@ -77,44 +78,43 @@ impl Exploration {
     /// # Errors
     ///
     /// If the recipe is invalid, or a known bug does not exist.
+    #[deprecated = "RENAME from_recipe"]
     pub fn of_recipe(
         recipe: Recipe,
         releases: &[Release],
-        quirks: BugOverrides,
+        bugs: BugOverrides,
     ) -> Result<Self, RecipeError> {
         let plan = recipe.plan()?;
         let kind = SeedKind::Recipe(Box::new(recipe), plan);
-        Ok(Self::of(kind, releases, quirks)?)
+        Ok(Self::of(kind, releases, bugs)?)
     }
 
-    fn of(kind: SeedKind, releases: &[Release], quirks: BugOverrides) -> Result<Self, UnknownBug> {
-        let rules = releases.iter().map(|release| quirks.rules(*release));
+    fn of(kind: SeedKind, releases: &[Release], bugs: BugOverrides) -> Result<Self, UnknownBug> {
+        let rules = releases.iter().map(|release| bugs.rules(*release));
         Ok(Exploration {
             kind,
             rules: rules.collect::<Result<_, _>>()?,
-            quirks,
+            bugs,
             selection: Selection::default(),
             horizon: Time::MAX,
             schedule: None,
         })
     }
 
-    /// Fixes some of the parameters that a seed would otherwise draw.
+    /// Fixes some of the parameters that a seed would otherwise rng.
     ///
     /// # Errors
     ///
     /// If a selected situation does not support the selected number of voters.
+    #[deprecated = "RENAME with_selection"]
     pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
         if let Some(voters) = selection.voters
-            && let Some(situation) = selection
+            && let Some(&situation) = selection
                 .situations
                 .iter()
                 .find(|situation| !situation.takes(voters))
         {
-            return Err(ImpossibleSelection {
-                situation: *situation,
-                voters,
-            });
+            return Err(ImpossibleSelection { situation, voters });
         }
         if selection.possible().is_empty()
             && matches!(self.kind, SeedKind::Profile(Profile::Quorum))
@@ -128,6 +128,7 @@ impl Exploration {
     }
 
     /// The coverage points that the runs of many seeds should reach.
+    #[deprecated = "RENAME coverage_goals"]
     pub fn to_reach(&self) -> BTreeSet<Reached> {
         reached::to_reach(&self.rules)
     }
@@ -154,7 +155,7 @@ impl Exploration {
     fn removed_delta_bugs(&self) -> Vec<String> {
         match self.kind {
             SeedKind::Profile(Profile::Limits) => Vec::new(),
-            _ => delta_bugs::to_remove(&self.rules, &self.quirks),
+            _ => delta_bugs::to_remove(&self.rules, &self.bugs),
         }
     }
 
@@ -166,15 +167,11 @@ impl Exploration {
             SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
             SeedKind::Profile(Profile::Membership) => self.membership(seed),
             SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => {
-                brokers::run_seed(
-                    seed,
-                    self.shape(seed, BROKER_PROFILE_SIZES),
-                    &self.rules,
-                    *profile == Profile::Combined,
-                )
+                let shape = self.shape(seed, BROKER_PROFILE_SIZES);
+                brokers::run_seed(seed, shape, &self.rules, *profile == Profile::Combined)
             }
             SeedKind::Profile(Profile::Setup) => {
-                setup::run_seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.quirks)
+                setup::run_seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.bugs)
             }
             SeedKind::Profile(Profile::Admin) => {
                 admin::run_seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
@@ -201,13 +198,15 @@ impl Exploration {
 
     /// Runs the cluster of a seed with other delays and faults.
     #[doc(hidden)]
+    #[deprecated = "RENAME run_with_schedule"]
     pub fn seed_under(&self, seed: u64, schedule: u64) -> SeedOutcome {
         self.rerun(&[], Time::MAX, Some(schedule)).seed(seed)
     }
 
     /// The bugs that were injected and removed.
+    #[deprecated = "RENAME bug_overrides"]
     pub fn quirks(&self) -> &BugOverrides {
-        &self.quirks
+        &self.bugs
     }
 
     /// The same runs without these bugs, up to this time.
@@ -218,7 +217,7 @@ impl Exploration {
             ..self.clone()
         };
         for id in without {
-            fixed.quirks.without.push((*id).to_owned());
+            fixed.bugs.without.push((*id).to_owned());
             for rules in &mut fixed.rules {
                 *rules = rules.without(id).expect("the id is that of a known bug");
             }
@@ -253,10 +252,10 @@ impl Exploration {
         sizes: &[u64],
         quorum: Option<QuorumKind>,
     ) -> ClusterShape {
-        let chosen = (self.selection.quorum.or(quorum), self.selection.voters);
-        let mut quirks = self.quirks.clone();
-        quirks.without.extend(self.removed_delta_bugs());
-        let mut shape = ClusterShape::draw(seed, sizes, (&self.rules, &quirks), chosen);
+        let overrides = (self.selection.quorum.or(quorum), self.selection.voters);
+        let mut bugs = self.bugs.clone();
+        bugs.without.extend(self.removed_delta_bugs());
+        let mut shape = ClusterShape::draw(seed, sizes, (&self.rules, &bugs), overrides);
         shape.horizon = self.horizon;
         shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
@@ -269,70 +268,67 @@ impl Exploration {
         {
             shape = shape.with_small_checkpoints();
         }
-        let shape = shape.with_drawn_chunk_sizes(&self.rules);
+        let shape = shape.with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         let states = (profile == Profile::Directories)
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
-        let mut starts = cluster.run.world().stream("pauses between starts");
+        let mut starts = cluster.rng("pauses between starts");
         cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
         let faults = faults(&cluster, FaultTiming::AtStages);
-        let drawn = format!("{shape}{}; {faults}", states.unwrap_or_default());
-        let mut draw = cluster.run.world().stream("length of the faults");
-        let length = Time::from_millis(draw.range(2_000, 20_000));
+        let description = format!("{shape}{}; {faults}", states.unwrap_or_default());
+        let mut rng = cluster.rng("length of the faults");
+        let length = Time::from_millis(rng.range(2_000, 20_000));
         run_with_faults(&mut cluster, faults, length);
         let recovered_in = liveness::check_recovery(&mut cluster);
-        liveness::outcome(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, description, recovered_in)
     }
 
     /// Brings a working quorum into one situation, injects random faults, and then checks recovery.
     fn quorum(&self, seed: u64) -> SeedOutcome {
         let situation = Situation::draw(seed, &self.selection.possible());
-        let shape = self.shape(seed, situation.drawn_sizes());
+        let shape = self.shape(seed, situation.default_sizes());
         let shape = shape
-            .with_drawn_snapshots(&self.rules)
-            .with_drawn_idle_interval()
-            .with_drawn_chunk_sizes(&self.rules);
+            .with_random_snapshots(&self.rules)
+            .with_random_idle_interval()
+            .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         let mut recovered_in = situation.run(&mut cluster);
         let mut faults = faults(&cluster, FaultTiming::AtAnyTime);
         if situation == Situation::DiskLost {
             faults = faults.without_data_loss();
         }
-        let drawn = format!("{shape}; {situation}; {faults}");
+        let description = format!("{shape}; {situation}; {faults}");
         if recovered_in.is_some() {
             run_with_faults(&mut cluster, faults, FAULTS_AFTER);
             recovered_in = liveness::check_recovery(&mut cluster);
         }
-        liveness::outcome(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, description, recovered_in)
     }
 
     /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
     fn membership(&self, seed: u64) -> SeedOutcome {
         let shape = self.shape(seed, MEMBERSHIP_SIZES);
-        let mut draw = Rng::from_seed(seed).fork("membership");
+        let mut rng = Rng::from_seed(seed).fork("membership");
         let shape = shape
-            .with_observers(draw.range(1, 2), &self.rules)
-            .with_drawn_snapshots(&self.rules)
-            .with_drawn_chunk_sizes(&self.rules);
+            .with_observers(rng.range(1, 2), &self.rules)
+            .with_random_snapshots(&self.rules)
+            .with_random_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
         let faults = faults(&cluster, FaultTiming::AtStages).limit_data_loss_to_one_node();
-        let mut drawn = format!("{shape}; {faults}");
+        let mut description = format!("{shape}; {faults}");
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
-            let moved = membership::move_a_voter(&mut cluster);
-            if let Some(id) = moved {
-                drawn = format!("{drawn}; node {id} moves");
+            let moved_voter = membership::move_a_voter(&mut cluster);
+            if let Some(id) = moved_voter {
+                description = format!("{description}; node {id} moves");
             }
-            let min_voters = if faults.can_lose_data() { 3 } else { 2 };
-            let releases = self.rules.iter().map(|rules| rules.release).collect();
-            let rng = cluster.run.world().stream("administration");
-            let administration = Administration::draw(rng, min_voters, releases);
-            let length = *draw.pick(&[15, 15, 70]).expect("there are lengths");
+            let administration = Administration::draw(&cluster, &faults, &self.rules);
+            let length = *rng.pick(&[15, 15, 70]).expect("the list is not empty");
             let length = Time::from_secs(length);
             let now = cluster.run.now();
-            let mut awaited = None;
-            match moved {
+            let mut pending_voter = None;
+            match moved_voter {
                 None => {
                     cluster.director.begin_administration(now, administration);
                     run_with_faults(&mut cluster, faults, length);
@@ -344,25 +340,24 @@ impl Exploration {
                         cluster.director.begin_administration(now, administration);
                         cluster.run_for(rest);
                     } else {
-                        awaited = Some(id);
+                        pending_voter = Some(id);
                     }
                 }
             }
             recovered_in = liveness::check_recovery(&mut cluster);
-            if let Some(id) = awaited.filter(|_| recovered_in.is_some()) {
+            if let Some(id) = pending_voter.filter(|_| recovered_in.is_some()) {
                 recovered_in = membership::check_address_update(&mut cluster, id).and(recovered_in);
             }
             if recovered_in.is_some() {
-                membership::check_voter_change(&mut cluster, moved);
+                membership::check_voter_change(&mut cluster, moved_voter);
             }
         }
-        liveness::outcome(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, description, recovered_in)
     }
 }
 
 fn faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
-    let rng = cluster.run.world().stream("faults");
-    Faults::draw(rng, cluster.ids(), timing)
+    Faults::draw(cluster.rng("faults"), cluster.ids(), timing)
 }
 
 /// Injects `faults` for `length`.

@@ -1,7 +1,10 @@
-//! The requests of the profile `limits`, as commands in which `{a|b}` is a choice, and `x*9` in a choice is nine times `x`.
+//! Request templates for the profile `limits`. `{a|b}` expands to `a` or `b` at random, and the alternative `x*9` repeats `x` nine
+//! times.
 
 use determinism::Rng;
-use scenario::{Action, Command, parse_command};
+use scenario::Action;
+
+use crate::cluster::parse_action;
 
 /// Each group creates, changes, deletes and recreates one kind of entity. There are few names, so that the requests interact.
 pub(super) const LIFE_CYCLES: &[&[&str]] = &[
@@ -93,42 +96,35 @@ pub(super) const EPISODES: &[&[&str]] = &[
     ],
 ];
 
-fn repeated(choice: &str) -> String {
+fn expand_repetition(choice: &str) -> String {
     let repetition = choice
         .split_once('*')
         .and_then(|(text, count)| Some(text.repeat(count.parse().ok()?)));
     repetition.unwrap_or_else(|| choice.to_owned())
 }
 
-/// Makes each choice of a template.
-pub(super) fn draw(template: &str, rng: &mut Rng) -> Action {
+/// Picks a random alternative for each `{a|b}` of the template, and parses the result.
+pub(super) fn expand_template(template: &str, rng: &mut Rng) -> Action {
     let parts = template.split(['{', '}']).map(|part| {
         let choices: Vec<&str> = part.split('|').collect();
-        repeated(rng.pick(&choices).expect("a split gives at least one part"))
+        expand_repetition(rng.pick(&choices).expect("a split gives at least one part"))
     });
-    let line: String = parts.collect();
-    match parse_command(&line) {
-        Ok(Command::Action(action)) => action,
-        other => unreachable!("every template gives a request, but `{line}` gives {other:?}"),
-    }
+    parse_action(&parts.collect::<String>())
 }
 
 #[cfg(test)]
 mod tests {
+    use scenario::{Command, parse_command};
+
     use super::*;
 
     #[test]
     fn every_template_gives_requests_that_a_scenario_can_repeat() {
         let mut rng = Rng::from_seed(1);
-        for template in LIFE_CYCLES
-            .iter()
-            .chain(EPISODES)
-            .copied()
-            .flatten()
-            .chain(LIMITS)
-        {
+        let groups = LIFE_CYCLES.iter().chain(EPISODES).copied();
+        for template in groups.flatten().chain(LIMITS) {
             for _ in 0..60 {
-                let request = Command::Action(draw(template, &mut rng));
+                let request = Command::Action(expand_template(template, &mut rng));
                 assert_eq!(parse_command(&request.to_string()), Ok(request));
             }
         }

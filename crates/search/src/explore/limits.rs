@@ -6,7 +6,7 @@ use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 
-use super::limit_requests::{EPISODES, LIFE_CYCLES, LIMITS, draw};
+use super::limit_requests::{EPISODES, LIFE_CYCLES, LIMITS, expand_template};
 use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
@@ -48,13 +48,13 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         templates,
         has_short_logs,
     };
-    let served = workload.run(episode);
-    let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
-    let recovered_in = served.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::outcome(cluster, seed, drawn, recovered_in)
+    let result = workload.run(episode);
+    let description = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
+    liveness::outcome(cluster, seed, description, recovered_in)
 }
 
-/// Each step returns `None` after a failure that ends the run.
+/// Sends requests and injects faults. Its methods return `None` after a failure that ends the run.
 struct Workload<'a> {
     cluster: &'a mut Cluster,
     rng: Rng,
@@ -75,13 +75,9 @@ impl Workload<'_> {
             self.send_requests()?;
             self.inject_fault()?;
             self.cluster.await_controller()?;
-            // LIN-3 starts from the node's image, so it cannot be checked once that is wrong.
-            if self
-                .cluster
-                .violations()
-                .iter()
-                .any(|violation| violation.breach.symptom() == Symptom::ImageDiffers)
-            {
+            // The check of each request's effect (LIN-3) relies on the node's image, so stop once an image is wrong.
+            let mut violations = self.cluster.violations().iter();
+            if violations.any(|violation| violation.breach.symptom() == Symptom::ImageDiffers) {
                 return None;
             }
             liveness::await_catch_up(self.cluster)?;
@@ -94,7 +90,7 @@ impl Workload<'_> {
     }
 
     fn send(&mut self, template: &str) -> Option<()> {
-        send_and_wait(self.cluster, draw(template, &mut self.rng))?;
+        send_and_wait(self.cluster, expand_template(template, &mut self.rng))?;
         self.cluster.await_controller().map(drop)
     }
 

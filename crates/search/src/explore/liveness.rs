@@ -54,11 +54,15 @@ pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
 /// Ends all faults, and returns the time until the cluster has recovered. A timeout violates `invariant`.
 pub(super) fn recovery(cluster: &mut Cluster, invariant: Option<&str>) -> Option<Time> {
     cluster.director.end_faults(&cluster.run);
-    let began = cluster.run.now();
+    let start = cluster.run.now();
     cluster.wait(Fact::Working, LIVENESS_BOUND, invariant)?;
-    let more = beyond(cluster.run.high_watermark());
-    cluster.wait(Fact::Committed(more, None), LIVENESS_BOUND, invariant)?;
-    Some(cluster.run.now().since(began))
+    let next_offset = greater_than(cluster.run.high_watermark());
+    cluster.wait(
+        Fact::Committed(next_offset, None),
+        LIVENESS_BOUND,
+        invariant,
+    )?;
+    Some(cluster.run.now().since(start))
 }
 
 /// Sends a request, and waits until no request is pending.
@@ -72,7 +76,7 @@ pub(super) fn send_and_wait(
 }
 
 /// Matches any offset greater than this one.
-pub(super) fn beyond(offset: i64) -> Count {
+pub(super) fn greater_than(offset: i64) -> Count {
     Count::AtLeast(offset + 1)
 }
 
@@ -109,12 +113,12 @@ fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
     };
     let config = node::raft_config(node.config(), node.directory_id(), "");
     let voters = leader.voters();
-    let statics = config
+    let static_voters = config
         .static_voters
         .iter()
         .map(|(_, address)| address)
         .filter(|_| config.bootstrap_servers.is_empty());
-    let mut servers = config.bootstrap_servers.iter().chain(statics);
+    let mut servers = config.bootstrap_servers.iter().chain(static_voters);
     servers.any(|server| {
         voters.voter_keys().any(|voter| {
             voters
@@ -143,22 +147,22 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
 
 /// Waits until every node has all records that are committed now.
 pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
-    let (awaited, stranded): (Vec<_>, Vec<_>) = cluster
+    let (nodes, skipped_nodes): (Vec<_>, Vec<_>) = cluster
         .ids()
         .into_iter()
         .partition(|id| knows_a_voter(cluster, *id) && !is_too_old(cluster, *id));
-    let awaited = if stranded.is_empty() {
+    let nodes = if skipped_nodes.is_empty() {
         Nodes::all()
     } else {
         cluster.skip(Skip::StrandedNode);
-        Nodes::some(awaited)
+        Nodes::some(nodes)
     };
     let offset = Count::AtLeast(cluster.run.high_watermark());
-    let committed = awaited
+    let committed = nodes
         .0
         .iter()
         .map(|node| Fact::Committed(offset, Some(node.clone())));
-    let facts = std::iter::once(Fact::CaughtUp(awaited.clone())).chain(committed);
+    let facts = std::iter::once(Fact::CaughtUp(nodes.clone())).chain(committed);
     let caught_up = Condition::all(facts.chain([Fact::Answered]));
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
@@ -168,7 +172,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
 pub(super) fn outcome(
     mut cluster: Cluster,
     seed: u64,
-    drawn: String,
+    description: String,
     recovered_in: Option<Time>,
 ) -> SeedOutcome {
     let (world, violations_before) = (cluster.run.world(), cluster.violations().len());
@@ -177,7 +181,7 @@ pub(super) fn outcome(
     if recovered_in.is_some() {
         await_catch_up(&mut cluster);
     }
-    let mut outcome = SeedOutcome::of(cluster, seed, drawn, recovered_in);
+    let mut outcome = SeedOutcome::of(cluster, seed, description, recovered_in);
     if outcome.violations.len() == violations_before {
         outcome.hash = hash;
         (outcome.events, outcome.messages, outcome.simulated) = counters;
@@ -210,11 +214,8 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
         Count::AtLeast(cluster.run.high_watermark()),
         Some(all_nodes),
     );
-    cluster.wait(
-        committed,
-        Time::from_micros(MAX_FETCH_WAIT.as_micros() / 2),
-        Some(PROMPTNESS),
-    )
+    let timeout = Time::from_micros(MAX_FETCH_WAIT.as_micros() / 2);
+    cluster.wait(committed, timeout, Some(PROMPTNESS))
 }
 
 /// Checks that a leader that shuts down is replaced before the fetch timeout of any follower can expire.
@@ -227,26 +228,22 @@ pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     }
     let quorum = &cluster.machine(leader).config().server().quorum;
     let fetch_timeout = Time::from_millis(quorum.fetch_timeout_ms.unsigned_abs().into());
-    let moved_on = Fact::MovedOn(
+    let has_new_leader = Fact::MovedOn(
         Nodes::some(cluster.others(leader)),
         cluster.run.high_watermark(),
     );
     cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
-    cluster.wait(
-        moved_on,
-        fetch_timeout.since(MAX_FETCH_WAIT),
-        Some(PROMPTNESS),
-    )
+    let timeout = fetch_timeout.since(MAX_FETCH_WAIT);
+    cluster.wait(has_new_leader, timeout, Some(PROMPTNESS))
 }
 
 #[cfg(test)]
 mod tests {
     use releases::Release;
     use scenario::action::QuorumKind;
-    use scenario::{Command, parse_command};
 
     use super::*;
-    use crate::cluster::{ClusterShape, Supervision};
+    use crate::cluster::{ClusterShape, Supervision, parse_action};
 
     #[test]
     fn a_handover_that_waits_for_a_timeout_is_a_violation() {
@@ -257,10 +254,7 @@ mod tests {
             let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
             let mut cluster = shape.cluster(Supervision::OfAll);
             cluster.start_all(|| Time::ZERO);
-            let Ok(Command::Action(fault)) = parse_command(fault) else {
-                panic!("it is an action");
-            };
-            cluster.act(fault);
+            cluster.act(parse_action(fault));
             check_prompt_handover(&mut cluster);
             assert_eq!(
                 cluster.violations().first().map(|violation| violation.id),

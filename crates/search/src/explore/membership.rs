@@ -6,12 +6,12 @@ use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use releases::raft::{ObserverFetchTimeout, UpdateVoter};
 use scenario::Spanned;
-use scenario::action::{ClientAction, Declaration, Nodes, ProcessAction, QuorumKind};
+use scenario::action::{ClientAction, Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::Machine;
 
 use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
-use crate::cluster::{Cluster, add, leader_voters, non_voters, remove};
+use crate::cluster::{Cluster, add_voter, leader_voters, non_voters, remove_voter, set_config};
 
 /// How long the administrator waits before retrying a request after the faults.
 const RETRY_INTERVAL: Time = Time::from_secs(2);
@@ -19,11 +19,11 @@ const RETRY_INTERVAL: Time = Time::from_secs(2);
 /// The port of a voter that moved.
 const NEW_PORT: u16 = 9193;
 
-/// Checks that without faults, a retried request eventually adds or removes a voter of a dynamic quorum. `moved` is the voter with
+/// Checks that without faults, a retried request eventually adds or removes a voter of a dynamic quorum. `moved_voter` is the voter with
 /// a new address.
-pub(super) fn check_voter_change(cluster: &mut Cluster, moved: Option<NodeId>) {
+pub(super) fn check_voter_change(cluster: &mut Cluster, moved_voter: Option<NodeId>) {
     let tries = LIVENESS_BOUND.as_micros() / RETRY_INTERVAL.as_micros();
-    let mut wanted: Option<(ClientAction, Fact)> = None;
+    let mut change: Option<(ClientAction, Fact)> = None;
     for _ in 0..tries {
         let Some((voters, dynamic)) = leader_voters(&cluster.run) else {
             cluster.run_for(RETRY_INTERVAL);
@@ -31,48 +31,41 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved: Option<NodeId>) {
         };
         // The configurations have the old address of a voter that moved. The other nodes need one more voter that they can ask.
         let is_reachable_voter =
-            |id: &NodeId| Some(*id) != moved && voters.iter().any(|voter| voter.id == *id);
-        let has_no_reachable_voter = !cluster
-            .run
-            .setting()
-            .controllers
-            .iter()
-            .any(is_reachable_voter);
+            |id: &NodeId| Some(*id) != moved_voter && voters.iter().any(|voter| voter.id == *id);
+        let initial_voters = &cluster.run.setting().controllers;
+        let has_no_reachable_voter = !initial_voters.iter().any(is_reachable_voter);
         if !dynamic {
             return;
         }
-        if is_leader_undiscoverable(cluster) || (moved.is_some() && has_no_reachable_voter) {
+        if is_leader_undiscoverable(cluster) || (moved_voter.is_some() && has_no_reachable_voter) {
             return cluster.skip(Skip::VoterChange);
         }
-        let (request, done) = wanted
+        let (request, goal) = change
             .get_or_insert_with(|| next_voter_change(cluster, &voters))
             .clone();
         cluster.act(request);
-        if cluster.wait(done, RETRY_INTERVAL, None).is_some() {
+        if cluster.wait(goal, RETRY_INTERVAL, None).is_some() {
             return;
         }
     }
-    match wanted {
-        Some((_, done)) => cluster.expect(done, CLUSTER_RECOVERS),
+    match change {
+        Some((_, goal)) => cluster.expect(goal, CLUSTER_RECOVERS),
         None => cluster.expect(Fact::Leader(None), CLUSTER_RECOVERS),
     }
 }
 
-/// For some seeds, a voter gets a new address, and restarts. In a static quorum, the addresses in the configurations stay. Up to
-/// 4.1, an observer may never find a leader that moved.
+/// For some seeds, restarts a voter with a new address, and returns its id. Static quorums are skipped, and so are releases up to 4.1,
+/// whose observers may never find a leader at a new address.
 pub(super) fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
-    let mut rng = cluster.run.world().stream("a new address");
+    let mut rng = cluster.rng("a new address");
     let (voters, dynamic) = leader_voters(&cluster.run)?;
-    let asks = |machine: &Machine| asks_bootstrap_servers(machine.rules());
-    if !dynamic || cluster.machines().any(asks) || !rng.chance(1, 3) {
+    let needs_bootstrap_servers = |machine: &Machine| asks_bootstrap_servers(machine.rules());
+    if !dynamic || cluster.machines().any(needs_bootstrap_servers) || !rng.chance(1, 3) {
         return None;
     }
     let id = rng.pick(&voters)?.id;
-    cluster.declare(Declaration::Set {
-        node: Some(Spanned::made(id)),
-        key: Spanned::made("listeners".to_owned()),
-        value: format!("CONTROLLER://node-{id}:{NEW_PORT}"),
-    });
+    let listener = format!("CONTROLLER://node-{id}:{NEW_PORT}");
+    cluster.declare(set_config(Some(id), "listeners", &listener));
     cluster.act(ProcessAction::Stop(Nodes::one(id), None));
     Some(id)
 }
@@ -86,9 +79,9 @@ fn has_new_address(id: NodeId) -> Fact {
 ///
 /// Other changes of the voters must wait: while the voter that moved is unreachable, they could leave a quorum without a majority.
 pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) -> Option<Time> {
-    let (began, condition) = (cluster.run.now(), has_new_address(id).into());
+    let (start, condition) = (cluster.run.now(), has_new_address(id).into());
     let has_arrived = cluster.run_until(length, |run| run.holds(&condition));
-    has_arrived.then(|| length.since(cluster.run.now().since(began)))
+    has_arrived.then(|| length.since(cluster.run.now().since(start)))
 }
 
 /// After the faults, the new address must arrive. Up to 4.0 that is not guaranteed: a follower sends it only if no fetch is in
@@ -121,9 +114,9 @@ fn next_voter_change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction,
     let leader = cluster.run.leader();
     let mut non_voters = non_voters(&cluster.ids(), voters).into_iter();
     if let Some(id) = non_voters.find(|id| Some(*id) != leader) {
-        return (add(id), Fact::Voter(Spanned::made(id)));
+        return (add_voter(id), Fact::Voter(Spanned::made(id)));
     }
     let last = voters.last().map(|voter| voter.id);
     let last = last.expect("a quorum has a voter");
-    (remove(last), Fact::NonVoter(Spanned::made(last)))
+    (remove_voter(last), Fact::NonVoter(Spanned::made(last)))
 }

@@ -1,17 +1,18 @@
-//! Profile `metadata`: one request at a time, so that LIN-3 knows its exact effect. Failovers test what the next controller has
-//! replayed, loaded from a snapshot or reverted.
+//! Profile `metadata`: sends one request at a time, so that invariant LIN-3 can check its exact effect. Failovers test the state that
+//! the next controller has replayed, loaded from a snapshot or reverted.
 
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
 use releases::{Release, Rules};
-use scenario::Spanned;
 use scenario::action::{
     Change, ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction,
 };
 
 use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision};
+use crate::cluster::{
+    Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision, update_feature,
+};
 
 /// Short sessions expire between two requests, and a linger of zero makes requests cheap.
 const SETTINGS: [(&str, &[&str]); 6] = [
@@ -49,10 +50,10 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     }
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
-    let served = run_workload(&mut cluster, &mut rng);
-    let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
-    let recovered_in = served.and_then(|()| liveness::check_recovery(&mut cluster));
-    liveness::outcome(cluster, seed, drawn, recovered_in)
+    let result = run_workload(&mut cluster, &mut rng);
+    let description = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
+    liveness::outcome(cluster, seed, description, recovered_in)
 }
 
 /// Waits for the quorum, and then registers and unfences the scripted brokers.
@@ -60,15 +61,12 @@ pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<(
     cluster.await_controller()?;
     liveness::await_catch_up(cluster)?;
     for broker in SCRIPTED_BROKERS {
-        let directories = rng.range(1, 2) as u32;
-        send_and_wait(
-            cluster,
-            MetadataRequest::RegisterBroker {
-                broker,
-                directories,
-                incarnation: Incarnation::AfterCrash,
-            },
-        )?;
+        let registration = MetadataRequest::RegisterBroker {
+            broker,
+            directories: rng.range(1, 2) as u32,
+            incarnation: Incarnation::AfterCrash,
+        };
+        send_and_wait(cluster, registration)?;
         send_and_wait(cluster, ClientAction::BrokerHeartbeat(broker))?;
     }
     Some(())
@@ -92,7 +90,7 @@ fn run_workload(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     }
     // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
     if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
-        follower_loads_a_snapshot(cluster, rng, &kinds)?;
+        force_snapshot_load(cluster, rng, &kinds)?;
     }
     Some(())
 }
@@ -107,9 +105,8 @@ fn draw_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<Clien
     Some(MetadataRequests { rng, image }.draw(kind))
 }
 
-/// A running follower misses changes that the leader then removes from its log, so a snapshot replaces the metadata that it has.
-/// After a failover, it may have to serve requests from them.
-fn follower_loads_a_snapshot(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
+/// Isolates a follower until it needs a snapshot to catch up. Then crashes the leader, so that the follower may have to serve requests.
+fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
     let mut requests = |cluster: &mut Cluster| {
         (0..40).try_for_each(|_| {
             cluster.await_controller()?;
@@ -135,16 +132,10 @@ fn feature_update(rng: &mut Rng) -> ClientAction {
         1 => ("eligible.leader.replicas.version", "1", Change::Upgrade),
         _ => ("eligible.leader.replicas.version", "0", Change::Downgrade),
     };
-    let [feature, level] = [feature, level].map(|text| Spanned::made(text.to_owned()));
-    ClientAction::UpdateFeature {
-        feature,
-        level,
-        change,
-        execution: Execution::Apply,
-    }
+    update_feature(feature, level, change, Execution::Apply)
 }
 
-/// The leader is lost while it may have applied a request that is not committed.
+/// Sends `request`, and forces a failover while the request may be applied but not yet committed.
 fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Option<Time> {
     let leader = Nodes::one(cluster.run.leader()?);
     cluster.act(request);

@@ -12,7 +12,7 @@ use crate::cluster::Cluster;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SeedOutcome {
     pub seed: u64,
-    /// A description of what was drawn: the quorum, the releases, the situation, the kinds of faults.
+    /// A description of the seed's random parameters: the quorum, the releases and the kinds of faults.
     pub drawn: String,
     /// The violations in order, at most one per invariant.
     pub violations: Vec<Violation>,
@@ -41,7 +41,7 @@ impl SeedOutcome {
     pub(super) fn of(
         cluster: Cluster,
         seed: u64,
-        drawn: String,
+        description: String,
         recovered_in: Option<Time>,
     ) -> Self {
         let (run, world) = (&cluster.run, cluster.run.world());
@@ -52,7 +52,7 @@ impl SeedOutcome {
         let (script, faults) = cluster.into_script();
         SeedOutcome {
             seed,
-            drawn,
+            drawn: description,
             violations,
             script,
             faults,
@@ -67,8 +67,7 @@ impl SeedOutcome {
         }
     }
 
-    /// The run as a scenario, with what was drawn as a comment: it has the same events and the same hash. It does not contain the
-    /// expected output yet.
+    /// The run as a scenario with the same events and hash. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
         Scenario::made(&self.drawn, &self.script)
     }

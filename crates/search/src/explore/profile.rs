@@ -27,7 +27,7 @@ pub enum Profile {
     /// Like `Bootstrap`, with directories in all states of KIP-1170, which can differ between nodes, and with different storage
     /// tool options.
     Directories,
-    /// Requests at the limits, entities that are deleted and recreated, restarts and handovers. Some seeds are pedantic.
+    /// Requests at the limits, entities that are deleted and recreated, restarts and handovers. Some seeds add the `pedantic` checks.
     Limits,
 }
 
@@ -89,7 +89,7 @@ impl FromStr for Profile {
     type Err = UnknownProfile;
 
     fn from_str(text: &str) -> Result<Self, UnknownProfile> {
-        let found = Profile::all().find(|profile| profile.name() == text);
-        found.ok_or_else(|| UnknownProfile(text.to_owned()))
+        let profile = Profile::all().find(|profile| profile.name() == text);
+        profile.ok_or_else(|| UnknownProfile(text.to_owned()))
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::without_numbers;
-use engine::observer::{EventData, JournalEvent};
+use engine::observer::{EventData, JournalEntry, JournalEvent};
 use raft::Role;
 use raft::Role::{Candidate, Follower, Leader, Prospective, Resigned, Unattached};
 use records::NodeId;
@@ -15,8 +15,9 @@ use crate::cluster::Cluster;
 
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME CoveragePoint"]
 pub struct Reached {
-    /// The kind, such as `role` or `lost message`.
+    /// The kind, such as `transition` or `lost message`.
     pub kind: &'static str,
     /// The description, without numbers: `Follower to Unattached`.
     pub what: String,
@@ -28,7 +29,7 @@ impl From<RuleInForce> for Reached {
             RuleInForce::Rule(_) => "rule",
             RuleInForce::Quirk(_) => "known bug",
         };
-        reached(kind, rule.to_string())
+        point(kind, rule.to_string())
     }
 }
 
@@ -57,13 +58,13 @@ const TRANSITIONS_WITHOUT_PRE_VOTE: &[(Role, &[Role])] = &[
     (Follower, &[Unattached, Candidate, Follower]),
 ];
 
-fn reached(kind: &'static str, what: impl Into<String>) -> Reached {
+fn point(kind: &'static str, what: impl Into<String>) -> Reached {
     let what = what.into();
     Reached { kind, what }
 }
 
-fn role(from: &str, to: &str) -> Reached {
-    reached(ROLE, format!("{from} to {to}"))
+fn transition(from: &str, to: &str) -> Reached {
+    point(ROLE, format!("{from} to {to}"))
 }
 
 /// The coverage points that runs on these releases must eventually reach: each role transition that Kafka documents, and the loss
@@ -77,12 +78,12 @@ pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<Reached> {
             TRANSITIONS
         };
         for (from, to) in changes {
-            points.extend(to.iter().map(|to| role(from.name(), to.name())));
+            points.extend(to.iter().map(|to| transition(from.name(), to.name())));
         }
     }
     let kinds = MESSAGE_KINDS.iter().map(|(name, _)| *name);
     let kinds = kinds.filter(|name| !["any", "data-fetch-response"].contains(name));
-    points.extend(kinds.map(|kind| reached(LOST, kind)));
+    points.extend(kinds.map(|kind| point(LOST, kind)));
     points
 }
 
@@ -92,49 +93,21 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
     let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();
     for entry in run.observer().journal() {
         let Some(node) = entry.node else { continue };
-        let new_role = match &entry.what {
+        let mut enter_role = |new| roles.insert(node, new).map(|old| transition(old, new));
+        points.extend(match &entry.what {
+            JournalEvent::Role(name, _) => enter_role(name.as_str()),
+            JournalEvent::Leads(_) => enter_role(Leader.name()),
             JournalEvent::Started(_) => {
                 roles.remove(&node);
-                continue;
+                None
             }
-            JournalEvent::Role(name, _) => name.as_str(),
-            JournalEvent::Leads(_) => Leader.name(),
-            JournalEvent::Active(_, how) => {
-                points.insert(reached("activation", without_numbers(how)));
-                continue;
-            }
-            JournalEvent::LegacyFileDeleted => {
-                points.insert(reached("legacy file", "deleted by the node"));
-                continue;
-            }
-            JournalEvent::Refused(why) => {
-                points.insert(reached("refused start", without_numbers(why)));
-                continue;
-            }
-            JournalEvent::Ended(why) => {
-                points.insert(reached("end of a process", without_numbers(why)));
-                continue;
-            }
-            JournalEvent::Answered { command, .. } => {
-                let EventData::Response(_, code) = entry.data else {
-                    continue;
-                };
-                let error = code.name;
-                let what = format!("{}: {error}", without_numbers(command));
-                points.insert(reached("answer", what));
-                continue;
-            }
-            _ => continue,
-        };
-        if let Some(before) = roles.insert(node, new_role) {
-            points.insert(role(before, new_role));
-        }
+            _ => event_point(entry),
+        });
     }
     for machine in run.world().machines() {
         let faults = machine.disk().faults_that_happened().iter();
-        points.extend(
-            faults.map(|(kind, at)| reached("disk fault", format!("{}: {kind}", at.name()))),
-        );
+        points
+            .extend(faults.map(|(kind, at)| point("disk fault", format!("{}: {kind}", at.name()))));
     }
     let bootstrap = run.observer().bootstrap_outcome();
     let is_custom = run
@@ -145,15 +118,30 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
         let source = bootstrap
             .source
             .map_or("none", invariants::SourceKind::name);
-        points.insert(reached(NOT_AS_FORMATTED, format!("source {source}")));
+        points.insert(point(NOT_AS_FORMATTED, format!("source {source}")));
     }
     let lost = run.world().network().lost_kinds().iter();
-    points.extend(lost.map(|kind| reached(LOST, *kind)));
+    points.extend(lost.map(|kind| point(LOST, *kind)));
     for (listener, before, after) in run.observer().callback_orders() {
         let what = format!("{}: {before}, {after}", listener.name());
-        points.insert(reached("callbacks", what));
+        points.insert(point("callbacks", what));
     }
     let actions = cluster.director.actions();
-    points.extend(actions.map(|action| reached("action", without_numbers(&action.to_string()))));
+    points.extend(actions.map(|action| point("action", without_numbers(&action.to_string()))));
     points
+}
+
+/// The coverage point of a journal entry other than a role change, if it has one.
+fn event_point(entry: &JournalEntry) -> Option<Reached> {
+    Some(match (&entry.what, &entry.data) {
+        (JournalEvent::Active(_, message), _) => point("activation", without_numbers(message)),
+        (JournalEvent::LegacyFileDeleted, _) => point("legacy file", "deleted by the node"),
+        (JournalEvent::Refused(reason), _) => point("refused start", without_numbers(reason)),
+        (JournalEvent::Ended(reason), _) => point("end of a process", without_numbers(reason)),
+        (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
+            let request = without_numbers(command);
+            point("answer", format!("{request}: {}", code.name))
+        }
+        _ => return None,
+    })
 }

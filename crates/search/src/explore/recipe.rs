@@ -38,7 +38,7 @@ pub struct Recipe {
     pub changes: bool,
     /// Whether clients create topics and ask for the finalized features meanwhile.
     pub clients: bool,
-    /// Runs outside the contract are only checked for safety.
+    /// Whether the faults are limited so that the cluster must recover. If not, only safety is checked.
     pub contract: FaultContract,
     /// How often each kind of fault is drawn, relative to the others. An example of a name is `power-loss`.
     pub faults: BTreeMap<String, u32>,
@@ -51,7 +51,7 @@ pub enum RecipeError {
     Fault(#[from] UnknownFault),
     #[error(transparent)]
     Quirk(#[from] UnknownBug),
-    /// A number is out of range.
+    /// The value `found` of the parameter that `what` describes is outside the range `least..=most`.
     #[error("{what} is {found}, and must be {least} to {most}")]
     Number {
         /// The name in a profile file.
@@ -128,53 +128,49 @@ impl Recipe {
         mut shape: ClusterShape,
         rules: &[Rules],
     ) -> SeedOutcome {
-        let mut draw = Rng::from_seed(seed).fork("recipe");
-        let observers = draw.below(self.most_observers + 1);
+        let mut rng = Rng::from_seed(seed).fork("recipe");
+        let observers = rng.below(self.most_observers + 1);
         if observers > 0 {
             shape = shape.with_observers(observers, rules);
         }
-        if draw.chance(self.small_checkpoints, 100) {
+        if rng.chance(self.small_checkpoints, 100) {
             shape = shape.with_short_logs(rules);
         }
-        shape = shape.with_drawn_idle_interval();
+        shape = shape.with_random_idle_interval();
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
-        let rng = cluster.run.world().stream("faults");
-        let mut faults = Faults::planned(rng, cluster.ids(), plan);
+        let mut faults = Faults::planned(cluster.rng("faults"), cluster.ids(), plan);
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
             faults = faults.limit_data_loss_to_one_node();
         }
         let damage = PlannedDamage::draw(&cluster, self.disk_mishaps)
             .filter(|_| self.contract == FaultContract::Kept);
-        let mut drawn = format!("{shape}; {faults}");
+        let mut description = format!("{shape}; {faults}");
         if let Some(damage) = &damage {
-            drawn = format!("{drawn}; at the end {}", damage.description);
+            description = format!("{description}; at the end {}", damage.description);
         }
         let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
             let now = cluster.run.now();
             if self.changes {
-                let min_voters = if faults.can_lose_data() { 3 } else { 2 };
-                let releases = rules.iter().map(|rules| rules.release).collect();
-                let rng = cluster.run.world().stream("administration");
-                let administration = Administration::draw(rng, min_voters, releases);
+                let administration = Administration::draw(&cluster, &faults, rules);
                 cluster.director.begin_administration(now, administration);
             }
             if let Some(damage) = &damage {
                 damage.prepare(&mut cluster);
             }
             if self.clients {
-                let clients = Clients::draw(cluster.run.world().stream("clients"));
+                let clients = Clients::draw(cluster.rng("clients"));
                 cluster.director.begin_clients(now, clients);
             }
             let (min_ms, max_ms) = self.faults_for_ms;
             cluster.director.begin_faults(now, faults);
-            cluster.run_for(Time::from_millis(draw.range(min_ms, max_ms + 1)));
+            cluster.run_for(Time::from_millis(rng.range(min_ms, max_ms + 1)));
             if self.contract == FaultContract::Left {
                 cluster.skip(Skip::Liveness);
                 recovered_in = liveness::recovery(&mut cluster, None);
-                return SeedOutcome::of(cluster, seed, drawn, recovered_in);
+                return SeedOutcome::of(cluster, seed, description, recovered_in);
             }
             recovered_in = liveness::check_recovery(&mut cluster);
             let had_damage = damage.is_some();
@@ -184,10 +180,10 @@ impl Recipe {
             // While the voters change, the leader may be removed. After disk damage, a voter may be missing: then the leader needs
             // all others.
             let has_all_voters = !self.changes && !had_damage;
-            if recovered_in.is_some() && has_all_voters && draw.chance(1, 2) {
+            if recovered_in.is_some() && has_all_voters && rng.chance(1, 2) {
                 rejoin::check_minority_rejoin(&mut cluster);
             }
         }
-        liveness::outcome(cluster, seed, drawn, recovered_in)
+        liveness::outcome(cluster, seed, description, recovered_in)
     }
 }

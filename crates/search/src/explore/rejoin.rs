@@ -1,4 +1,4 @@
-//! LDR-3 for followers that were isolated: when they rejoin, the leader must not change.
+//! Checks that the leader does not change when isolated followers rejoin (invariant LDR-3).
 
 use determinism::Time;
 use invariants::Skip;
@@ -10,9 +10,9 @@ use scenario::condition::Fact;
 use world::Machine;
 
 use super::liveness::ALL_CATCH_UP;
+use super::staging::STABLE_LEADER;
 use crate::cluster::{Cluster, leader_voters};
 
-const STABLE_LEADER: &str = "LDR-3";
 /// A follower that receives nothing for 2 s looks for another leader.
 const MIN_CUT_MS: u64 = 2_500;
 const MAX_CUT_MS: u64 = 7_000;
@@ -41,29 +41,29 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     ) else {
         return;
     };
-    let others = voters.iter().map(|voter| voter.id);
-    let others: Vec<_> = others.filter(|id| *id != leader).collect();
-    let leads = || Fact::Leads(Spanned::made(leader), epoch);
-    if others.is_empty() {
+    let followers = voters.iter().map(|voter| voter.id);
+    let followers: Vec<_> = followers.filter(|id| *id != leader).collect();
+    let is_leader = || Fact::Leads(Spanned::made(leader), epoch);
+    if followers.is_empty() {
         // The only voter is its own majority.
-        return cluster.run_while(leads(), STABLE_FOR, STABLE_LEADER);
+        return cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
     }
-    if others.len() < 2 || others.len() == voters.len() {
+    if followers.len() < 2 || followers.len() == voters.len() {
         return;
     }
-    let mut rng = cluster.run.world().stream("a follower returns");
-    let follower = *rng.pick(&others).expect("there are two others");
-    let cut = Time::from_millis(rng.range(MIN_CUT_MS, MAX_CUT_MS));
+    let mut rng = cluster.rng("a follower returns");
+    let follower = *rng.pick(&followers).expect("there are two others");
+    let duration = Time::from_millis(rng.range(MIN_CUT_MS, MAX_CUT_MS));
     let mut minority = vec![follower];
-    minority.extend(others.iter().filter(|id| **id != follower));
-    minority.truncate(others.len() / 2);
-    let mut rest = cluster.ids();
-    rest.retain(|id| !minority.contains(id));
+    minority.extend(followers.iter().filter(|id| **id != follower));
+    minority.truncate(followers.len() / 2);
+    let mut majority = cluster.ids();
+    majority.retain(|id| !minority.contains(id));
     cluster.act(match minority[..] {
-        [alone] => NetworkAction::Isolate(Nodes::one(alone)),
-        _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(rest)]),
+        [id] => NetworkAction::Isolate(Nodes::one(id)),
+        _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(majority)]),
     });
-    cluster.run_while(leads(), cut, STABLE_LEADER);
+    cluster.run_while(is_leader(), duration, STABLE_LEADER);
     cluster.act(NetworkAction::Heal);
-    cluster.run_while(leads(), STABLE_FOR, STABLE_LEADER);
+    cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
 }

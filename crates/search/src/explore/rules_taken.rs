@@ -1,7 +1,6 @@
 //! Finds the rules and known bugs that affected a run.
 //!
-//! The code reads most rules in every run, so a count of the reads would say little. Here a rule counts only if the same commands
-//! give a different hash when the rule is varied.
+//! A rule is a behavior that differs between Kafka releases. It affected a run if varying the rule changes the run's hash.
 
 use engine::playback::{Options, trial};
 use releases::{RuleInForce, Variation};
@@ -10,6 +9,7 @@ use super::outcome::SeedOutcome;
 
 impl SeedOutcome {
     /// The `rules` that affected this run, up to its first violation. If there are none, this costs about one run.
+    #[deprecated = "RENAME effective_rules"]
     pub fn rules_taken(&self, rules: &[RuleInForce]) -> Vec<RuleInForce> {
         if rules.is_empty() {
             return Vec::new();
@@ -26,31 +26,31 @@ impl SeedOutcome {
                 ..Options::default()
             };
             let mut load = |_: &str| Err("a seed loads no files".to_owned());
-            let tried = trial(&scenario, &options, (None, self.events), &mut load);
-            tried.ok().map(|tried| tried.run.hash())
+            let result = trial(&scenario, &options, (None, self.events), &mut load);
+            result.ok().map(|result| result.run.hash())
         };
         let original = if self.violations.is_empty() {
             Some(self.hash)
         } else {
             hash(&[])
         };
-        let (mut taken, mut groups) = (Vec::new(), vec![rules]);
+        let (mut effective_rules, mut groups) = (Vec::new(), vec![rules]);
         while let Some(group) = groups.pop() {
             if hash(group) == original {
                 continue;
             }
             if let [rule] = group {
-                taken.push(*rule);
+                effective_rules.push(*rule);
             } else {
                 let (first, second) = group.split_at(group.len() / 2);
                 groups.extend([second, first]);
             }
         }
         // If even the unchanged scenario differs, for example because it exceeds a limit, the differences prove nothing.
-        if !taken.is_empty() && hash(&[]) != original {
-            taken.clear();
+        if !effective_rules.is_empty() && hash(&[]) != original {
+            effective_rules.clear();
         }
-        taken
+        effective_rules
     }
 }
 
@@ -61,19 +61,26 @@ mod tests {
     use crate::explore::{BugOverrides, Exploration, Profile};
 
     #[test]
-    fn a_bug_is_taken_only_by_the_seeds_that_it_changes() {
+    fn a_bug_is_reported_only_for_seeds_that_it_affects() {
         let (with, without) = (vec!["KAFKA-20839".to_owned()], Vec::new());
-        let quirks = BugOverrides { with, without };
-        let runs = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks).unwrap();
-        let rules = runs.rules_in_force();
+        let bugs = BugOverrides { with, without };
+        let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], bugs).unwrap();
+        let rules = exploration.rules_in_force();
         for (seed, hits_the_bug) in [(1, false), (448, true)] {
-            let outcome = runs.seed(seed);
-            let taken = outcome.rules_taken(&rules);
-            let has = |name: &str| taken.iter().any(|rule| rule.to_string().starts_with(name));
+            let outcome = exploration.seed(seed);
+            let effective_rules = outcome.rules_taken(&rules);
+            let has = |name: &str| {
+                effective_rules
+                    .iter()
+                    .any(|rule| rule.to_string().starts_with(name))
+            };
             assert_eq!(has("KAFKA-20839"), hits_the_bug, "{seed}");
-            assert!(has("listener.zero_checkpoint = "), "{seed}: {taken:?}");
+            assert!(
+                has("listener.zero_checkpoint = "),
+                "{seed}: {effective_rules:?}"
+            );
             assert!(!has("safeguards.scram_is_written = "), "{seed}");
-            for rule in &taken {
+            for rule in &effective_rules {
                 assert_eq!(outcome.rules_taken(&[*rule]), [*rule]);
             }
         }

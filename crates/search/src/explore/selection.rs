@@ -2,7 +2,7 @@ use scenario::action::QuorumKind;
 
 use super::situation::Situation;
 
-/// Parameters that the user fixes. The seed draws those that are empty.
+/// Parameters that the user sets for every seed. A parameter that is empty or `None` is chosen at random.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Selection {
     /// The situations of profile `quorum`.

@@ -15,7 +15,7 @@ use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
-pub(super) fn run_seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, bugs: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
     let oldest = shape
         .releases()
@@ -23,14 +23,14 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) ->
         .min()
         .unwrap_or(Release::V4_4_0);
     let may_predate_release = shape.quorum() == QuorumKind::Static && oldest >= Release::V3_9_0;
-    let drawn = shape.to_string();
-    let (mut cluster, what) = match rng.below(12) {
+    let description = shape.to_string();
+    let (mut cluster, variant) = match rng.below(12) {
         0 | 1 if may_predate_release => (
-            with_wildcard_listener(shape, quirks, &mut rng),
+            with_wildcard_listener(shape, bugs, &mut rng),
             "listeners on every address, formatted by 3.8.1",
         ),
         2 if may_predate_release && oldest.base() > Release::V3_9_2 => {
-            (upgraded(shape, quirks), "created at 3.3-IV0 by 3.9.2")
+            (upgraded_cluster(shape, bugs), "created at 3.3-IV0 by 3.9.2")
         }
         3 => (
             with_slow_links(shape, &mut rng),
@@ -60,33 +60,30 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) ->
         .is_empty()
         .then(|| cluster.wait(Fact::Working, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
         .flatten();
-    let is_prompt = recovered_in.and_then(|_| {
+    let commit_time = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
         liveness::await_catch_up(&mut cluster)?;
         liveness::check_prompt_commit(&mut cluster)
     });
-    liveness::outcome(
-        cluster,
-        seed,
-        format!("{drawn}; {what}"),
-        recovered_in.filter(|_| is_prompt.is_some()),
-    )
+    let description = format!("{description}; {variant}");
+    liveness::outcome(cluster, seed, description, commit_time.and(recovered_in))
 }
 
-/// On slow links, most elections end with split votes.
+/// The time limit for an election. It is long because most elections on slow links end with split votes.
 const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Tries options until the tool accepts some that give a usable quorum.
 fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::OfAll);
-    let usual = (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
-    let plain = Format {
+    let default_voters =
+        (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
+    let default_format = Format {
         formatted: Some(Formatted::Again),
-        ..Format::plain(cluster.ids(), Some(tool), usual)
+        ..Format::plain(cluster.ids(), Some(tool), default_voters)
     };
     for _ in 0..8 {
-        let format = draw_format(plain.clone(), tool, rng);
-        let is_usable = format.voters == usual
+        let format = draw_format(default_format.clone(), tool, rng);
+        let is_usable = format.voters == default_voters
             && format
                 .features
                 .iter()
@@ -97,24 +94,21 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
         cluster.act(DiskAction::Format(format));
         cluster.run_for(Time::ZERO);
         let has_files = |machine: &world::Machine| {
-            machine
-                .disk()
-                .files_in(machine.metadata_dir())
-                .next()
-                .is_some()
+            let mut files = machine.disk().files_in(machine.metadata_dir());
+            files.next().is_some()
         };
         if is_usable && cluster.machines().all(has_files) {
             return cluster;
         }
     }
-    cluster.act(DiskAction::Format(plain));
+    cluster.act(DiskAction::Format(default_format));
     cluster
 }
 
 /// Whether another release supports the levels that the tool is given.
 fn can_start(release: Release, format: &Format, tool: Release) -> bool {
-    let named = format.metadata_version.as_ref();
-    let version = named.and_then(|name| tool.rules().features.metadata_version_named(name));
+    let version_name = format.metadata_version.as_ref();
+    let version = version_name.and_then(|name| tool.rules().features.metadata_version_named(name));
     version.is_none_or(|info| supports(release, METADATA_VERSION, info.version.0))
         && format
             .features
@@ -161,35 +155,31 @@ fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
     format
 }
 
-/// The known bugs are declared after the older release has read the configuration, which an added bug could refuse.
-fn created_on(shape: ClusterShape, release: Release, quirks: &BugOverrides) -> Cluster {
+/// Creates a cluster on an older release. Bugs are injected afterwards, because one could make that release reject the configuration.
+fn cluster_on_release(shape: ClusterShape, release: Release, bugs: &BugOverrides) -> Cluster {
     let mut cluster = shape.first_started_on(release).cluster(Supervision::OfAll);
-    quirks
-        .declarations()
+    bugs.declarations()
         .for_each(|declaration| cluster.declare(declaration));
     cluster
 }
 
-fn with_wildcard_listener(shape: ClusterShape, quirks: &BugOverrides, rng: &mut Rng) -> Cluster {
+fn with_wildcard_listener(shape: ClusterShape, bugs: &BugOverrides, rng: &mut Rng) -> Cluster {
     let listeners = if rng.chance(1, 2) {
         "CONTROLLER://:9093"
     } else {
         "CONTROLLER://0.0.0.0:9093"
     };
-    created_on(
-        shape.with_settings(&[("listeners", listeners)]),
-        Release::V3_8_1,
-        quirks,
-    )
+    let shape = shape.with_settings(&[("listeners", listeners)]);
+    cluster_on_release(shape, Release::V3_8_1, bugs)
 }
 
 /// A cluster that was upgraded from its initial metadata.version, has a snapshot with the new one, and is down for a release upgrade.
-fn upgraded(shape: ClusterShape, quirks: &BugOverrides) -> Cluster {
+fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
     let (first, releases) = (Release::V3_9_2, shape.releases().collect::<Vec<_>>());
     let shape = shape
         .formatted_by(first, Some("3.3-IV0".to_owned()))
         .with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "1")]);
-    let mut cluster = created_on(shape, first, quirks);
+    let mut cluster = cluster_on_release(shape, first, bugs);
     for (id, _) in &releases {
         cluster.director.next_runs(*id, first);
     }

@@ -7,7 +7,7 @@ use determinism::Rng;
 
 /// A failure pattern that is applied to a working quorum.
 ///
-/// Kafka's simulation has nine. Its second either kills the leader or shuts it down; these are separate situations here.
+/// Killing the leader and shutting it down are one test in Kafka's simulation, but two situations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Situation {
     /// A leader is elected, and its controller becomes active.
@@ -37,24 +37,24 @@ struct Row {
     situation: Situation,
     name: &'static str,
     /// The quorum sizes that a seed draws from.
-    drawn: &'static [u64],
+    default_sizes: &'static [u64],
     /// The quorum sizes that a user can select.
-    supported: &'static [u64],
+    supported_sizes: &'static [u64],
     description: &'static str,
 }
 
 const fn row(
     situation: Situation,
     name: &'static str,
-    drawn: &'static [u64],
-    supported: &'static [u64],
+    default_sizes: &'static [u64],
+    supported_sizes: &'static [u64],
     description: &'static str,
 ) -> Row {
     Row {
         situation,
         name,
-        drawn,
-        supported,
+        default_sizes,
+        supported_sizes,
         description,
     }
 }
@@ -83,10 +83,10 @@ impl Situation {
     /// All situations, in the order of Kafka's simulation.
     pub const ALL: [Situation; ROWS.len()] = {
         let mut all = [Situation::FirstElection; ROWS.len()];
-        let mut at = 0;
-        while at < ROWS.len() {
-            all[at] = ROWS[at].situation;
-            at += 1;
+        let mut index = 0;
+        while index < ROWS.len() {
+            all[index] = ROWS[index].situation;
+            index += 1;
         }
         all
     };
@@ -103,13 +103,19 @@ impl Situation {
     }
 
     /// A short description.
+    #[deprecated = "RENAME description"]
     pub fn words(self) -> &'static str {
         self.row().description
     }
 
     /// The supported numbers of voters, as text: `3, 4 or 5`.
     pub fn voters(self) -> String {
-        let mut counts: Vec<String> = self.row().supported.iter().map(u64::to_string).collect();
+        let mut counts: Vec<String> = self
+            .row()
+            .supported_sizes
+            .iter()
+            .map(u64::to_string)
+            .collect();
         let last = counts.pop().unwrap_or_default();
         match counts.as_slice() {
             [] => last,
@@ -118,20 +124,21 @@ impl Situation {
     }
 
     /// Whether the situation supports this number of voters.
+    #[deprecated = "RENAME supports_voters"]
     pub fn takes(self, voters: u64) -> bool {
-        self.row().supported.contains(&voters)
+        self.row().supported_sizes.contains(&voters)
     }
 
     /// The quorum sizes that a seed draws from if none is selected.
-    pub(super) fn drawn_sizes(self) -> &'static [u64] {
-        self.row().drawn
+    pub(super) fn default_sizes(self) -> &'static [u64] {
+        self.row().default_sizes
     }
 
-    /// Draws the situation of a seed from `among`.
-    pub(super) fn draw(seed: u64, among: &[Situation]) -> Situation {
+    /// Draws the situation of a seed from `candidates`.
+    pub(super) fn draw(seed: u64, candidates: &[Situation]) -> Situation {
         let mut rng = Rng::from_seed(seed).fork("situation");
-        let drawn = rng.pick(among).copied();
-        drawn.expect("a seed of profile quorum has a situation")
+        *rng.pick(candidates)
+            .expect("a seed of profile quorum has a situation")
     }
 }
 
@@ -153,16 +160,13 @@ impl FromStr for Situation {
     type Err = UnknownSituation;
 
     fn from_str(text: &str) -> Result<Self, UnknownSituation> {
-        let found = Situation::ALL
+        let situation = Situation::ALL
             .into_iter()
             .find(|situation| situation.name() == text);
-        found.ok_or_else(|| UnknownSituation {
+        let names = ROWS.iter().map(|row| row.name);
+        situation.ok_or_else(|| UnknownSituation {
             found: text.to_owned(),
-            nearest: releases::nearest(
-                text,
-                Situation::ALL.iter().map(|situation| situation.name()),
-            )
-            .to_string(),
+            nearest: releases::nearest(text, names).to_string(),
         })
     }
 }

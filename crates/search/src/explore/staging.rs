@@ -1,4 +1,4 @@
-//! Brings a working quorum into a situation, and checks its recovery.
+//! Applies a [`Situation`], a scripted failure pattern, to a working quorum, and checks that the quorum recovers.
 
 use determinism::{Rng, Time};
 use invariants::Skip;
@@ -12,12 +12,12 @@ use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
 use world::Machine;
 
-use super::liveness::{CLUSTER_RECOVERS, beyond};
+use super::liveness::{CLUSTER_RECOVERS, greater_than};
 use super::situation::Situation;
 use crate::cluster::{Cluster, selector};
 
 /// The invariant that is violated by a needless leader change.
-const STABLE_LEADER: &str = "LDR-3";
+pub(super) const STABLE_LEADER: &str = "LDR-3";
 /// How long a leader that reaches a majority must remain leader.
 const STABLE_FOR: Time = Time::from_secs(15);
 
@@ -37,11 +37,11 @@ impl Situation {
     /// Waits until the quorum works, and brings it into the situation. Returns the duration of the last recovery, or `None` if the
     /// quorum did not recover.
     pub(super) fn run(self, cluster: &mut Cluster) -> Option<Time> {
-        let mut rng = cluster.run.world().stream("situation");
+        let mut rng = cluster.rng("situation");
         if self == Situation::CutFromTheStart {
             let mut order = cluster.ids();
             rng.shuffle(&mut order);
-            cut(cluster, &order, FROM_THE_START_OF_THREE, FROM_THE_START);
+            cut_links(cluster, &order, FROM_THE_START_OF_THREE, FROM_THE_START);
         }
         cluster.start_all(|| Time::ZERO);
         let has_leader = Condition::all([Fact::Working, Fact::Leader(None)]);
@@ -58,7 +58,7 @@ impl Situation {
                 cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
                 recover_without(cluster, leader)
             }
-            Situation::AllKilled => all_killed(cluster, &mut rng),
+            Situation::AllKilled => kill_all(cluster, &mut rng),
             Situation::LeaderCutOff => {
                 isolate_leader(cluster, leader)?;
                 await_progress_on_all(cluster)
@@ -69,7 +69,7 @@ impl Situation {
                 let mut order = cluster.others(leader);
                 rng.shuffle(&mut order);
                 order.insert(0, leader);
-                cut(cluster, &order, AROUND_LEADER_OF_THREE, AROUND_LEADER);
+                cut_links(cluster, &order, AROUND_LEADER_OF_THREE, AROUND_LEADER);
                 check_stable_leader(cluster, leader)
             }
             Situation::TwoLeadersInARow => {
@@ -78,7 +78,7 @@ impl Situation {
                 isolate_leader(cluster, second)?;
                 await_progress_on_all(cluster)
             }
-            Situation::DiskLost => disk_lost(cluster, leader, &mut rng),
+            Situation::DiskLost => replace_random_disk(cluster, leader, &mut rng),
         }
     }
 }
@@ -92,7 +92,7 @@ fn recover_without(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     await_progress_on_all(cluster)
 }
 
-fn all_killed(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
+fn kill_all(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let mut ids = cluster.ids();
     for id in &ids {
         cluster.hold_down(*id);
@@ -127,42 +127,36 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 }
 
 /// Waits until one of these nodes is active and commits a new record.
-fn await_progress(cluster: &mut Cluster, among: &[NodeId]) -> Option<Time> {
-    let among = Nodes::some(among.iter().copied());
-    let moved_on = Fact::MovedOn(among, cluster.run.high_watermark());
-    cluster.eventually(moved_on, CLUSTER_RECOVERS)
+fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
+    let nodes = Nodes::some(nodes.iter().copied());
+    let has_progress = Fact::MovedOn(nodes, cluster.run.high_watermark());
+    cluster.eventually(has_progress, CLUSTER_RECOVERS)
 }
 
 /// Waits until every node, including the restarted or reconnected ones, learns of a new commit.
 fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
-    let more = beyond(cluster.run.high_watermark());
+    let next_offset = greater_than(cluster.run.high_watermark());
     let all = || Spanned::made(NodeSelector::All);
-    let all_know = Condition::all([
+    let all_committed = Condition::all([
         Fact::Running(Nodes::all()),
-        Fact::Committed(more, Some(all())),
+        Fact::Committed(next_offset, Some(all())),
     ]);
-    cluster.eventually(all_know, CLUSTER_RECOVERS)
+    cluster.eventually(all_committed, CLUSTER_RECOVERS)
 }
 
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
 fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
     let pre_vote = cluster.machines().all(has_pre_vote);
-    let epoch = cluster
-        .machine(leader)
-        .process()
-        .map(node::NodeView::epoch)?;
-    let more = beyond(cluster.run.high_watermark());
+    let epoch = cluster.machine(leader).process()?.epoch();
+    let next_offset = greater_than(cluster.run.high_watermark());
     if pre_vote {
         let before = cluster.violations().len();
-        cluster.run_while(
-            Fact::Leads(Spanned::made(leader), epoch),
-            STABLE_FOR,
-            STABLE_LEADER,
-        );
+        let is_leader = Fact::Leads(Spanned::made(leader), epoch);
+        cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
         if cluster.violations().len() == before {
             cluster.expect(
-                Fact::Committed(more, Some(selector(leader))),
+                Fact::Committed(next_offset, Some(selector(leader))),
                 CLUSTER_RECOVERS,
             );
         }
@@ -176,17 +170,22 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 
 /// A node loses its disk while every other node has the whole log. Any of them still knows what is committed, and none will be a
 /// candidate in an epoch in which the lost vote was cast.
-fn disk_lost(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
+fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
     cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
     let ids = cluster.ids();
-    let lost = rng.pick(&ids).copied().unwrap_or(leader);
+    let victim = rng.pick(&ids).copied().unwrap_or(leader);
     let committed = cluster.run.high_watermark();
-    lose_disk(cluster, lost);
-    cluster.allow_restart(lost, Time::from_millis(rng.range(200, 5_000)));
+    lose_disk(cluster, victim);
+    cluster.allow_restart(victim, Time::from_millis(rng.range(200, 5_000)));
+    await_log_past(cluster, victim, committed)
+}
+
+/// Waits until the quorum works and the log of node `id` has grown past `offset`.
+pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> Option<Time> {
     let caught_up = Condition::all([
         Fact::Working,
-        Fact::Running(Nodes::one(lost)),
-        Fact::LogEnd(beyond(committed), Some(selector(lost))),
+        Fact::Running(Nodes::one(id)),
+        Fact::LogEnd(greater_than(offset), Some(selector(id))),
     ]);
     cluster.eventually(caught_up, CLUSTER_RECOVERS)
 }
@@ -212,12 +211,19 @@ pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) 
     })
 }
 
-fn cut(cluster: &mut Cluster, order: &[NodeId], of_three: Links, of_five: Links) {
-    let missing = if order.len() < 5 { of_three } else { of_five };
-    for (from, other) in missing {
-        cluster.act(NetworkAction::Cut(
-            selector(order[*from]),
-            selector(order[*other]),
-        ));
+fn cut_links(
+    cluster: &mut Cluster,
+    order: &[NodeId],
+    three_node_links: Links,
+    five_node_links: Links,
+) {
+    let links = if order.len() < 5 {
+        three_node_links
+    } else {
+        five_node_links
+    };
+    for &(from, to) in links {
+        let (from, to) = (selector(order[from]), selector(order[to]));
+        cluster.act(NetworkAction::Cut(from, to));
     }
 }

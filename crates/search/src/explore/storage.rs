@@ -12,7 +12,7 @@ use scenario::action::{
 };
 use scenario::condition::Fact;
 
-use super::disk_damage::{back_up, restore, run_for_a_while};
+use super::disk_damage::{back_up, restore, run_temporarily};
 use super::liveness::{self, ALL_CATCH_UP};
 use super::outcome::SeedOutcome;
 use super::staging::lose_disk;
@@ -40,31 +40,31 @@ const SETTINGS: [[(&str, &str); 3]; 3] = [
 type Episode = fn(&mut Cluster, &mut Rng) -> Option<()>;
 
 const EPISODES: [(Episode, &str); 9] = [
-    (cleaning, "cleaning"),
-    (cleaning, "cleaning"),
-    (damage, "damage"),
-    (damage, "damage"),
-    (damage, "damage"),
+    (force_log_cleaning, "cleaning"),
+    (force_log_cleaning, "cleaning"),
+    (damage_files, "damage"),
+    (damage_files, "damage"),
+    (damage_files, "damage"),
     (restart, "a restart"),
     (inject_errors, "unexpected errors"),
-    (new_disk, "a new disk"),
+    (replace_disk, "a new disk"),
     (idle, "rest"),
 ];
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("storage");
-    let settings = rng.pick(&SETTINGS).expect("there are some");
-    let shape = shape.with_settings(settings).with_drawn_chunk_sizes(rules);
+    let settings = rng.pick(&SETTINGS).expect("the list is not empty");
+    let shape = shape.with_settings(settings).with_random_chunk_sizes(rules);
     let mut cluster = shape.cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
-    let mut drawn = format!("{shape}, {}={}", settings[0].0, settings[0].1);
+    let mut description = format!("{shape}, {}={}", settings[0].0, settings[0].1);
     let mut recovered_in = cluster.await_controller();
     for number in 0..rng.range(2, 6) {
         if recovered_in.is_none() {
             break;
         }
         if rng.chance(1, 2) {
-            let clients = Clients::draw(cluster.run.world().stream(&format!("clients {number}")));
+            let clients = Clients::draw(cluster.rng(&format!("clients {number}")));
             cluster.director.begin_clients(cluster.run.now(), clients);
         }
         cluster.run_for(Time::from_millis(rng.range(2_000, 12_000)));
@@ -72,16 +72,16 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
             .and_then(|_| liveness::await_catch_up(&mut cluster))
             .and_then(|_| {
                 let (episode, name) = rng.pick(&EPISODES)?;
-                drawn = format!("{drawn}; {name}");
+                description = format!("{description}; {name}");
                 episode(&mut cluster, &mut rng);
                 liveness::check_recovery(&mut cluster)
             });
     }
-    liveness::outcome(cluster, seed, drawn, recovered_in)
+    liveness::outcome(cluster, seed, description, recovered_in)
 }
 
 /// A jump of the clock makes raft clean its log at once. The process may crash in the middle.
-fn cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let node = Nodes::one(*rng.pick(&cluster.ids())?);
     if rng.chance(1, 2) {
         let nth = rng.range(1, 30) as u32;
@@ -116,7 +116,7 @@ fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     Some(())
 }
 
-/// Some seeds stay idle for as long as SNAP-6 allows for the cleaning.
+/// Lets the cluster idle, sometimes until the deadline for log cleaning (invariant SNAP-6).
 fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.run_for(Time::from_secs(*rng.pick(&[10, 10, 150])?));
     Some(())
@@ -138,7 +138,7 @@ fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
         .filter(|_| has_original_disks && followers.len() > 1)
 }
 
-fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+fn replace_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let id = redundant_follower(cluster, rng)?;
     lose_disk(cluster, id);
     cluster.allow_restart(id, Time::from_secs(1));
@@ -146,8 +146,8 @@ fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     liveness::await_catch_up(cluster).map(drop)
 }
 
-/// The process may refuse the damaged disk, or exit later. It must not serve wrong metadata. Then the disk is restored.
-fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+/// Runs a follower on a damaged disk, and then restores the disk. The process may exit, but must not serve wrong metadata.
+fn damage_files(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let id = redundant_follower(cluster, rng)?;
     cluster.hold_down(id);
     cluster.act(back_up(id));
@@ -155,7 +155,7 @@ fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for action in draw_damage(cluster.machine(id), rng).unwrap_or_default() {
         cluster.act(action);
     }
-    run_for_a_while(cluster, &[id], Time::from_secs(1));
+    run_temporarily(cluster, &[id], Time::from_secs(1));
     cluster.act(restore(id));
     cluster.allow_restart(id, Time::from_millis(100));
     cluster.run_for(Time::from_secs(1));
@@ -176,14 +176,14 @@ fn position_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
 
 fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
     let disk = machine.disk();
-    let outer = disk
+    let root_files = disk
         .files_in(machine.metadata_dir())
         .map(|file| file.name.to_owned());
-    let inner = disk
+    let log_files = disk
         .files_in(machine.partition_dir())
         .map(|file| disk::path::join(METADATA_LOG_DIR_NAME, file.name));
-    let paths: Vec<String> = outer
-        .chain(inner)
+    let paths: Vec<String> = root_files
+        .chain(log_files)
         .filter(|path| !path.ends_with(".deleted"))
         .collect();
     let file = |path: &String| {
@@ -199,13 +199,8 @@ fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction
     let snapshots: Vec<&String> = paths.iter().filter(is_snapshot).collect();
     let path = match (rng.below(6), snapshots.last()) {
         (0, Some(_)) => {
-            return Some(
-                snapshots
-                    .into_iter()
-                    .map(file)
-                    .map(DiskAction::Remove)
-                    .collect(),
-            );
+            let files = snapshots.into_iter().map(file);
+            return Some(files.map(DiskAction::Remove).collect());
         }
         (1 | 2, Some(latest)) => *latest,
         _ => rng.pick(&paths)?,

@@ -11,18 +11,17 @@ use scenario::action::{Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::SimDisk;
 
-use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
 
-const FOLDER: &str = "/data/__cluster_metadata-0";
+const LOG_DIR: &str = "/data/__cluster_metadata-0";
 const LOG: &str = "00000000000000000000.log";
 
-fn running(seed: u64) -> Cluster {
+fn running_cluster(seed: u64) -> Cluster {
     let shape = ClusterShape::plain(seed, QuorumKind::Static, 3, &Release::V4_4_0.rules());
     let mut cluster = shape.cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
-    let works = cluster.wait(Fact::Working, Time::from_secs(12), None);
-    assert!(works.is_some());
+    let elapsed = cluster.wait(Fact::Working, Time::from_secs(12), None);
+    assert!(elapsed.is_some());
     cluster.run_for(Time::from_secs(3));
     cluster
 }
@@ -33,88 +32,85 @@ fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
     cluster.run.look(id);
 }
 
-fn violated(cluster: Cluster) -> Vec<&'static str> {
-    let outcome = SeedOutcome::of(cluster, 1, String::new(), None);
-    let mut ids: Vec<&str> = outcome
-        .violations
-        .iter()
-        .map(|violation| violation.id)
-        .collect();
+fn violated_ids(cluster: &Cluster) -> Vec<&'static str> {
+    let violations = cluster.violations().iter();
+    let mut ids: Vec<&str> = violations.map(|violation| violation.id).collect();
     ids.sort_unstable();
     ids
 }
 
 #[test]
-fn nothing_is_violated_where_nothing_is_broken() {
-    assert_eq!(violated(running(1)), Vec::<&str>::new());
+fn an_intact_cluster_has_no_violations() {
+    assert_eq!(violated_ids(&running_cluster(1)), Vec::<&str>::new());
 }
 
 #[test]
-fn a_vote_that_is_not_durable() {
-    let mut cluster = running(1);
+fn an_unsynced_vote_is_reported() {
+    let mut cluster = running_cluster(1);
     tamper(&mut cluster, NodeId(2), |disk| {
-        let path = format!("{FOLDER}/quorum-state");
+        let path = format!("{LOG_DIR}/quorum-state");
         disk.append(&path, &Bytes::from_static(b" ")).unwrap();
     });
-    assert_eq!(violated(cluster), ["DUR-1"]);
+    assert_eq!(violated_ids(&cluster), ["DUR-1"]);
 }
 
 #[test]
-fn a_batch_that_is_not_durable() {
-    let mut cluster = running(1);
-    let path = format!("{FOLDER}/{LOG}");
-    let other = running(2).machine(NodeId(1)).disk().look(&path).unwrap();
+fn an_unsynced_batch_is_reported() {
+    let mut cluster = running_cluster(1);
+    let path = format!("{LOG_DIR}/{LOG}");
+    let other = running_cluster(2)
+        .machine(NodeId(1))
+        .disk()
+        .look(&path)
+        .unwrap();
     tamper(&mut cluster, NodeId(2), |disk| {
         disk.append(&path, &other).unwrap();
     });
-    assert!(violated(cluster).contains(&"DUR-1"));
+    assert!(violated_ids(&cluster).contains(&"DUR-1"));
 }
 
 #[test]
-fn a_snapshot_of_uncommitted_records() {
-    let mut cluster = running(1);
+fn a_snapshot_of_uncommitted_records_is_reported() {
+    let mut cluster = running_cluster(1);
     tamper(&mut cluster, NodeId(2), |disk| {
-        let path = format!("{FOLDER}/00000000000000009999-0000000001.checkpoint");
+        let path = format!("{LOG_DIR}/00000000000000009999-0000000001.checkpoint");
         disk.create(&path).unwrap();
     });
-    assert_eq!(violated(cluster), ["SNAP-1"]);
+    assert_eq!(violated_ids(&cluster), ["SNAP-1"]);
 }
 
 #[test]
-fn a_high_watermark_over_logs_that_are_gone() {
-    let mut cluster = running(1);
+fn truncation_below_the_high_watermark_is_reported() {
+    let mut cluster = running_cluster(1);
     let leader = cluster.run.leader().unwrap();
     for id in cluster.ids() {
         if id != leader {
             tamper(&mut cluster, id, |disk| {
-                disk.truncate(&format!("{FOLDER}/{LOG}"), 0).unwrap();
+                disk.truncate(&format!("{LOG_DIR}/{LOG}"), 0).unwrap();
             });
         }
     }
     cluster.run_for(Time::from_secs(2));
-    let violated = violated(cluster);
-    assert!(
-        violated.contains(&"LOG-1") && violated.contains(&"LOG-3"),
-        "{violated:?}"
-    );
+    let ids = violated_ids(&cluster);
+    assert!(ids.contains(&"LOG-1") && ids.contains(&"LOG-3"), "{ids:?}");
 }
 
 #[test]
 fn a_diverged_image_is_reported() {
-    let mut cluster = running(1);
+    let mut cluster = running_cluster(1);
     cluster.run_for(Time::from_secs(5));
-    let other = running(2);
+    let other = running_cluster(2);
     let node = other.run.leader().unwrap();
     let now = cluster.run.now();
     cluster.run.observer_mut().look(now, other.machine(node));
-    let violated = violated(cluster);
+    let ids = violated_ids(&cluster);
     for id in ["BOOT-2", "SNAP-3"] {
-        assert!(violated.contains(&id), "{violated:?}");
+        assert!(ids.contains(&id), "{ids:?}");
     }
 }
 
 /// Three controllers with about 4,000 no-op records, and a snapshot after every 500.
-fn long_running() -> Cluster {
+fn long_running_cluster() -> Cluster {
     let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
     let mut cluster = shape.cluster(Supervision::OfAll);
@@ -130,36 +126,36 @@ fn restart(cluster: &mut Cluster, id: NodeId) {
 }
 
 #[test]
-fn old_no_op_records_are_forgotten() {
-    let mut cluster = long_running();
+fn the_observer_prunes_old_no_op_records() {
+    let mut cluster = long_running_cluster();
     let (observer, machine) = (cluster.run.observer(), cluster.machine(NodeId(2)));
     let logs = observer.invariants().logs();
     assert!(logs.committed_end() > 3_900 && logs.committed().len() < 3_000);
     assert!(logs.of(NodeId(2)).unwrap().batch_at(500).is_none());
     assert_eq!(observer.log_content(machine), log_reader::content(machine));
     restart(&mut cluster, NodeId(2));
-    assert_eq!(violated(cluster), Vec::<&str>::new());
+    assert_eq!(violated_ids(&cluster), Vec::<&str>::new());
 }
 
 #[test]
-fn a_snapshot_with_a_wrong_epoch_among_forgotten_batches() {
-    let mut cluster = long_running();
+fn a_wrong_snapshot_epoch_in_the_pruned_range_is_reported() {
+    let mut cluster = long_running_cluster();
     tamper(&mut cluster, NodeId(2), |disk| {
-        let path = format!("{FOLDER}/00000000000000000400-0000000099.checkpoint");
+        let path = format!("{LOG_DIR}/00000000000000000400-0000000099.checkpoint");
         disk.create(&path).unwrap();
     });
-    assert!(violated(cluster).contains(&"SNAP-1"));
+    assert!(violated_ids(&cluster).contains(&"SNAP-1"));
 }
 
 #[test]
-fn a_forgotten_batch_that_changes() {
-    assert_eq!(with_another_old_batch(0), ["LOG-2"]);
-    assert_eq!(with_another_old_batch(-1), ["LOG-1", "LOG-2"]);
+fn a_change_to_a_pruned_batch_is_reported() {
+    assert_eq!(rewrite_pruned_batch(0), ["LOG-2"]);
+    assert_eq!(rewrite_pruned_batch(-1), ["LOG-1", "LOG-2"]);
 }
 
-/// The violations after a forgotten batch got a different timestamp, and `epoch_delta` was added to its epoch.
-fn with_another_old_batch(epoch_delta: i32) -> Vec<&'static str> {
-    let mut cluster = long_running();
+/// Changes the timestamp of a batch that the observer has pruned, adds `epoch_delta` to its epoch, and returns the violated invariants.
+fn rewrite_pruned_batch(epoch_delta: i32) -> Vec<&'static str> {
+    let mut cluster = long_running_cluster();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
     let mut other = BatchBuilder::data(
         log[500].base_offset(),
@@ -175,8 +171,8 @@ fn with_another_old_batch(epoch_delta: i32) -> Vec<&'static str> {
         .flat_map(|batch| batch.bytes().to_vec())
         .collect();
     tamper(&mut cluster, NodeId(2), |disk| {
-        disk.put(&format!("{FOLDER}/{LOG}"), bytes.clone());
+        disk.put(&format!("{LOG_DIR}/{LOG}"), bytes.clone());
     });
     restart(&mut cluster, NodeId(2));
-    violated(cluster)
+    violated_ids(&cluster)
 }

@@ -10,44 +10,43 @@ const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
 /// About one seed in two hundred of profile `membership` triggers this bug.
 const SEED_OF_VOTERS_AFTER_TRUNCATION: u64 = 92;
 
-fn injected() -> BugOverrides {
+fn with_injected_bug() -> BugOverrides {
     BugOverrides {
         with: vec!["KAFKA-20839".to_owned()],
         without: Vec::new(),
     }
 }
 
-fn fixed(ids: &[&str]) -> BugOverrides {
+fn with_fixes(ids: &[&str]) -> BugOverrides {
     BugOverrides {
         with: Vec::new(),
         without: ids.iter().map(|id| (*id).to_owned()).collect(),
     }
 }
 
-fn explore(profile: Profile, releases: &[Release], quirks: BugOverrides) -> Exploration {
-    Exploration::new(profile, releases, quirks).expect("these are known bugs")
+fn explore(profile: Profile, releases: &[Release], bugs: BugOverrides) -> Exploration {
+    Exploration::new(profile, releases, bugs).expect("these are known bugs")
 }
 
-fn bootstrap(quirks: BugOverrides) -> Exploration {
-    explore(Profile::Bootstrap, &[Release::V4_4_0], quirks)
+fn bootstrap(bugs: BugOverrides) -> Exploration {
+    explore(Profile::Bootstrap, &[Release::V4_4_0], bugs)
 }
 
 #[test]
 fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
-    let exploration = bootstrap(injected());
-    let found = INJECTED_BUG_SEEDS
+    let exploration = bootstrap(with_injected_bug());
+    let outcome = INJECTED_BUG_SEEDS
         .map(|seed| exploration.seed(seed))
         .find(|outcome| !outcome.violations.is_empty())
         .expect("some seed shows KAFKA-20839");
+    let mut violations = outcome.violations.iter();
     assert!(
-        found
-            .violations
-            .iter()
+        violations
             .all(|violation| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&violation.id)),
-        "{found:?}"
+        "{outcome:?}"
     );
-    let fixed = bootstrap(BugOverrides::default()).seed(found.seed);
-    assert_eq!(fixed.violations, []);
+    let fixed_outcome = bootstrap(BugOverrides::default()).seed(outcome.seed);
+    assert_eq!(fixed_outcome.violations, []);
 }
 
 #[test]
@@ -57,8 +56,8 @@ fn a_sample_of_each_profile_passes() {
             let known = releases::KNOWN_BUGS
                 .iter()
                 .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_the_contract());
-            let quirks = fixed(&known.map(|bug| bug.id).collect::<Vec<_>>());
-            let exploration = explore(profile, &[release], quirks);
+            let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
+            let exploration = explore(profile, &[release], bugs);
             for seed in 1..=10 {
                 let outcome = exploration.seed(seed);
                 assert_eq!(outcome.violations, [], "{profile} {release}: {outcome:?}");
@@ -70,7 +69,11 @@ fn a_sample_of_each_profile_passes() {
 #[test]
 fn a_seed_determines_its_run() {
     for profile in Profile::all() {
-        let exploration = explore(profile, &[Release::V4_3_1, Release::V4_4_0], injected());
+        let exploration = explore(
+            profile,
+            &[Release::V4_3_1, Release::V4_4_0],
+            with_injected_bug(),
+        );
         let first = exploration.seed(7);
         assert_eq!(first, exploration.seed(7));
         assert_ne!(first.hash, exploration.seed(8).hash);
@@ -78,40 +81,44 @@ fn a_seed_determines_its_run() {
 }
 
 #[test]
-fn a_bug_of_every_release_shows_where_voters_change() {
-    let exploration = |quirks| explore(Profile::Membership, &[Release::V4_4_0], quirks);
-    let found = exploration(BugOverrides::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+fn profile_membership_finds_voters_after_truncation() {
+    let exploration = |bugs| explore(Profile::Membership, &[Release::V4_4_0], bugs);
+    let outcome = exploration(BugOverrides::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+    let mut violations = outcome.violations.iter();
     assert!(
-        found
-            .violations
-            .iter()
-            .any(|violation| violation.id == "Q-1"),
-        "{found:?}"
+        violations.any(|violation| violation.id == "Q-1"),
+        "{outcome:?}"
     );
     let passing =
-        exploration(fixed(&["VOTERS-AFTER-TRUNCATION"])).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+        exploration(with_fixes(&["VOTERS-AFTER-TRUNCATION"])).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
     assert_eq!(passing.violations, []);
 }
 
 #[test]
 fn selected_parameters_override_the_seed() {
-    let chosen = Selection {
+    let selection = Selection {
         situations: vec![Situation::Split],
         voters: Some(3),
         quorum: Some(QuorumKind::Static),
     };
-    let both = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = explore(Profile::Quorum, &both, BugOverrides::default())
-        .with(chosen)
+    let releases = [Release::V4_3_1, Release::V4_4_0];
+    let exploration = explore(Profile::Quorum, &releases, BugOverrides::default())
+        .with(selection)
         .unwrap();
     for seed in 1..=6 {
-        let drawn = exploration.seed(seed).drawn;
-        assert!(drawn.starts_with("static quorum of "), "{drawn}");
+        let description = exploration.seed(seed).drawn;
         assert!(
-            drawn.contains("4.3.1") && drawn.contains("4.4.0"),
-            "{drawn}"
+            description.starts_with("static quorum of "),
+            "{description}"
         );
-        assert!(drawn.contains(Situation::Split.words()), "{drawn}");
+        assert!(
+            description.contains("4.3.1") && description.contains("4.4.0"),
+            "{description}"
+        );
+        assert!(
+            description.contains(Situation::Split.words()),
+            "{description}"
+        );
     }
     let impossible = Selection {
         situations: vec![Situation::CutWhileLed],
@@ -126,30 +133,30 @@ fn selected_parameters_override_the_seed() {
 fn every_situation_passes_with_three_voters_and_with_five() {
     for situation in Situation::ALL {
         for voters in [3, 5] {
-            let chosen = Selection {
+            let selection = Selection {
                 situations: vec![situation],
                 voters: Some(voters),
                 quorum: None,
             };
             let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
-            let outcome = exploration.with(chosen).unwrap().seed(3);
+            let outcome = exploration.with(selection).unwrap().seed(3);
             assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
         }
     }
 }
 
 /// The run of a seed, written as a scenario and run as one, has the same events and the same hash.
-fn seeds_are_scenarios(profile: Profile, seeds: u64) {
-    let both = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = explore(profile, &both, injected());
+fn assert_seeds_replay(profile: Profile, seeds: u64) {
+    let releases = [Release::V4_3_1, Release::V4_4_0];
+    let exploration = explore(profile, &releases, with_injected_bug());
     for seed in 1..=seeds {
         let outcome = exploration.seed(seed);
         let text = outcome.scenario().to_string();
-        let readable = |problem: Problem| problem.render("seed", &text);
-        let scenario = parse(&text).map_err(readable).unwrap();
-        let nothing = &mut |_: &str| Err("nothing is loaded".to_owned());
-        let run = run(&scenario, &Options::default(), nothing);
-        let run = run.map_err(readable).unwrap();
+        let render = |problem: Problem| problem.render("seed", &text);
+        let scenario = parse(&text).map_err(render).unwrap();
+        let no_files = &mut |_: &str| Err("nothing is loaded".to_owned());
+        let run = run(&scenario, &Options::default(), no_files);
+        let run = run.map_err(render).unwrap();
         assert_eq!(
             (run.events, run.simulated, run.hash, run.violations),
             (
@@ -165,17 +172,17 @@ fn seeds_are_scenarios(profile: Profile, seeds: u64) {
 
 #[test]
 fn seeds_of_profile_bootstrap_are_scenarios() {
-    seeds_are_scenarios(Profile::Bootstrap, 200);
+    assert_seeds_replay(Profile::Bootstrap, 200);
 }
 
 #[test]
 fn seeds_of_profile_quorum_are_scenarios() {
-    seeds_are_scenarios(Profile::Quorum, 200);
+    assert_seeds_replay(Profile::Quorum, 200);
 }
 
 #[test]
 fn seeds_of_profile_membership_are_scenarios() {
-    seeds_are_scenarios(Profile::Membership, 200);
+    assert_seeds_replay(Profile::Membership, 200);
 }
 
 #[test]
@@ -187,6 +194,6 @@ fn seeds_of_forked_profiles_and_of_brokers_are_scenarios() {
         Profile::Brokers,
         Profile::Combined,
     ] {
-        seeds_are_scenarios(profile, 8);
+        assert_seeds_replay(profile, 8);
     }
 }

@@ -1,4 +1,4 @@
-//! Profile `voters`: each change of the voters coincides with a fault. Independent faults and changes seldom come that close.
+//! Profile `voters`: injects a fault within milliseconds of each voter change, which independent random timing rarely achieves.
 
 use determinism::{Rng, Time};
 use disk::Operation;
@@ -12,17 +12,20 @@ use scenario::action::{
 use super::admin::set_bootstrap_servers;
 use super::liveness;
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Supervision, add, leader_voters, non_voters, remove};
+use crate::cluster::{
+    Cluster, ClusterShape, Supervision, add_voter, leader_voters, non_voters, remove_voter,
+};
 
 /// The lengths of faults in ms: short; shorter than a fetch timeout; longer than a request timeout but too short for the leader to
 /// resign; and long.
-const LENGTHS: [(u64, u64); 4] = [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
+const FAULT_DURATIONS_MS: [(u64, u64); 4] =
+    [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
 
 pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("voters");
     let mut shape = shape
         .with_observers(rng.range(1, 2), rules)
-        .with_drawn_chunk_sizes(rules);
+        .with_random_chunk_sizes(rules);
     if rng.chance(1, 2) {
         shape = shape.with_settings(&[
             ("metadata.log.max.record.bytes.between.snapshots", "1"),
@@ -40,7 +43,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     cluster.start_all(|| Time::ZERO);
     let mut recovered_in = recover(&mut cluster, Time::from_secs(4));
     for _ in 0..rng.range(3, 6) {
-        recovered_in = recovered_in.and_then(|_| round(&mut cluster, &mut rng));
+        recovered_in = recovered_in.and_then(|_| change_voter_with_fault(&mut cluster, &mut rng));
     }
     liveness::outcome(cluster, seed, shape.to_string(), recovered_in)
 }
@@ -59,7 +62,7 @@ fn recover(cluster: &mut Cluster, after: Time) -> Option<Time> {
     Some(recovered_in)
 }
 
-fn round(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
+fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let (leader, (voters, _)) = (cluster.run.leader()?, leader_voters(&cluster.run)?);
     let followers: Vec<NodeId> = voters
         .iter()
@@ -68,15 +71,15 @@ fn round(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
         .collect();
     let follower = rng.pick(&followers).copied().unwrap_or(leader);
     // Two voters stay: docs/findings/leader-of-two-removes-itself.md.
-    let (subject, request) = match rng.pick(&non_voters(&cluster.ids(), &voters)) {
-        Some(id) if voters.len() < 3 || rng.chance(1, 3) => (*id, add(*id)),
+    let (changed_voter, request) = match rng.pick(&non_voters(&cluster.ids(), &voters)) {
+        Some(id) if voters.len() < 3 || rng.chance(1, 3) => (*id, add_voter(*id)),
         _ if voters.len() < 3 => (leader, ClientAction::DescribeQuorum),
-        _ if rng.chance(1, 2) => (leader, remove(leader)),
-        _ => (follower, remove(follower)),
+        _ if rng.chance(1, 2) => (leader, remove_voter(leader)),
+        _ => (follower, remove_voter(follower)),
     };
     let victims = match rng.below(4) {
         0 if !followers.is_empty() => Nodes::some(followers),
-        1 => Nodes::one(subject),
+        1 => Nodes::one(changed_voter),
         2 => Nodes::one(leader),
         _ => Nodes::one(follower),
     };
@@ -106,10 +109,10 @@ fn round(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
         cluster.act_at(at, action);
     }
     cluster.director.count_fault();
-    let (min, max) = *rng.pick(&LENGTHS)?;
+    let (min, max) = *rng.pick(&FAULT_DURATIONS_MS)?;
     let recovered_in = recover(cluster, Time::from_millis(60 + rng.range(min, max)))?;
     if rng.chance(1, 2) {
-        let restarted = *rng.pick(&[subject, follower])?;
+        let restarted = *rng.pick(&[changed_voter, follower])?;
         cluster.director.count_fault();
         cluster.act(ProcessAction::Crash(Nodes::one(restarted)));
         return recover(cluster, Time::from_millis(100));

@@ -9,6 +9,7 @@ use super::situation::Situation;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
 
 /// How many controllers the workloads have, except for [`Workload::Rig`].
+#[deprecated = "RENAME DEFAULT_VOTERS"]
 pub const USUAL_VOTERS: u64 = 3;
 
 /// A benchmark: the same work for every seed, with all invariants checked.
@@ -18,7 +19,7 @@ pub enum Workload {
     Activate3,
     /// Three controllers for 120 simulated seconds, without faults.
     Idle3,
-    /// The same for ten simulated hours.
+    /// Three controllers for ten simulated hours, without faults.
     Long,
     /// The situations of profile `quorum` except the lost disk, with the timing and the load of Kafka's simulation of raft.
     Rig,
@@ -26,6 +27,7 @@ pub enum Workload {
 
 /// The counters and the hash of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[deprecated = "RENAME Measurement"]
 pub struct Measured {
     pub events: u64,
     pub messages: u64,
@@ -94,39 +96,39 @@ impl Workload {
         let shape = |voters| {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
-        let started = || {
+        let start_cluster = || {
             let mut cluster = shape(voters).forked_cluster(Supervision::OfAll);
             cluster.start_all(|| Time::ZERO);
             cluster
         };
         let idle = |length| {
-            let mut cluster = started();
+            let mut cluster = start_cluster();
             cluster.run_for(length);
-            measured(cluster, seed)
+            measure(cluster, seed)
         };
         match self {
             Workload::Activate3 => {
-                let mut cluster = started();
+                let mut cluster = start_cluster();
                 let settled = Condition::all([Fact::Working, Fact::Registered(Nodes::all())]);
                 cluster.wait(
                     settled,
                     Time::from_secs(12),
                     Some(super::liveness::ALL_CATCH_UP),
                 );
-                measured(cluster, seed)
+                measure(cluster, seed)
             }
             Workload::Idle3 => idle(Time::from_secs(120)),
             Workload::Long => idle(Time::from_secs(36_000)),
             Workload::Rig => {
                 let run = |situation: Situation| {
-                    let voters = situation.drawn_sizes().first().copied().unwrap_or(3);
+                    let voters = situation.default_sizes().first().copied().unwrap_or(3);
                     let shape = shape(voters).with_settings(&RAFT_SIMULATION_SETTINGS);
                     let mut cluster = shape.forked_cluster(Supervision::OfAll);
                     cluster.run.change_rules(|rules| {
                         rules.max_fetch_wait_ms = RAFT_SIMULATION_FETCH_WAIT_MS;
                     });
                     situation.run(&mut cluster);
-                    measured(cluster, seed)
+                    measure(cluster, seed)
                 };
                 // A disk may be lost only while all nodes are in step, which they never are under this load.
                 let runs = Situation::ALL
@@ -139,7 +141,7 @@ impl Workload {
     }
 }
 
-fn measured(cluster: Cluster, seed: u64) -> Measured {
+fn measure(cluster: Cluster, seed: u64) -> Measured {
     let outcome = SeedOutcome::of(cluster, seed, String::new(), None);
     debug_assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
     Measured::of(&outcome)

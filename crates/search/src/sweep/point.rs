@@ -43,10 +43,10 @@ pub enum SweepPoint {
 pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
     let mut operations: BTreeMap<NodeId, u32> = BTreeMap::new();
     let (mut messages, mut points) = (0, Vec::new());
-    let mut edited: Vec<NodeId> = Vec::new();
+    let mut edited_nodes: Vec<NodeId> = Vec::new();
     for entry in journal {
         if entry.what == JournalEvent::DiskChanged {
-            edited.extend(entry.node);
+            edited_nodes.extend(entry.node);
         }
         let (Some(node), JournalEvent::Saw(event)) = (entry.node, &entry.what) else {
             continue;
@@ -57,7 +57,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                 let number = operations.entry(node).or_default();
                 *number += 1;
                 // Skips a `remove` command of the scenario. A process always reads its disk before it removes a file.
-                if *operation == disk::Operation::Remove && edited.contains(&node) {
+                if *operation == disk::Operation::Remove && edited_nodes.contains(&node) {
                     continue;
                 }
                 let (number, operation) = (*number, format!("{} of {path}", operation.name()));
@@ -80,7 +80,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
                 });
             }
             TraceEvent::Lost { .. } => messages += 1,
-            TraceEvent::Disk { .. } => edited.retain(|other| *other != node),
+            TraceEvent::Disk { .. } => edited_nodes.retain(|other| *other != node),
             TraceEvent::Arrived { .. } => {}
         }
     }
@@ -100,7 +100,7 @@ impl SweepPoint {
         self.commands_with(Some(self.at() + DOWNTIME))
     }
 
-    /// The same with another time for the restart after a crash, or without one.
+    /// Like [`Self::commands`], but a crashed process restarts at `restart`, or never if that is `None`.
     pub(super) fn commands_with(&self, restart: Option<Time>) -> Vec<Command> {
         match self {
             SweepPoint::Crash { node, number, .. } => {

@@ -17,7 +17,7 @@ use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
 use world::{Direction, LinkState, Machine};
 
 use crate::explore::LIVENESS_BOUND;
-use crate::shrink::files_of;
+use crate::shrink::file_loader;
 use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
 /// A stage of the recovery.
@@ -45,7 +45,7 @@ impl Stage {
 
     /// The condition that completes this stage; `None` if no node takes part in it.
     fn condition(self, run: &Run) -> Option<Condition> {
-        let mut ids = unimpaired(run);
+        let mut ids = healthy_nodes(run);
         ids.retain(|id| self != Stage::Brokers || run.has_role(*id, ProcessRole::Broker));
         let nodes = match ids.len() {
             0 if self != Stage::Quorum => return None,
@@ -70,17 +70,17 @@ impl Stage {
 
 /// The running nodes that the scenario has neither paused nor cut off from the leader. It may have chosen them by role, so they
 /// differ from run to run.
-fn unimpaired(run: &Run) -> Vec<NodeId> {
+fn healthy_nodes(run: &Run) -> Vec<NodeId> {
     let is_cut = |from, to| run.world().network().state(Direction { from, to }) == LinkState::Cut;
     let is_cut_off = |id| {
         run.leader()
             .is_some_and(|leader| is_cut(id, leader) || is_cut(leader, id))
     };
-    let awake = run
+    let machines = run
         .world()
         .machines()
         .filter(|machine| !machine.is_paused());
-    awake
+    machines
         .map(Machine::id)
         .filter(|id| run.is_up(*id) && !is_cut_off(*id))
         .collect()
@@ -93,7 +93,7 @@ pub(super) struct Recovery {
     /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
     /// The `never` lines that hold only because the scenario ends.
-    expiring_nevers: Vec<Span>,
+    expiring_assertions: Vec<Span>,
 }
 
 impl Recovery {
@@ -101,7 +101,7 @@ impl Recovery {
     pub(super) fn of(
         scenario: &Scenario,
         options: &Options,
-        given: &Given,
+        files: &Given,
         fault_free: &ScenarioOutcome,
     ) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
@@ -114,24 +114,20 @@ impl Recovery {
                 }
                 recovery.stages.insert(stage);
             }
-            recovery.exits = cluster
-                .run()
-                .world()
-                .machines()
-                .filter_map(Machine::exit_reason)
-                .collect();
+            let machines = cluster.run().world().machines();
+            recovery.exits = machines.filter_map(Machine::exit_reason).collect();
             Ok(())
         };
         let (count, policy) = (scenario.statements().count(), &fault_free.judgement.policy);
-        let (longer, _) = run_continued(
+        let (extended_run, _) = run_continued(
             scenario,
             (options, policy),
-            &mut files_of(given),
+            &mut file_loader(files),
             count,
             &mut CrashOverlaps::default(),
             observe,
         )?;
-        recovery.expiring_nevers = longer
+        recovery.expiring_assertions = extended_run
             .failures
             .into_iter()
             .map(|failure| failure.span)
@@ -140,20 +136,20 @@ impl Recovery {
     }
 
     /// The liveness property of the first stage that is not reached; `None` if the cluster recovers.
-    pub(super) fn unreached(&self) -> Option<&'static str> {
-        let mut open = Stage::ALL
+    pub(super) fn unmet_property(&self) -> Option<&'static str> {
+        let mut missing_stages = Stage::ALL
             .into_iter()
             .filter(|stage| !self.stages.contains(stage));
-        open.next().map(Stage::invariant)
+        missing_stages.next().map(Stage::invariant)
     }
 
-    /// Waits for the restart at this time, and then for the same state. A timeout violates a liveness property.
+    /// Waits until `restart`, and then for each stage that the fault-free run reached. A timeout violates a liveness property.
     pub(super) fn await_recovery(
         &self,
         cluster: &mut Continuation<'_, '_, '_>,
         restart: Time,
     ) -> Result<(), Problem> {
-        cluster.stop_watching(&self.expiring_nevers);
+        cluster.stop_watching(&self.expiring_assertions);
         let earliest = restart + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;

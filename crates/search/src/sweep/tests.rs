@@ -8,8 +8,8 @@ const BOOTSTRAP: &str =
 
 #[test]
 fn every_point_injects_its_fault() {
-    let (scenario, given) = (parse(BOOTSTRAP).unwrap(), Given::new());
-    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let (scenario, files) = (parse(BOOTSTRAP).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
     assert_eq!(sweep.without.ending, SweepEnding::Held);
     let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(crashes).count();
@@ -18,22 +18,14 @@ fn every_point_injects_its_fault() {
         "{crashes}"
     );
     // A process that crashes in the last second does not start again before the end.
-    let last = run(&scenario, &Options::default(), &mut files_of(&given)).unwrap();
-    let in_time = |point: &&SweepPoint| point.at() + DOWNTIME < last.simulated;
+    let play = |scenario: &Scenario| run(scenario, &Options::default(), &mut file_loader(&files));
+    let fault_free = play(&scenario).unwrap();
+    let in_time = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
     for point in sweep.points.iter().filter(in_time).step_by(7) {
-        let outcome = run(
-            &sweep.with(point),
-            &Options::default(),
-            &mut files_of(&given),
-        );
-        let outcome = outcome.unwrap();
-        assert!(
-            outcome.warnings.is_empty(),
-            "{point}: {:?}",
-            outcome.warnings
-        );
+        let outcome = play(&sweep.with(point)).unwrap();
+        assert_eq!(outcome.warnings, [], "{point}");
         if let SweepPoint::Crash { node, at, .. } = point {
-            let ends = |entry: &JournalEntry| {
+            let is_exit = |entry: &JournalEntry| {
                 entry.node == Some(*node)
                     && entry.at == *at
                     && matches!(
@@ -41,7 +33,7 @@ fn every_point_injects_its_fault() {
                         JournalEvent::Ended(_) | JournalEvent::Refused(_)
                     )
             };
-            assert!(outcome.journal.iter().any(ends), "{point}");
+            assert!(outcome.journal.iter().any(is_exit), "{point}");
         }
     }
 }
@@ -49,8 +41,8 @@ fn every_point_injects_its_fault() {
 #[test]
 fn a_request_that_a_fault_prevents_is_a_failure() {
     let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
-    let (scenario, given) = (parse(text).unwrap(), Given::new());
-    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
     assert_eq!(sweep.without.ending, SweepEnding::Held);
     assert!(
         sweep
@@ -61,10 +53,10 @@ fn a_request_that_a_fault_prevents_is_a_failure() {
 }
 
 #[test]
-fn a_remove_of_the_scenario_is_not_a_crash_point() {
+fn a_remove_command_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
-    let (scenario, given) = (parse(text).unwrap(), Given::new());
-    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
     let crashes_at = |file: &str| {
         sweep.points.iter().any(|point| match point {
             SweepPoint::Crash { operation, .. } => operation.ends_with(file),
@@ -78,16 +70,16 @@ fn a_remove_of_the_scenario_is_not_a_crash_point() {
 #[test]
 fn a_process_can_start_at_a_given_time() {
     let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
-    let (scenario, given) = (parse(text).unwrap(), Given::new());
-    assert!(Sweep::of(&scenario, &given).unwrap().points.len() > 30);
+    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    assert!(Sweep::of(&scenario, &files).unwrap().points.len() > 30);
 }
 
 #[test]
 fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text =
         "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
-    let (scenario, given) = (parse(text).unwrap(), Given::new());
-    let sweep = Sweep::of(&scenario, &given).unwrap();
+    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let sweep = Sweep::of(&scenario, &files).unwrap();
     let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
     let fatal_points: Vec<String> = sweep
         .points
@@ -95,7 +87,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
         .filter(unmet)
         .map(ToString::to_string)
         .collect();
-    // From the vote for itself in quorum-state up to the next version of that file, which says that it leads.
+    // A crash is fatal after the node has written its own vote to quorum-state, and before it has recorded its leadership.
     let last =
         "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
     assert_eq!((fatal_points.len(), fatal_points[5].as_str()), (6, last));

@@ -1,4 +1,4 @@
-//! Paths that are written by hand.
+//! Builds an upgrade path from explicit steps.
 
 use records::build::Build;
 use records::feature::{FeatureTable, Line, METADATA_VERSION};
@@ -7,7 +7,7 @@ use scenario::Spanned;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use super::error::Error;
-use super::expected::{Expected, finalization};
+use super::expected::{ExpectedState, finalization};
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{Fault, FeatureLevel, RollOrder, Step};
 
@@ -34,13 +34,13 @@ impl FeatureLevel {
     /// Reads a level as scenarios write it: `("group.version", "1")`, `("metadata.version", "4.1-IV1")` or
     /// `("release-version", "4.4")`.
     pub fn parse(feature: &str, level: &str) -> Result<Self, Error> {
-        let newest = Line::ALL
+        let newest_features = Line::ALL
             .last()
             .into_iter()
             .flat_map(|line| FeatureTable::of(*line).features);
-        let of_jars = Build::all().filter_map(|build| build.features.feature(feature));
-        let names: Vec<_> = newest
-            .chain(of_jars)
+        let jar_features = Build::all().filter_map(|build| build.features.feature(feature));
+        let names: Vec<_> = newest_features
+            .chain(jar_features)
             .map(|known| known.name)
             .chain([METADATA_VERSION, RELEASE_VERSION])
             .collect();
@@ -147,7 +147,7 @@ impl UpgradePathBuilder {
 
     /// Returns the path, if Kafka's documentation supports its cluster and every step.
     pub fn build(self) -> Result<UpgradePath, Error> {
-        match (self.error, Expected::after_each_step(&self.path)) {
+        match (self.error, ExpectedState::after_each_step(&self.path)) {
             (Some(error), _) => Err(error),
             (None, Err((0, reason))) => Err(Error::UnsupportedCluster(reason)),
             (None, Err((step, reason))) => Err(Error::UnsupportedStep { step, reason }),

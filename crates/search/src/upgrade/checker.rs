@@ -111,8 +111,8 @@ impl Checker {
     /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only hazards that are accepted.
     pub fn check(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         let verdict = self.verdict(path)?;
-        if let Some(why) = verdict.judgement.driver_failure() {
-            Err(Error::DriverFailed(why.to_owned()))
+        if let Some(reason) = verdict.judgement.driver_failure() {
+            Err(Error::DriverFailed(reason.to_owned()))
         } else if verdict.judgement.passed() {
             Ok(verdict)
         } else {
@@ -135,13 +135,10 @@ impl Checker {
     /// The caller's invariants.
     #[doc(hidden)]
     pub fn invariants(&self) -> Vec<&dyn CustomInvariant> {
-        self.invariants
-            .iter()
-            .map(|invariant| &**invariant)
-            .collect()
+        self.invariants.iter().map(Arc::as_ref).collect()
     }
 
-    /// What fails a path: the policy of `kraftsim run`, with the accepted hazards.
+    /// The policy that decides whether a path fails: that of `kraftsim run`, plus the accepted known bugs and findings.
     pub fn policy(&self) -> Policy {
         let mut policy = Policy::default();
         policy.accepted = self.accepted.clone();
@@ -166,10 +163,10 @@ impl Checker {
         if let Some(id) = bugs.with.iter().find(|id| {
             id.starts_with("config.") || KnownFailure::named(id).is_some_and(refuses_configuration)
         }) {
-            let what = format!(
+            let message = format!(
                 "{id} in every release makes the configurations invalid; upgrade to a release or a rule set that has it"
             );
-            return Err(Error::InvalidArgument(what));
+            return Err(Error::InvalidArgument(message));
         }
         for release in releases {
             if release.is_jars() && !bugs.is_empty() {
@@ -192,15 +189,15 @@ impl Checker {
     pub(super) fn judge(&self, execution: Execution<'_>) -> Verdict {
         let mut judgement = execution.judge(self.policy());
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
-            let mut found = causes(&execution, &evidence(violations, execution.events()));
-            for (causes, violation) in found.iter_mut().zip(violations) {
+            let mut all_causes = causes(&execution, &evidence(violations, execution.events()));
+            for (causes, violation) in all_causes.iter_mut().zip(violations) {
                 if execution.cluster.run.has_real_node()
                     && self.signatures.contains(&invariants::signature(violation))
                 {
                     *causes = vec![ACCEPTED_SIGNATURE];
                 }
             }
-            found
+            all_causes
         });
         Verdict::of(execution, judgement)
     }
@@ -223,7 +220,7 @@ impl Checker {
         None
     }
 
-    fn reject(&mut self, what: String) {
-        self.error.get_or_insert(Error::InvalidArgument(what));
+    fn reject(&mut self, message: String) {
+        self.error.get_or_insert(Error::InvalidArgument(message));
     }
 }

@@ -20,7 +20,7 @@ pub enum Error {
     UnsupportedStep {
         /// The number of the step, from 1.
         step: usize,
-        /// What is wrong with it.
+        /// Why the step is not supported.
         reason: Unsupported,
     },
     /// The cluster's configuration is not supported.

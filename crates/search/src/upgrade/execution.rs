@@ -9,7 +9,7 @@ use invariants::known_failures::Circumstance;
 use invariants::{CustomInvariant, Remarks};
 use releases::{KnownBug, Rules};
 
-use super::expected::Expected;
+use super::expected::ExpectedState;
 use super::fault::{InjectedFault, fault_effect_count};
 use super::operator::Operator;
 use super::path::{PlannedStep, UpgradePath};
@@ -24,8 +24,8 @@ use crate::known_bugs::evidence;
 pub(super) struct Execution<'a> {
     pub(super) path: &'a UpgradePath,
     bugs: &'a BugOverrides,
-    /// The state that each step of the path promises.
-    pub(super) states: Vec<Expected>,
+    /// The expected cluster state after each step.
+    pub(super) states: Vec<ExpectedState>,
     /// The end time and the fault of each step that was begun.
     pub(super) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(super) cluster: Cluster,
@@ -38,16 +38,17 @@ impl<'a> Execution<'a> {
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Self {
-        Self::up_to(usize::MAX, path, bugs, invariants)
+        Self::run_steps(usize::MAX, path, bugs, invariants)
     }
 
-    fn up_to(
+    fn run_steps(
         steps: usize,
         path: &'a UpgradePath,
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Self {
-        let states = Expected::after_each_step(path).expect("only supported paths can be built");
+        let states =
+            ExpectedState::after_each_step(path).expect("only supported paths can be built");
         let mut cluster = preamble::cluster(path, &states[0], bugs);
         cluster.add_invariants(invariants);
         if path.has_jars() {
@@ -90,12 +91,9 @@ impl<'a> Execution<'a> {
     }
 
     pub(super) fn evidence(&self) -> Evidence {
-        evidence(
-            self.judge(Policy::default())
-                .violations()
-                .map(|judged| &judged.violation),
-            self.events(),
-        )
+        let judgement = self.judge(Policy::default());
+        let violations = judgement.violations().map(|entry| &entry.violation);
+        evidence(violations, self.events())
     }
 
     /// The injected bugs, and everything that a rule set changes. A failure that needs one of them is never excused.
@@ -156,11 +154,8 @@ impl Subject for Execution<'_> {
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        let is_released = self
-            .path
-            .releases()
-            .into_iter()
-            .any(|release| bug.is_in(release));
+        let mut releases = self.path.releases().into_iter();
+        let is_released = releases.any(|release| bug.is_in(release));
         (is_released || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
     }
 
@@ -179,7 +174,7 @@ impl Subject for Execution<'_> {
         path.seed = path.seed.wrapping_add(schedule.unwrap_or(0));
         bugs.without
             .extend(without.iter().map(|id| (*id).to_owned()));
-        Some(Execution::up_to(self.executed.len(), &path, &bugs, &[]).evidence())
+        Some(Execution::run_steps(self.executed.len(), &path, &bugs, &[]).evidence())
     }
 
     fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {

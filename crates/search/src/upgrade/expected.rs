@@ -21,12 +21,12 @@ use crate::cluster::supports;
 
 /// The state of a cluster in which every step so far had its documented effect.
 #[derive(Clone, Debug)]
-pub(super) struct Expected {
+pub(super) struct ExpectedState {
     pub(super) setup: Setup,
     /// The release of the last complete roll.
     pub(super) release: Release,
     /// The release of the nodes that an incomplete roll has reached.
-    partial: Option<Release>,
+    partial_release: Option<Release>,
     /// Every feature that was ever finalized, metadata.version included.
     pub(super) levels: BTreeMap<&'static str, i16>,
     pub(super) voters: BTreeSet<NodeId>,
@@ -48,8 +48,8 @@ pub(super) fn finalization(release: Release) -> FeatureLevel {
     FeatureLevel::new(feature, release.features().latest_production.0)
 }
 
-fn require(holds: bool, otherwise: Unsupported) -> Result<(), Unsupported> {
-    holds.then_some(()).ok_or(otherwise)
+fn require(holds: bool, error: Unsupported) -> Result<(), Unsupported> {
+    holds.then_some(()).ok_or(error)
 }
 
 fn check_level(release: Release, feature: &'static str, level: i16) -> Result<(), Unsupported> {
@@ -59,7 +59,7 @@ fn check_level(release: Release, feature: &'static str, level: i16) -> Result<()
     )
 }
 
-impl Expected {
+impl ExpectedState {
     pub(super) fn new(setup: Setup) -> Result<Self, Unsupported> {
         let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
             if !(1..=MAX_BROKERS).contains(&count));
@@ -78,10 +78,10 @@ impl Expected {
             (METADATA_VERSION, version),
             (KRAFT_VERSION, is_dynamic.into()),
         ]);
-        let mut expected = Expected {
+        let mut expected = ExpectedState {
             setup,
             release: setup.release,
-            partial: None,
+            partial_release: None,
             levels,
             voters: setup.voter_ids().into_iter().collect(),
             controllers: setup.voters,
@@ -96,13 +96,10 @@ impl Expected {
 
     /// The state after each step of a path, or the number of its first unsupported step.
     pub(super) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
-        let mut states = vec![Expected::new(path.setup).map_err(|reason| (0, reason))?];
+        let mut states = vec![ExpectedState::new(path.setup).map_err(|reason| (0, reason))?];
         for (before, step) in path.steps().into_iter().enumerate() {
-            states.push(
-                states[before]
-                    .after(step)
-                    .map_err(|reason| (before + 1, reason))?,
-            );
+            let state = states[before].after(step);
+            states.push(state.map_err(|reason| (before + 1, reason))?);
         }
         Ok(states)
     }
@@ -136,7 +133,7 @@ impl Expected {
             Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
             Step::Roll(release, _) | Step::Restart(release) => {
                 self.check_can_run(release)?;
-                (next.release, next.partial) = (release, None);
+                (next.release, next.partial_release) = (release, None);
                 next.stage = self
                     .stage
                     .max(Some(Stage::Roll))
@@ -150,7 +147,7 @@ impl Expected {
                         "a partial roll needs another release, and some but not all of the nodes",
                     ),
                 )?;
-                (next.partial, next.stage) =
+                (next.partial_release, next.stage) =
                     (Some(release), self.stage.max(Some(Stage::PartialRoll)));
             }
             Step::Upgrade(update) => {
@@ -170,10 +167,7 @@ impl Expected {
                 )?;
             }
             Step::UseBootstrapServers => {
-                require(
-                    self.level(KRAFT_VERSION) > 0,
-                    Unsupported::Dependency(FeatureLevel::new(KRAFT_VERSION, 1)),
-                )?;
+                self.require_level(KRAFT_VERSION, 1)?;
                 require(
                     !self.has_bootstrap_servers && !self.setup.has_wildcard_listener,
                     Unsupported::NotApplicable("the nodes have no static voters to replace"),
@@ -244,7 +238,8 @@ impl Expected {
         Some(downgrades)
     }
 
-    /// Some tools refuse to format a dynamic quorum at a metadata.version that is older than that feature (KAFKA-19719).
+    /// Records that a node is formatted. Fails for a dynamic quorum at a metadata.version that predates that feature, which some tools
+    /// refuse (KAFKA-19719).
     fn record_format(&mut self) -> Result<(), Unsupported> {
         let dynamic = self
             .release
@@ -256,10 +251,7 @@ impl Expected {
             .map_or(0, |level| level.bootstrap_metadata_version.0);
         let version = self.level(METADATA_VERSION);
         self.formats.push((self.release, version));
-        require(
-            version >= needed,
-            Unsupported::Dependency(FeatureLevel::new(METADATA_VERSION, needed)),
-        )
+        self.require_level(METADATA_VERSION, needed)
     }
 
     fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
@@ -268,7 +260,7 @@ impl Expected {
             Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
         );
         require(
-            allows_mix || self.partial.is_none(),
+            allows_mix || self.partial_release.is_none(),
             Unsupported::RollIncomplete,
         )
     }
@@ -301,31 +293,31 @@ impl Expected {
         let too_old = Unsupported::ReleaseTooOld(self.release);
         let keeps_kraft_version =
             self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
-        let mut wanted = vec![(update.feature, update.level)];
+        let mut updates = vec![(update.feature, update.level)];
         if update.feature == RELEASE_VERSION {
             require(
                 finalization(self.release).feature == RELEASE_VERSION,
                 too_old,
             )?;
-            wanted = features
+            updates = features
                 .default_levels(MetadataVersion(update.level))
                 .collect();
             // The tool requests no upgrade to level 0, and before 4.1 an upgrade of kraft.version has no effect.
-            wanted.retain(|(feature, level)| {
+            updates.retain(|(feature, level)| {
                 !is_upgrade || *level > 0 && !(keeps_kraft_version && *feature == KRAFT_VERSION)
             });
-            wanted.insert(0, (METADATA_VERSION, update.level));
+            updates.insert(0, (METADATA_VERSION, update.level));
         }
         // After a roll, the guide's last step is taken even if a patch release has no new levels.
         let is_needed = is_upgrade && self.stage.is_some()
-            || wanted
+            || updates
                 .iter()
                 .any(|(feature, level)| self.level(feature) != *level);
         require(
             is_needed,
             Unsupported::NotApplicable("these levels are finalized already"),
         )?;
-        for (feature, level) in wanted {
+        for (feature, level) in updates {
             check_level(self.release, feature, level)?;
             require(
                 feature == METADATA_VERSION || features.feature(feature).is_some(),
@@ -345,14 +337,14 @@ impl Expected {
 
     fn is_lossy(&self, feature: &str, level: i16) -> bool {
         let (features, current) = (self.release.features(), self.level(feature));
-        let mut between = features
+        let mut crossed_versions = features
             .metadata_versions
             .iter()
             .filter(|info| level < info.version.0 && info.version.0 <= current);
         match feature {
             METADATA_VERSION => {
                 level < features.minimum_bootstrap.0
-                    || between.any(|info| info.changes_metadata == MetadataChange::Changed)
+                    || crossed_versions.any(|info| info.changes_metadata == MetadataChange::Changed)
             }
             KRAFT_VERSION => level < current,
             _ => false,
@@ -361,18 +353,19 @@ impl Expected {
 
     fn check_dependencies(&self) -> Result<(), Unsupported> {
         let features = self.release.features();
-        let finalized = self
+        let finalized_levels = self
             .levels
             .iter()
             .filter_map(|(name, level)| features.feature(name)?.level(*level));
-        finalized
-            .flat_map(|level| level.dependencies)
-            .try_for_each(|(feature, needed)| {
-                require(
-                    self.level(feature) >= *needed,
-                    Unsupported::Dependency(FeatureLevel::new(feature, *needed)),
-                )
-            })
+        for (feature, needed) in finalized_levels.flat_map(|level| level.dependencies) {
+            self.require_level(feature, *needed)?;
+        }
+        Ok(())
+    }
+
+    fn require_level(&self, feature: &'static str, minimum: i16) -> Result<(), Unsupported> {
+        let error = Unsupported::Dependency(FeatureLevel::new(feature, minimum));
+        require(self.level(feature) >= minimum, error)
     }
 
     /// Whether Kafka must refuse this update. The active controller knows the other nodes' releases only from their
@@ -383,11 +376,11 @@ impl Expected {
         } else {
             update.feature
         };
-        let is_lacking = |release| check_level(release, feature, update.level).is_err();
-        let is_early = self
-            .partial
-            .is_some_and(|other| is_lacking(other) || is_lacking(self.release));
-        is_early && self.has(Capability::ControllerRegistration)
+        let is_unsupported = |release| check_level(release, feature, update.level).is_err();
+        let is_premature = self
+            .partial_release
+            .is_some_and(|other| is_unsupported(other) || is_unsupported(self.release));
+        is_premature && self.has(Capability::ControllerRegistration)
             || update.feature == METADATA_VERSION && self.is_lossy(feature, update.level)
     }
 }

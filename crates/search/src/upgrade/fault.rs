@@ -21,7 +21,7 @@ pub struct InjectedFault {
     pub kind: Fault,
     /// Whether it had an effect: the process was killed or suspended, or the partition dropped a message.
     pub has_fired: bool,
-    /// `None` if the step has nothing that this kind could hit.
+    /// The node and the moment of the fault; `None` if the step offers no injection point.
     target: Option<(NodeId, Moment)>,
 }
 
@@ -36,7 +36,8 @@ enum Moment {
 }
 
 impl InjectedFault {
-    /// `after` is a copy of `before` that has taken the step.
+    /// Picks a random target and moment. `before` is the run before the step, and `after` is a copy that has run the step without a
+    /// fault.
     pub(super) fn draw(kind: Fault, before: &Run, after: &Run, rng: &mut Rng) -> Self {
         let mut targets = Vec::new();
         if kind == Fault::Crash {
@@ -54,10 +55,10 @@ impl InjectedFault {
             let length = Time::from_millis(rng.range(1_000, 8_000));
             let lead = Time::from_millis(rng.below(2) * 30);
             let lag = Time::from_millis(rng.below(30));
-            let of_running = entries
+            let live_entries = entries
                 .iter()
                 .filter(|entry| !matches!(entry.data, EventData::Exit(_)));
-            targets.extend(of_running.filter_map(|entry| {
+            targets.extend(live_entries.filter_map(|entry| {
                 let lead = if kind == Fault::Pause {
                     Time::ZERO
                 } else {
@@ -76,11 +77,8 @@ impl InjectedFault {
             if let Some(entry) = candidate.filter(|_| kind == Fault::Partition && rng.chance(1, 3))
             {
                 let start = entry.at.since(Time::from_micros(1));
-                targets = Vec::from_iter(
-                    entry
-                        .node
-                        .map(|node| (node, Moment::Period { start, length })),
-                );
+                let moment = Moment::Period { start, length };
+                targets = Vec::from_iter(entry.node.map(|node| (node, moment)));
             }
         }
         InjectedFault {

@@ -1,4 +1,4 @@
-//! Draws paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
+//! Generates random upgrade paths: the steps of Kafka's upgrade guide, with rollbacks and maintenance in between.
 
 use determinism::Rng;
 use records::NodeId;
@@ -7,7 +7,7 @@ use releases::Release;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use super::error::Error;
-use super::expected::{Expected, finalization};
+use super::expected::{ExpectedState, finalization};
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{Fault, FeatureLevel, RollOrder, Step};
 use crate::cluster::supports;
@@ -90,9 +90,9 @@ impl Generator {
     /// The pairs of releases that paths connect. A release is paired with itself only if there is no other pair.
     pub fn pairs(&self) -> Result<Vec<(Release, Release)>, Error> {
         if self.voters.is_empty() || self.brokers.is_empty() || self.max_steps == 0 {
-            let what =
+            let message =
                 "`voters` and `brokers` need at least one value, and `max_steps` must be above 0";
-            return Err(Error::InvalidArgument(what.to_owned()));
+            return Err(Error::InvalidArgument(message.to_owned()));
         }
         let all = self
             .from
@@ -106,17 +106,17 @@ impl Generator {
         pairs.retain(|(from, _)| {
             self.quorum != Some(QuorumKind::Dynamic) || supports(*from, KRAFT_VERSION, 1)
         });
-        let usual = Setup {
+        let base = Setup {
             quorum: self.quorum.unwrap_or(QuorumKind::Static),
             ..Setup::new(pairs.first().map_or(first, |(from, _)| *from))
         };
-        let sizes = self.voters.iter().map(|&voters| Setup { voters, ..usual });
+        let sizes = self.voters.iter().map(|&voters| Setup { voters, ..base });
         for setup in sizes.chain(
             self.brokers
                 .iter()
-                .map(|&brokers| Setup { brokers, ..usual }),
+                .map(|&brokers| Setup { brokers, ..base }),
         ) {
-            Expected::new(setup).map_err(Error::UnsupportedCluster)?;
+            ExpectedState::new(setup).map_err(Error::UnsupportedCluster)?;
         }
         Ok(pairs)
     }
@@ -125,14 +125,17 @@ impl Generator {
     pub fn generate(&self, seed: u64) -> Result<UpgradePath, Error> {
         let mut rng = Rng::from_seed(seed).fork("operator");
         let (from, to) = pick(&mut rng, &self.pairs()?);
-        let mut between = self.to.clone();
-        between.retain(|release| from.base() < release.base() && release.base() < to.base());
-        // Few draws are rejected: most of those are dynamic quorums at an old metadata.version.
+        let mut intermediates = self.to.clone();
+        intermediates.retain(|release| from.base() < release.base() && release.base() < to.base());
+        // Few attempts are rejected: most of those are dynamic quorums at an old metadata.version.
         for _ in 0..10_000 {
-            let Ok(state) = Expected::new(self.setup(from, &mut rng)) else {
+            let Ok(state) = ExpectedState::new(self.setup(from, &mut rng)) else {
                 continue;
             };
-            let intermediate = rng.pick(&between).copied().filter(|_| rng.chance(1, 4));
+            let intermediate = rng
+                .pick(&intermediates)
+                .copied()
+                .filter(|_| rng.chance(1, 4));
             let mut draft = Draft {
                 path: UpgradePath::new(seed, state.setup),
                 state,
@@ -146,11 +149,11 @@ impl Generator {
                 path.setup.voters == 1 && !matches!(path.setup.brokers, Brokers::Separate(_));
             faults.retain(|fault| *fault != Fault::Partition || !is_single_node);
             for planned in &mut path.steps {
-                let drawn = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
+                let random_fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
                 planned.fault = planned
                     .fault
                     .filter(|fault| faults.contains(fault))
-                    .or(drawn);
+                    .or(random_fault);
             }
             let needs_model = path.has_jars() && path.setup.brokers == Brokers::Combined;
             if !needs_model && path.steps().iter().any(|step| step.release() == Some(to)) {
@@ -192,7 +195,7 @@ fn pick<T: Copy>(rng: &mut Rng, choices: &[T]) -> T {
 /// A path that is being drawn.
 struct Draft<'a> {
     path: UpgradePath,
-    state: Expected,
+    state: ExpectedState,
     rng: &'a mut Rng,
 }
 
@@ -215,14 +218,14 @@ impl Draft<'_> {
         }
         self.add_maintenance(1, 4);
         // A network partition interrupts the upgrade, and the operator rolls back with a full restart.
-        if self.rng.chance(1, 10) && self.switch(to) {
+        if self.rng.chance(1, 10) && self.switch_release(to) {
             let last = self.path.steps.len() - 1;
             self.path.steps[last].fault = Some(Fault::Partition);
             self.add(Step::Restart(from));
             return;
         }
         if let Some(release) = intermediate {
-            self.switch(release);
+            self.switch_release(release);
             if self.rng.chance(1, 2) {
                 self.finalize();
             }
@@ -234,33 +237,33 @@ impl Draft<'_> {
         {
             return;
         }
-        self.switch(to);
+        self.switch_release(to);
         self.add_maintenance(1, 3);
         if self.rng.chance(1, 4) && self.ends_with_rollback() {
             return;
         }
         if self.state.release != to {
-            self.switch(to);
+            self.switch_release(to);
         }
         self.finalize();
         self.add_maintenance(1, 2);
         let has_rolled_back = self.rng.chance(1, 2) && self.roll_back();
         // Only a restart shows whether the nodes can read what they have written at the new levels.
         if !has_rolled_back && self.rng.chance(1, 3) {
-            self.switch(to);
+            self.switch_release(to);
         }
     }
 
     fn order(&mut self) -> RollOrder {
         use RollOrder::{BrokersFirst, LeaderFirst, LeaderLast, Random};
-        let fourth = match self.state.setup.brokers {
+        let extra_order = match self.state.setup.brokers {
             Brokers::Separate(_) => BrokersFirst,
             _ => LeaderLast,
         };
-        pick(self.rng, &[LeaderLast, LeaderFirst, Random, fourth])
+        pick(self.rng, &[LeaderLast, LeaderFirst, Random, extra_order])
     }
 
-    fn switch(&mut self, release: Release) -> bool {
+    fn switch_release(&mut self, release: Release) -> bool {
         let step = if self.rng.chance(1, 6) {
             Step::Restart(release)
         } else {
@@ -292,7 +295,7 @@ impl Draft<'_> {
     fn roll_back(&mut self) -> bool {
         let downgrades = self.state.downgrades_for_rollback();
         downgrades.is_some_and(|steps| steps.into_iter().all(|step| self.add(step)))
-            && self.switch(self.state.setup.release)
+            && self.switch_release(self.state.setup.release)
     }
 
     /// Tries a rollback, and returns whether the path ends with it. Otherwise the operator continues with the upgrade.
@@ -333,16 +336,9 @@ impl Draft<'_> {
     }
 
     fn change_feature(&mut self) -> bool {
-        let features = self
-            .state
-            .release
-            .features()
-            .features
-            .iter()
-            .map(|feature| feature.name);
-        let features: Vec<_> = features
-            .chain([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION])
-            .collect();
+        let table = self.state.release.features();
+        let mut features: Vec<_> = table.features.iter().map(|feature| feature.name).collect();
+        features.extend([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION]);
         let feature = pick(self.rng, &features);
         let difference = pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]);
         let update = FeatureLevel::new(feature, self.state.level(feature) + difference);

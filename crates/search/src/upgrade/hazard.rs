@@ -1,4 +1,4 @@
-//! What an operator must know about the known bugs and findings that upgrade paths hit.
+//! Describes the triggers and workarounds of the known Kafka problems that upgrades can hit.
 
 use invariants::known_failures::findings;
 use releases::KnownBug;
@@ -29,7 +29,7 @@ const PRECONDITIONS: &[(&str, &str)] = &[
         Logs can diverge only if a controller was killed during that deletion."),
 ];
 
-/// `docs/findings` and `tests/workarounds` have the evidence.
+/// The workaround for each hazard. `docs/findings` and `tests/workarounds` show that they work.
 #[rustfmt::skip]
 const WORKAROUNDS: &[(&str, &str)] = &[
     ("first-level-too-old", "Before the roll, let every node write a snapshot. By default that takes an hour."),

@@ -1,4 +1,4 @@
-//! Upgrade paths as operators take them: generated, run, judged and shrunk.
+//! Generates, runs, checks and shrinks upgrade paths: sequences of operator steps, such as rolls and feature upgrades.
 //!
 //! Reading order: [`Step`] and [`UpgradePath`], `expected` (what Kafka's guide supports, and the state that it promises),
 //! [`Generator`], `operator` (carries out steps), `fault`, `execution` (one run), [`Checker`] and its [`Verdict`], `shrink`.

@@ -1,4 +1,4 @@
-//! Carries out steps. Every wait is recorded with its invariant, so the scenario of a path fails wherever the path does.
+//! Executes upgrade steps. Every wait is recorded with its invariant, so the recorded scenario reproduces any failure.
 
 use std::convert::Infallible;
 
@@ -10,16 +10,16 @@ use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
 use scenario::action::{
-    Change, ClientAction, Declaration, DiskAction, Format, FormatVoters, Formatted, Nodes,
+    Change, ClientAction, Declaration, DiskAction, FormatVoters, Formatted, Nodes,
 };
 use scenario::condition::{Count, Fact, PartitionState};
 use scenario::{Condition, Spanned};
 
-use super::expected::Expected;
+use super::expected::ExpectedState;
 use super::path::History;
 use super::step::{FeatureLevel, RollOrder, Step};
 use super::{preamble, workload};
-use crate::cluster::{Cluster, add, remove, selector};
+use crate::cluster::{Cluster, add_voter, remove_voter, selector, update_feature};
 
 /// The bound of the liveness properties, after the longest fault.
 const TIMEOUT: Time = Time::from_secs(70);
@@ -34,7 +34,7 @@ const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
 pub(super) struct Operator<'a> {
     pub(super) cluster: Cluster,
     /// The state that the current step must reach.
-    pub(super) goal: &'a Expected,
+    pub(super) goal: &'a ExpectedState,
     pub(super) rng: Rng,
 }
 
@@ -110,7 +110,7 @@ impl Operator<'_> {
             Step::AddController => self.join(self.newest_controller()),
             Step::RetireController(id) => self.retire(id),
             Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
-                self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
+                self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::made(id)))?;
                 self.join(id)
             }
             Step::ReplaceController(id) => {
@@ -138,13 +138,9 @@ impl Operator<'_> {
             }
         });
         self.wait(membership, QUORUM_WORKS)?;
-        let described = self
-            .rng
-            .pick(&Vec::from_iter(voters))
-            .map(|id| selector(**id));
-        self.cluster.perform(ClientAction::DescribeFeatures(
-            described.expect("a quorum has a voter"),
-        ));
+        let voter = self.rng.pick(&Vec::from_iter(voters)).map(|id| **id);
+        let node = selector(voter.expect("a quorum has a voter"));
+        self.cluster.perform(ClientAction::DescribeFeatures(node));
         self.wait([Fact::Answered], NODES_CATCH_UP)?;
         self.cluster.audit();
         Some(())
@@ -158,8 +154,7 @@ impl Operator<'_> {
         }
         self.verify()?;
         for request in workload::history(self.goal, has_jars) {
-            self.send_with_retries(&request, &response("NONE").into())?;
-            self.wait([response("NONE")], QUORUM_WORKS)?;
+            self.commit(&request)?;
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
@@ -200,15 +195,10 @@ impl Operator<'_> {
     }
 
     fn format(&mut self, id: NodeId, formatted: Option<Formatted>) {
-        let format = preamble::format(
-            self.goal,
-            vec![id],
-            Some(FormatVoters::NoInitialControllers),
-        );
-        self.cluster.perform(DiskAction::Format(Format {
-            formatted,
-            ..format
-        }));
+        let voters = Some(FormatVoters::NoInitialControllers);
+        let mut format = preamble::format(self.goal, vec![id], voters);
+        format.formatted = formatted;
+        self.cluster.perform(DiskAction::Format(format));
     }
 
     fn stop(&mut self, nodes: &[NodeId]) -> Option<()> {
@@ -318,11 +308,11 @@ impl Operator<'_> {
     fn join(&mut self, id: NodeId) -> Option<()> {
         self.cluster.start(id, self.goal.release);
         self.recover(&[id])?;
-        self.change_voters(&add(id), Fact::Voter(Spanned::made(id)))
+        self.change_voters(&add_voter(id), Fact::Voter(Spanned::made(id)))
     }
 
     fn retire(&mut self, id: NodeId) -> Option<()> {
-        self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
+        self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::made(id)))?;
         self.stop(&[id])?;
         if self.goal.has(Capability::ControllerUnregistration) {
             self.send_with_retries(
@@ -340,12 +330,8 @@ impl Operator<'_> {
     }
 
     fn update(&mut self, update: FeatureLevel, change: Change, code: &str) -> Option<()> {
-        let request = ClientAction::UpdateFeature {
-            feature: Spanned::made(update.feature.to_owned()),
-            level: Spanned::made(update.level_name()),
-            change,
-            execution: Execution::Apply,
-        };
+        let level = update.level_name();
+        let request = update_feature(update.feature, &level, change, Execution::Apply);
         let mut changes = self.levels();
         changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
@@ -357,10 +343,11 @@ impl Operator<'_> {
 
     fn commit_probe(&mut self) -> Option<()> {
         self.wait([Fact::Writable], QUORUM_WORKS)?;
-        self.send_with_retries(
-            &workload::probe(&self.cluster.run),
-            &response("NONE").into(),
-        )?;
+        self.commit(&workload::probe(&self.cluster.run))
+    }
+
+    fn commit(&mut self, request: &ClientAction) -> Option<()> {
+        self.send_with_retries(request, &response("NONE").into())?;
         self.wait([response("NONE")], QUORUM_WORKS)
     }
 
@@ -380,7 +367,7 @@ impl Operator<'_> {
         Some(())
     }
 
-    /// The response is not awaited, so the request overlaps with the operator's next action.
+    /// Sends a random request without awaiting the response, so that it overlaps with the next action.
     fn send_client_request(&mut self) {
         if self.goal.setup.has_clients
             && let Some(request) = workload::random(&self.cluster.run, &mut self.rng)

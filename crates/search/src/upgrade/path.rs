@@ -143,7 +143,7 @@ impl UpgradePath {
         self.releases().into_iter().any(Release::is_jars)
     }
 
-    /// The releases that run on it, the oldest first.
+    /// The releases that the path uses, oldest first.
     pub fn releases(&self) -> Vec<Release> {
         let later = self
             .steps
@@ -200,7 +200,7 @@ impl fmt::Display for UpgradePath {
     }
 }
 
-/// A failed property prints this.
+/// Prints the seed and the steps, for the output of a failed property test.
 impl fmt::Debug for UpgradePath {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "seed {}: {self}", self.seed)

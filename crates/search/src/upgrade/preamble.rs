@@ -1,4 +1,4 @@
-//! The configurations and the first disks of a path's cluster.
+//! Configures and formats the cluster on which an upgrade path starts.
 
 use engine::describe::version_name;
 use engine::run::BugOverrides;
@@ -8,21 +8,17 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use scenario::action::{Declaration, DiskAction, Format, FormatVoters};
 use scenario::{Command, Spanned};
 
-use super::expected::Expected;
+use super::expected::ExpectedState;
 use super::path::{Brokers, History, UpgradePath};
 use super::step::Step;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, set_config};
 
 fn set(key: &str, value: &str) -> Declaration {
-    Declaration::Set {
-        node: None,
-        key: Spanned::made(key.to_owned()),
-        value: value.to_owned(),
-    }
+    set_config(None, key, value)
 }
 
-/// The list must include controllers that are added later, because up to 4.1 an observer asks only these servers for
-/// the leader.
+/// Declares the bootstrap servers. They must include controllers that are added later, because up to 4.1 an observer discovers the
+/// leader only through them.
 pub(super) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> Declaration {
     set(
         "controller.quorum.bootstrap.servers",
@@ -31,19 +27,24 @@ pub(super) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> De
 }
 
 /// Formats with the running release at the finalized metadata.version, which keeps a rollback possible.
-pub(super) fn format(state: &Expected, nodes: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
+pub(super) fn format(
+    state: &ExpectedState,
+    nodes: Vec<NodeId>,
+    voters: Option<FormatVoters>,
+) -> Format {
+    let voters = voters.filter(|_| state.has_bootstrap_servers);
     Format {
         metadata_version: Some(version_name(MetadataVersion(state.level(METADATA_VERSION)))),
-        ..Format::plain(
-            nodes,
-            Some(state.release),
-            voters.filter(|_| state.has_bootstrap_servers),
-        )
+        ..Format::plain(nodes, Some(state.release), voters)
     }
 }
 
 /// The formatted nodes, none of which runs.
-pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &BugOverrides) -> Cluster {
+pub(super) fn cluster(
+    path: &UpgradePath,
+    initial_state: &ExpectedState,
+    bugs: &BugOverrides,
+) -> Cluster {
     let setup = &path.setup;
     let added = path
         .steps()
@@ -75,7 +76,7 @@ pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &BugOverrides)
         Declaration::Strict,
     ]);
     declarations.extend(bugs.declarations());
-    if first.has_bootstrap_servers && added > 0 {
+    if initial_state.has_bootstrap_servers && added > 0 {
         declarations.push(bootstrap_servers(controllers.iter().copied()));
     }
     if setup.has_wildcard_listener {
@@ -96,21 +97,16 @@ pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &BugOverrides)
         ]);
     }
     let mut formats = vec![format(
-        first,
+        initial_state,
         voters.to_vec(),
         Some(FormatVoters::InitialControllers),
     )];
     if let Brokers::Separate(_) = setup.brokers {
-        formats.push(format(first, brokers, None));
+        formats.push(format(initial_state, brokers, None));
     }
     let formats = formats
         .into_iter()
         .map(|format| Command::Action(DiskAction::Format(format).into()));
-    Cluster::prepared_by(
-        declarations
-            .into_iter()
-            .map(Command::Declaration)
-            .chain(formats)
-            .collect(),
-    )
+    let declarations = declarations.into_iter().map(Command::Declaration);
+    Cluster::from_preamble(declarations.chain(formats).collect())
 }

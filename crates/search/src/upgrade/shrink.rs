@@ -7,7 +7,7 @@ use scenario::action::QuorumKind;
 use super::checker::Checker;
 use super::error::Error;
 use super::execution::Execution;
-use super::expected::Expected;
+use super::expected::ExpectedState;
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{RollOrder, Step};
 use super::verdict::Verdict;
@@ -24,7 +24,7 @@ impl UpgradePath {
     #[doc(hidden)]
     pub fn on_releases(&self, pairs: &[(Release, Release)]) -> Option<UpgradePath> {
         let mut path = self.clone();
-        let of_steps = path
+        let step_releases = path
             .steps
             .iter_mut()
             .filter_map(|planned| match &mut planned.step {
@@ -33,12 +33,14 @@ impl UpgradePath {
                 | Step::Restart(release) => Some(release),
                 _ => None,
             });
-        for release in of_steps.chain([&mut path.setup.release]) {
+        for release in step_releases.chain([&mut path.setup.release]) {
             if let Some((_, new)) = pairs.iter().find(|(old, _)| old == release) {
                 *release = *new;
             }
         }
-        Expected::after_each_step(&path).is_ok().then_some(path)
+        ExpectedState::after_each_step(&path)
+            .is_ok()
+            .then_some(path)
     }
 
     /// The supported paths that are simpler in one respect: fewer steps, then fewer faults, then a smaller cluster.
@@ -47,7 +49,10 @@ impl UpgradePath {
         let mut add = |change: &dyn Fn(&mut UpgradePath)| {
             let mut path = self.clone();
             change(&mut path);
-            if path != *self && !paths.contains(&path) && Expected::after_each_step(&path).is_ok() {
+            if path != *self
+                && !paths.contains(&path)
+                && ExpectedState::after_each_step(&path).is_ok()
+            {
                 paths.push(path);
             }
         };
@@ -72,7 +77,7 @@ impl UpgradePath {
         });
         (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
         for number in 1..count {
-            add(&|path| path.steps[number].step = simplified(path.steps[number].step));
+            add(&|path| path.steps[number].step = simplify_step(path.steps[number].step));
         }
         add(&|path| path.setup.brokers = Brokers::None);
         if let Brokers::Separate(_) = self.setup.brokers {
@@ -92,7 +97,7 @@ impl UpgradePath {
 }
 
 /// The same operation in a form that a smaller cluster can take.
-fn simplified(step: Step) -> Step {
+fn simplify_step(step: Step) -> Step {
     match step {
         Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
             Step::Roll(release, RollOrder::LeaderLast)
@@ -106,7 +111,7 @@ fn simplified(step: Step) -> Step {
 fn signature(verdict: &Verdict) -> Option<(Failure, Option<Vec<&'static str>>)> {
     verdict
         .decisive_violation()
-        .map(|judged| (Failure::of(&judged.violation), judged.causes.clone()))
+        .map(|entry| (Failure::of(&entry.violation), entry.causes.clone()))
 }
 
 impl Checker {
@@ -120,18 +125,23 @@ impl Checker {
         })
     }
 
-    /// Shrinks until nothing simpler fails, `effort` events were simulated, or `must_stop` returns true.
+    /// Shrinks until nothing simpler fails, `event_budget` events were simulated, or `must_stop` returns true.
     #[doc(hidden)]
-    pub fn shrink(&self, verdict: Verdict, effort: u64, must_stop: &dyn Fn() -> bool) -> Verdict {
-        let Some(wanted) = signature(&verdict) else {
+    pub fn shrink(
+        &self,
+        verdict: Verdict,
+        event_budget: u64,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Verdict {
+        let Some(target) = signature(&verdict) else {
             return verdict;
         };
-        self.search(verdict, effort, must_stop, |execution| {
+        self.search(verdict, event_budget, must_stop, |execution| {
             let verdict = execution
                 .evidence()
-                .has(&wanted.0)
+                .has(&target.0)
                 .then(|| self.judge(execution));
-            verdict.filter(|verdict| signature(verdict).as_ref() == Some(&wanted))
+            verdict.filter(|verdict| signature(verdict).as_ref() == Some(&target))
         })
     }
 
@@ -140,16 +150,16 @@ impl Checker {
     pub fn shrink_to(
         &self,
         verdict: Verdict,
-        wanted: &str,
-        effort: u64,
+        target: &str,
+        event_budget: u64,
         must_stop: &dyn Fn() -> bool,
     ) -> Verdict {
-        self.search(verdict, effort, must_stop, |execution| {
+        self.search(verdict, event_budget, must_stop, |execution| {
             Some(self.judge(execution)).filter(|verdict| {
                 verdict
                     .judgement
                     .violations()
-                    .any(|judged| invariants::signature(&judged.violation) == wanted)
+                    .any(|entry| invariants::signature(&entry.violation) == target)
             })
         })
     }
@@ -157,9 +167,9 @@ impl Checker {
     fn search(
         &self,
         mut best: Verdict,
-        mut effort: u64,
+        mut event_budget: u64,
         must_stop: &dyn Fn() -> bool,
-        failing: impl Fn(Execution<'_>) -> Option<Verdict>,
+        reproduce: impl Fn(Execution<'_>) -> Option<Verdict>,
     ) -> Verdict {
         let mut attempt = 0;
         'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > TARGET_STEPS {
@@ -167,15 +177,15 @@ impl Checker {
             candidates
                 .retain(|path| attempt <= OTHER_SEEDS || path.steps.len() < best.path.steps.len());
             for mut path in candidates {
-                if effort == 0 || must_stop() {
+                if event_budget == 0 || must_stop() {
                     break 'search;
                 }
                 path.seed = path.seed.wrapping_add(attempt);
                 let execution = self
                     .execute(&path)
                     .expect("the arguments were valid for the longer path");
-                effort = effort.saturating_sub(execution.events().max(1));
-                if let Some(simpler) = failing(execution).filter(|_| !must_stop()) {
+                event_budget = event_budget.saturating_sub(execution.events().max(1));
+                if let Some(simpler) = reproduce(execution).filter(|_| !must_stop()) {
                     (best, attempt) = (simpler, 0);
                     continue 'search;
                 }

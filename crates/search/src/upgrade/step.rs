@@ -1,4 +1,4 @@
-//! [`Step`]: what an operator does, and [`Fault`]: what goes wrong meanwhile.
+//! Defines the steps of an upgrade, and the faults that can be injected into them.
 
 use std::fmt;
 
@@ -87,7 +87,7 @@ impl Fault {
 }
 
 impl Step {
-    /// The release to which it switches nodes.
+    /// The release to which the step switches nodes; `None` for a step that names no release.
     pub fn release(self) -> Option<Release> {
         match self {
             Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {

@@ -19,10 +19,10 @@ pub enum Unsupported {
     /// The release does not support a level that is finalized or requested.
     #[error("{0} does not support {feature} {level}", feature = .1.feature, level = .1.level_name())]
     Level(Release, FeatureLevel),
-    /// A level depends on this one, which is not finalized.
+    /// The step requires this feature level, which is not finalized.
     #[error("it needs {feature} {level} or higher", feature = .0.feature, level = .0.level_name())]
     Dependency(FeatureLevel),
-    /// The tool or the server of this release cannot do it.
+    /// The tool or the server of this release does not support the step.
     #[error("{0} cannot do this; roll to a newer release first")]
     ReleaseTooOld(Release),
     /// A directory was formatted by a release, or at a level, that an older server cannot read.
@@ -43,7 +43,7 @@ pub enum Unsupported {
     /// Only a separate controller among at least three voters can be retired or replaced.
     #[error("node {0} must be one of at least three voters, and no broker")]
     Indispensable(NodeId),
-    /// The step contradicts itself here, such as a partial roll of all nodes, or a refused update that is valid.
+    /// The step does not apply to the current state, such as a partial roll of all nodes.
     #[error("{0}")]
     NotApplicable(&'static str),
 }

@@ -20,11 +20,11 @@ use super::step::Step;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// It had the promised effect, no process exited, and no invariant was violated.
+    /// The expected state was reached, no process exited, and no invariant was violated.
     Passed,
-    /// It went wrong, but only for known causes that the checker accepts.
+    /// Every violation has a known cause that the checker accepts.
     KnownHazard,
-    /// It went wrong for another cause.
+    /// At least one violation is not accepted.
     Failed,
 }
 
@@ -45,15 +45,15 @@ impl Outcome {
 pub struct StepReport {
     /// What the operator did.
     pub step: Step,
-    /// Its result. An invariant is reported only in the step that violates it first.
+    /// The step's result. An invariant is reported only in the step that violates it first.
     pub outcome: Outcome,
-    /// Its fault. There is none if the step cannot be completed even without it.
+    /// The injected fault; `None` if none was planned, or if the step fails even without a fault.
     pub fault: Option<InjectedFault>,
-    /// If it returns to the first release: how far the upgrade had come.
+    /// For a rollback to the first release, the stage that the upgrade had reached.
     pub rolls_back: Option<Stage>,
-    /// If it is an upgrade after which a level is too new for the first release: the stage that it reaches.
+    /// For a feature upgrade that leaves a level too new for the first release, the stage that the step reaches.
     pub prevents_rollback: Option<Stage>,
-    /// Whether it is an `upgrade --release-version` that makes a static quorum dynamic for good (KAFKA-21426).
+    /// Whether the step is an `upgrade --release-version` that makes a static quorum dynamic for good (KAFKA-21426).
     pub makes_quorum_dynamic: bool,
 }
 
@@ -78,11 +78,11 @@ pub struct Verdict {
     script: Vec<Command>,
 }
 
-fn worst(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
+fn worst_outcome(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
     let included = judgement
         .violations()
-        .filter(|judged| is_included(judged.violation.at));
-    match included.map(|judged| judgement.status(judged)).max() {
+        .filter(|entry| is_included(entry.violation.at));
+    match included.map(|entry| judgement.status(entry)).max() {
         None => Outcome::Passed,
         Some(Status::Accepted) => Outcome::KnownHazard,
         Some(_) => Outcome::Failed,
@@ -91,12 +91,7 @@ fn worst(judgement: &Judgement, is_included: impl Fn(Time) -> bool) -> Outcome {
 
 impl Verdict {
     pub(super) fn of(execution: Execution<'_>, judgement: Judgement) -> Self {
-        let Execution {
-            path,
-            states,
-            executed,
-            ..
-        } = &execution;
+        let (path, states, executed) = (execution.path, &execution.states, &execution.executed);
         let steps = executed.iter().enumerate().map(|(number, (_, fault))| {
             let step = path.steps[number].step;
             let upgrade = match step {
@@ -106,7 +101,7 @@ impl Verdict {
             let (before, after) = (&states[number.saturating_sub(1)], &states[number]);
             StepReport {
                 step,
-                outcome: worst(&judgement, |at| {
+                outcome: worst_outcome(&judgement, |at| {
                     executed.iter().position(|(end, _)| at <= *end) == Some(number)
                 }),
                 fault: *fault,
@@ -120,7 +115,7 @@ impl Verdict {
             }
         });
         Verdict {
-            path: (*path).clone(),
+            path: path.clone(),
             steps: steps.collect(),
             judgement,
             hash: execution.cluster.run.hash(),
@@ -133,7 +128,7 @@ impl Verdict {
 
     /// The worst result of any step.
     pub fn outcome(&self) -> Outcome {
-        worst(&self.judgement, |_| true)
+        worst_outcome(&self.judgement, |_| true)
     }
 
     /// The known bugs and findings that the path has hit, accepted or not.
@@ -141,7 +136,7 @@ impl Verdict {
         let names: BTreeSet<_> = self
             .judgement
             .violations()
-            .flat_map(|judged| judged.causes.iter().flatten())
+            .flat_map(|entry| entry.causes.iter().flatten())
             .collect();
         names
             .into_iter()
@@ -151,15 +146,15 @@ impl Verdict {
 
     /// The earliest of the worst violations: a new one if there is one, and an accepted one only if there is no other.
     pub fn decisive_violation(&self) -> Option<&JudgedViolation> {
-        self.judgement.violations().min_by_key(|judged| {
-            let is_known = judged
+        self.judgement.violations().min_by_key(|entry| {
+            let is_known = entry
                 .causes
                 .as_ref()
                 .is_some_and(|causes| !causes.is_empty());
             (
-                self.judgement.status(judged) != Status::Failed,
+                self.judgement.status(entry) != Status::Failed,
                 is_known,
-                judged.violation.at,
+                entry.violation.at,
             )
         })
     }
@@ -190,17 +185,14 @@ impl fmt::Display for Verdict {
                 fault.unwrap_or_default()
             )?;
         }
-        for judged in self.judgement.violations() {
-            write!(f, "\n  {}", judged.violation)?;
+        for entry in self.judgement.violations() {
+            write!(f, "\n  {}", entry.violation)?;
             if !self.path.has_jars() {
-                write!(
-                    f,
-                    "; {}",
-                    describe_causes(judged.causes.as_deref().unwrap_or_default())
-                )?;
+                let causes = entry.causes.as_deref().unwrap_or_default();
+                write!(f, "; {}", describe_causes(causes))?;
             } else if let likely @ [_, ..] = &self
                 .judgement
-                .likely_causes(&judged.violation, &self.path.releases())[..]
+                .likely_causes(&entry.violation, &self.path.releases())[..]
             {
                 write!(f, "; probably {}", likely.join(" or "))?;
             }

@@ -1,4 +1,4 @@
-//! What clients request, before and during an upgrade.
+//! Generates the client requests before and during an upgrade.
 
 use determinism::Rng;
 use engine::run::Run;
@@ -7,7 +7,7 @@ use records::feature::Capability;
 use scenario::action::{ClientAction, Incarnation, MetadataRequest};
 use scenario::{Action, Command, parse_command};
 
-use super::expected::Expected;
+use super::expected::ExpectedState;
 use super::path::Brokers;
 use crate::cluster::{MetadataRequests, SCRIPTED_BROKERS};
 
@@ -29,7 +29,7 @@ const USERS: [&str; 3] = [
 ];
 
 /// The requests that create a cluster's initial metadata. Each of them must succeed.
-pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
+pub(super) fn history(state: &ExpectedState, has_jars: bool) -> Vec<ClientAction> {
     let is_scripted = state.setup.brokers == Brokers::None;
     let brokers = SCRIPTED_BROKERS
         .into_iter()
@@ -45,22 +45,18 @@ pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
                 ClientAction::BrokerHeartbeat(broker),
             ]
         });
-    let lines = ENTITIES
-        .into_iter()
-        .chain(USERS.into_iter().filter(|_| state.has(Capability::Scram)));
-    // Real nodes run too few paths for random requests to reach these records.
-    let rare = [
-        Some("reassign orders 0 to 101 102 103"),
-        state
-            .has(Capability::DirectoryAssignment)
-            .then_some("broker-heartbeat 104 offline 2"),
-    ];
-    let lines = lines.chain(
-        rare.into_iter()
-            .flatten()
-            .filter(|_| has_jars && is_scripted),
-    );
-    let requests = lines.map(|line| match parse_command(line) {
+    let mut lines = ENTITIES.to_vec();
+    if state.has(Capability::Scram) {
+        lines.extend(USERS);
+    }
+    // Real Kafka nodes run too few paths for random requests to produce reassignments and offline directories.
+    if has_jars && is_scripted {
+        lines.push("reassign orders 0 to 101 102 103");
+        if state.has(Capability::DirectoryAssignment) {
+            lines.push("broker-heartbeat 104 offline 2");
+        }
+    }
+    let requests = lines.into_iter().map(|line| match parse_command(line) {
         Ok(Command::Action(Action::Client(request))) => request,
         _ => unreachable!("`{line}` is a request"),
     });
@@ -91,8 +87,8 @@ pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
 /// Re-registers the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.
 pub(super) fn broker_upgrades(run: &Run) -> Vec<ClientAction> {
     let upgrades = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
-        let known = run.leading_process()?.image().cluster().broker(broker)?;
-        let directories = known.log_dirs.len().max(1) as u32;
+        let registration = run.leading_process()?.image().cluster().broker(broker)?;
+        let directories = registration.log_dirs.len().max(1) as u32;
         Some(MetadataRequest::RegisterBroker {
             broker,
             directories,

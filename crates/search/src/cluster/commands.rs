@@ -1,0 +1,41 @@
+//! Constructors for the scenario commands that generated runs use.
+
+use quorum_controller::request::Execution;
+use records::NodeId;
+use scenario::action::{Change, ClientAction, Declaration, NodeSelector};
+use scenario::{Action, Command, Spanned, parse_command};
+
+pub(crate) fn selector(id: NodeId) -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::Number(id))
+}
+
+/// Sets a line of `server.properties` on `node`, or on all nodes if it is `None`.
+pub(crate) fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declaration {
+    Declaration::Set {
+        node: node.map(Spanned::made),
+        key: Spanned::made(key.to_owned()),
+        value: value.to_owned(),
+    }
+}
+
+pub(crate) fn update_feature(
+    feature: &str,
+    level: &str,
+    change: Change,
+    execution: Execution,
+) -> ClientAction {
+    ClientAction::UpdateFeature {
+        feature: Spanned::made(feature.to_owned()),
+        level: Spanned::made(level.to_owned()),
+        change,
+        execution,
+    }
+}
+
+/// Parses a built-in scenario line. Panics if the line is not an action.
+pub(crate) fn parse_action(line: &str) -> Action {
+    match parse_command(line) {
+        Ok(Command::Action(action)) => action,
+        other => unreachable!("`{line}` must be an action, but is {other:?}"),
+    }
+}
