@@ -62,7 +62,7 @@ impl BuildRun {
         self.violations.retain(|record| {
             removed
                 .iter()
-                .violations(|other| (other.at_us, other.node) != (record.at_us, record.node))
+                .all(|other| (other.at_us, other.node) != (record.at_us, record.node))
         });
         removed.into_iter().map(|record| record.signature).collect()
     }

@@ -176,12 +176,10 @@ impl Campaign {
     #[deprecated = "RENAME coverage_targets"]
     pub fn to_reach(&self) -> BTreeSet<Point> {
         match &self.kind {
-            Kind::Faults(slots) => slots[0]
-                .exploration
-                .to_reach()
-                .into_iter()
-                .map(Point::from)
-                .collect(),
+            Kind::Faults(slots) => {
+                let targets = slots[0].exploration.to_reach();
+                targets.into_iter().map(Point::from).collect()
+            }
             Kind::Paths(_) | Kind::Upgrades(_) => BTreeSet::new(),
         }
     }

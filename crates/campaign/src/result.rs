@@ -98,7 +98,7 @@ impl SeedResult {
             || self.path.as_ref().is_some_and(|path| path.is_rejected)
     }
 
-    /// The first of its violations with the same known or likely causes as `later`; `None` if `later` is itself the first.
+    /// The seed's earliest violation with the same known or likely causes as `later`; `None` if `later` is itself the earliest.
     pub fn predecessor_of(&self, later: &ViolationRecord) -> Option<&ViolationRecord> {
         let related = self.violations.iter().filter(|other| {
             (&other.known_bugs, &other.probably) == (&later.known_bugs, &later.probably)
@@ -260,8 +260,8 @@ pub struct PathResult {
     /// The key that groups [`PathEnd::Unknown`] paths with the same failure.
     #[serde(default)]
     pub new_failure: Option<PathFailure>,
-    /// The unsupported step, if any, and the name of the outcome. `None` if something other than that step caused the
-    /// outcome.
+    /// The name of the step that Kafka does not support, if the path has one, and the name of the outcome. `None` if the path has
+    /// such a step but ended with a violation.
     pub ending: Option<(Option<String>, String)>,
     pub transitions: Vec<Transition>,
     /// A description of the whole outcome.

@@ -143,9 +143,9 @@ fn merge_ranges(ranges: &mut Vec<Seeds>, seeds: &[Seeds]) {
 mod tests {
     use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add_seed, merge_ranges};
 
-    fn resume_file(ranges: &[&str]) -> ResumeFile {
+    fn resume_file(completed: &[&str]) -> ResumeFile {
         let mut ranges = Vec::new();
-        for range in ranges {
+        for range in completed {
             merge_ranges(&mut ranges, &[range.parse().unwrap()]);
         }
         ResumeFile {
@@ -157,6 +157,7 @@ mod tests {
 
     #[test]
     fn only_completed_seeds_are_skipped() {
+        let parse = |range: &str| range.parse::<Seeds>().unwrap();
         for (ranges, expected) in [
             (&[][..], &["1..9"][..]),
             (&["100..200"], &["1..9"]),
@@ -166,19 +167,16 @@ mod tests {
             (&["3..4", "8..20"], &["1..3", "4..8"]),
             (&["1..20"], &[]),
         ] {
-            let expected: Vec<Seeds> = expected
-                .iter()
-                .map(|range| range.parse().unwrap())
-                .collect();
+            let remaining = resume_file(ranges).remaining(parse("1..9"));
             assert_eq!(
-                resume_file(ranges).remaining("1..9".parse().unwrap()),
-                expected
+                remaining,
+                Vec::from_iter(expected.iter().copied().map(parse))
             );
         }
         let mut seeds = Vec::new();
         for seed in [3, 4, 6] {
             add_seed(&mut seeds, seed);
         }
-        assert_eq!(seeds, ["3..5", "6..7"].map(|range| range.parse().unwrap()));
+        assert_eq!(seeds, ["3..5", "6..7"].map(parse));
     }
 }

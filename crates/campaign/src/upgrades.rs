@@ -44,33 +44,22 @@ impl Upgrades {
             Some(signature) => checker.shrink_to(verdict, signature, event_budget, should_stop),
             None => checker.shrink(verdict, event_budget, should_stop),
         };
+        let violations = verdict.judgement.violations();
         Replay {
             seed,
             hash: verdict.hash,
             scenario: verdict.scenario(),
-            violations: verdict
-                .judgement
-                .violations()
-                .map(|entry| entry.violation.clone())
-                .collect(),
+            violations: violations.map(|entry| entry.violation.clone()).collect(),
             description: format!("{verdict}\n"),
-            steps: verdict
-                .path
-                .steps()
-                .iter()
-                .map(ToString::to_string)
-                .collect(),
+            steps: Vec::from_iter(verdict.path.steps().iter().map(ToString::to_string)),
         }
     }
 
     pub(crate) fn result(&self, seed: u64, accepted: &Accepted) -> SeedResult {
         let verdict = self.verdict(seed, accepted);
         let (judgement, main_violation) = (&verdict.judgement, verdict.decisive_violation());
-        let causes = to_strings(
-            main_violation
-                .and_then(|entry| entry.causes.clone())
-                .unwrap_or_default(),
-        );
+        let causes = main_violation.and_then(|entry| entry.causes.clone());
+        let causes = to_strings(causes.unwrap_or_default());
         let end = match main_violation {
             None => PathEnd::AsAsked,
             Some(_) if causes.is_empty() => PathEnd::Unknown,

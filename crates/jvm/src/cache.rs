@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use node::external::DriverError;
 use tempfile::TempDir;
 
-use crate::entry::files_below;
+use crate::entry::list_files_recursively;
 
 /// Lists the other files of a folder with their sizes, to detect files that a cache cleaner has deleted.
 const MANIFEST: &str = ".manifest";
@@ -34,7 +34,10 @@ fn manifest(folder: &Path) -> io::Result<String> {
         let size = fs::metadata(folder.join(&name))?.len();
         Ok(format!("{name} {size}\n"))
     };
-    files_below(folder)?.into_iter().map(line).collect()
+    list_files_recursively(folder)?
+        .into_iter()
+        .map(line)
+        .collect()
 }
 
 fn is_complete(folder: &Path) -> bool {

@@ -8,7 +8,7 @@ use node::external::DriverError;
 use releases::Release;
 
 use crate::class_file::ClassFile;
-use crate::entry::{Entry, files_below, has_extension, name_of, read_error};
+use crate::entry::{Entry, has_extension, list_files_recursively, name_of, read_error};
 use crate::{maven, version};
 
 /// The modules without which no controller starts: the beginning of the jar's name, and a class that identifies it without the jar.
@@ -77,7 +77,7 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
 
 /// Reads a directory of classes or resources. Rejects a wrong layout, which Java would ignore, leaving the patch untested.
 fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
-    let names = files_below(directory).map_err(|error| read_error(directory, &error))?;
+    let names = list_files_recursively(directory).map_err(|error| read_error(directory, &error))?;
     let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
     if !contains("class")
         && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(contains))
@@ -137,7 +137,8 @@ fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
 }
 
 fn has_classes(directory: &Path) -> bool {
-    files_below(directory).is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
+    list_files_recursively(directory)
+        .is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
 }
 
 /// The version of kafka-clients, or else the version in the name of the raft or metadata jar.

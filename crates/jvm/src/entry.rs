@@ -37,7 +37,7 @@ pub(crate) fn read_error(path: &Path, error: &io::Error) -> DriverError {
 }
 
 /// The relative names of the regular files below a directory, sorted. Hidden ones are left out.
-pub(crate) fn files_below(root: &Path) -> io::Result<Vec<String>> {
+pub(crate) fn list_files_recursively(root: &Path) -> io::Result<Vec<String>> {
     let (mut files, mut directories, mut seen) = (Vec::new(), vec![String::new()], 0);
     while let Some(directory) = directories.pop() {
         for child in fs::read_dir(root.join(&directory))? {

@@ -123,7 +123,7 @@ fn data(record: &VersionedRecord) -> Value {
 }
 
 /// The records of a batch in a log.
-pub(super) fn records_of(batch: &Batch) -> Vec<Value> {
+pub(super) fn records_json(batch: &Batch) -> Vec<Value> {
     if batch.is_control() {
         let records = batch.control_records().unwrap_or_default();
         return records.iter().map(control).collect();

@@ -136,7 +136,7 @@ fn batch(batch: &Batch, bytes: LogBytes) -> Value {
         max_timestamp: batch.max_timestamp(),
         size: batch.size(),
         crc: batch.stored_checksum(),
-        records: calls::records_of(batch),
+        records: calls::records_json(batch),
         hex: (bytes == LogBytes::Shown).then(|| format!("{:x}", batch.bytes())),
     })
 }

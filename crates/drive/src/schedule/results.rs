@@ -37,7 +37,7 @@ pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
     }
 }
 
-/// The request from which responses are built. Of the results printed as JSON, only a feature update depends on it.
+/// A placeholder request, needed to build a wire response. Only a feature update's JSON result depends on its request.
 fn empty_request() -> ControllerMessage {
     ControllerMessage::UpdateFeaturesRequest(UpdateFeaturesRequest::default())
 }

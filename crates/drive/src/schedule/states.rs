@@ -61,9 +61,9 @@ enum Operation {
 pub(super) fn state(state: &NodeState, context: &ScheduleContext) -> Value {
     let operations = state.operations.iter();
     let operations = operations.map(|(number, outcome)| operation(*number, outcome, context));
-    let draws = state.draws.iter().map(|(purpose, draw)| match purpose {
-        Purpose::Raft => format!("raft {} {}", draw.bound, draw.value),
-        Purpose::Placer => format!("placer {} {}", draw.bound, draw.value),
+    let draws = state.draws.iter().map(|(purpose, random)| match purpose {
+        Purpose::Raft => format!("raft {} {}", random.bound, random.value),
+        Purpose::Placer => format!("placer {} {}", random.bound, random.value),
     });
     files::to_json(Node {
         id: state.node.0,
