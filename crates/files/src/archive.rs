@@ -12,6 +12,7 @@ mod members;
 mod sparse;
 mod unpacked;
 
+use std::fs::File;
 use std::io::ErrorKind::{NotADirectory, NotFound};
 use std::io::{self, BufReader, Read, Seek as _};
 use std::path::{Path, PathBuf};
@@ -118,9 +119,8 @@ pub fn open(
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> io::Result<Option<(Packing, Reading)>> {
-    let Regular { mut file, metadata } = regular::open(path)?;
-    let mut head = Vec::new();
-    (&mut file).take(HEAD_BYTES).read_to_end(&mut head)?;
+    let Regular { file, metadata } = regular::open(path)?;
+    let head = read_head(&file)?;
     let Some(packing) = packing(&head) else {
         return match OTHER_FORMATS
             .iter()
@@ -133,19 +133,12 @@ pub fn open(
         };
     };
     let size = metadata.len();
-    let input = || {
-        (&file).rewind().map(|()| match packing {
-            Packing::Plain => Input::File(&file, size),
-            Packing::Gzip | Packing::Xz => stream(packing, &file),
-        })
-    };
-    let mut first = pass(
-        input()?,
+    let (input, limit) = (
+        || input_from_start(packing, &file, size),
         unpacked_limit(size),
-        FIRST_PASS_BYTES,
-        budget,
-        want,
     );
+    let mut first = pass(input()?, limit, FIRST_PASS_BYTES, budget, want);
+    let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
         let mut want = |found: &Candidate| {
             if first.deferred.contains_key(found.path) {
@@ -154,13 +147,7 @@ pub fn open(
                 Want::Nothing
             }
         };
-        let second = pass(
-            input()?,
-            unpacked_limit(size),
-            u64::MAX,
-            &mut Budget::default(),
-            &mut want,
-        );
+        let second = pass(input()?, limit, u64::MAX, &mut Budget::default(), &mut want);
         let (stored, not_read) = second.reading.parts();
         for ReadFile { path, content, .. } in stored {
             for file in first.deferred.remove(&path).unwrap_or_default() {
@@ -171,23 +158,16 @@ pub fn open(
             }
         }
         if let Some(cause) = not_read.first() {
-            return Ok(Some((
-                packing,
-                report_deferred_as_unread(first, &cause.to_string()),
-            )));
+            reason = cause.to_string();
         }
     }
-    Ok(Some((
-        packing,
-        report_deferred_as_unread(first, "reading stopped before this member"),
-    )))
+    Ok(Some((packing, report_deferred_as_unread(first, &reason))))
 }
 
 /// Whether the name of the first member begins with `name`. `None` if the file is not an archive.
 pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
-    let mut file = regular::open(path).ok()?.file;
-    let mut head = Vec::new();
-    (&mut file).take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    let file = regular::open(path).ok()?.file;
+    let head = read_head(&file).ok()?;
     let input = stream(packing(&head)?, head.as_slice().chain(file));
     let (allowance, mut first) = (unpacked::Allowance::new(u64::MAX), vec![0; name.len()]);
     let read = unpacked::Unpacked::new(input, &allowance).read_exact(&mut first);
@@ -200,14 +180,9 @@ pub(crate) fn stream_members(
     is_wanted: impl Fn(&str) -> bool,
     mut read: impl FnMut(&str, u64, &mut dyn Read),
 ) -> Option<()> {
-    let Regular { mut file, metadata } = regular::open(path).ok()?;
-    let mut head = Vec::new();
-    (&mut file).take(HEAD_BYTES).read_to_end(&mut head).ok()?;
-    file.rewind().ok()?;
-    let input = match packing(&head)? {
-        Packing::Plain => Input::File(&file, metadata.len()),
-        packing => stream(packing, &file),
-    };
+    let Regular { file, metadata } = regular::open(path).ok()?;
+    let head = read_head(&file).ok()?;
+    let input = input_from_start(packing(&head)?, &file, metadata.len()).ok()?;
     // The first pass has already applied the limits.
     let allowance = unpacked::Allowance::new(u64::MAX);
     let mut archive = tar::Archive::new(unpacked::Unpacked::new(input, &allowance));
@@ -232,14 +207,23 @@ pub fn read(
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Reading {
-    let single_pass = pass(
-        stream(packing, packed),
-        unpacked_limit(size),
-        u64::MAX,
-        budget,
-        want,
-    );
+    let input = stream(packing, packed);
+    let single_pass = pass(input, unpacked_limit(size), u64::MAX, budget, want);
     report_deferred_as_unread(single_pass, "a hard link to a member that was not read")
+}
+
+fn read_head(file: &File) -> io::Result<Vec<u8>> {
+    let mut head = Vec::new();
+    file.take(HEAD_BYTES).read_to_end(&mut head)?;
+    Ok(head)
+}
+
+fn input_from_start(packing: Packing, mut file: &File, size: u64) -> io::Result<Input<'_>> {
+    file.rewind()?;
+    Ok(match packing {
+        Packing::Plain => Input::File(file, size),
+        Packing::Gzip | Packing::Xz => stream(packing, file),
+    })
 }
 
 fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {

@@ -44,11 +44,8 @@ pub fn of_json(document: &Value) -> Result<(), Unsupported> {
 /// The lines of a text with their indexes, without a line `version N`, which is checked first.
 pub fn lines_of(text: &str) -> Result<impl Iterator<Item = (usize, &str)>, Unsupported> {
     for found in text.lines().filter_map(version_in) {
-        check(
-            found
-                .parse()
-                .map_err(|_| Unsupported(format!("{found:?}")))?,
-        )?;
+        let not_a_number = |_| Unsupported(format!("{found:?}"));
+        check(found.parse().map_err(not_a_number)?)?;
     }
     Ok(text
         .lines()

@@ -86,39 +86,31 @@ pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
 }
 
 pub(crate) fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
-    let records = batch.records();
-    records
-        .map(|found| match found {
-            Ok(view) if batch.is_control() => control_view(&view, secrets),
-            Ok(view) => data_view(&view, secrets),
-            Err(error) => unreadable(&error.to_string()),
-        })
+    let to_value = |view: RecordView| {
+        let (key, value) = (bytes_of(view.key.as_ref()), bytes_of(view.value.as_ref()));
+        if batch.is_control() {
+            ControlRecord::decode(key, value)
+                .map_or_else(unreadable, |decoded| control_record(&decoded, secrets))
+        } else {
+            VersionedRecord::decode(value)
+                .map_or_else(unreadable, |decoded| record(&decoded, secrets))
+        }
+    };
+    batch
+        .records()
+        .map(|view| view.map_or_else(unreadable, to_value))
         .collect()
-}
-
-fn data_view(view: &RecordView, secrets: Secrets) -> Value {
-    match VersionedRecord::decode(bytes_of(view.value.as_ref())) {
-        Ok(decoded) => record(&decoded, secrets),
-        Err(error) => unreadable(&error.to_string()),
-    }
-}
-
-fn control_view(view: &RecordView, secrets: Secrets) -> Value {
-    match ControlRecord::decode(bytes_of(view.key.as_ref()), bytes_of(view.value.as_ref())) {
-        Ok(decoded) => control_record(&decoded, secrets),
-        Err(error) => unreadable(&error.to_string()),
-    }
 }
 
 fn bytes_of(field: Option<&Bytes>) -> &[u8] {
     field.map_or(&[], |bytes| bytes.as_ref())
 }
 
-fn unreadable(reason: &str) -> Value {
+fn unreadable(error: impl std::fmt::Display) -> Value {
     to_json(RecordJson {
         r#type: "UNREADABLE",
         version: 0,
-        data: Value::from_iter([("reason", reason)]),
+        data: Value::from_iter([("reason", error.to_string())]),
     })
 }
 

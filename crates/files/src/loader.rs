@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use disk::tree::{Budget, Candidate, ReadFile, Reading, Want, read_tree};
-use disk::{Disk, EntryKind, ReadOnlyDisk, StdDisk, Via, path, regular};
+use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path, regular};
 use engine::playback::Files;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -54,10 +54,8 @@ impl Loader {
         }
         let files = self.read(named)?;
         for (file, content) in &files {
-            if let Some(batch) = raft_log::batch::first_unsupported(
-                FileKind::of_name(path::file_name(file)),
-                content,
-            ) {
+            let kind = FileKind::of_name(path::file_name(file));
+            if let Some(batch) = raft_log::batch::first_unsupported(kind, content) {
                 return Err(format!("{named} is not loaded: {file}: {batch}"));
             }
         }
@@ -72,25 +70,23 @@ impl Loader {
                 .to_str()
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
             let mut disk = ReadOnlyDisk::new(StdDisk::new());
-            return files_below(&mut disk, text, &mut self.budget);
+            let reading = read_tree(&mut disk, text, &mut self.budget, &mut want);
+            return complete_files(&path, reading.map_err(|error| error.to_string())?);
         }
         let (file, within) = archive::split(&path)?;
+        let io_error = |error: io::Error| format!("{}: {error}", file.display());
         if file
             .extension()
             .is_some_and(|extension| extension == "json")
         {
-            let bytes = regular::read(&file, MAX_RECORDING_BYTES)
-                .map_err(|error| error_message(&file, &error))?;
+            let bytes = regular::read(&file, MAX_RECORDING_BYTES).map_err(io_error)?;
             let document = serde_json::from_slice(&bytes)
                 .map_err(|error| format!("{}: {error}", file.display()))?;
             return recorded::batches(&document, &within)
                 .map_err(|why| format!("{}: {why}", file.display()));
         }
         let reading = self.archive_at(&file, &within);
-        let files = complete_files(
-            &file,
-            reading.map_err(|error| error_message(&file, &error))?,
-        )?;
+        let files = complete_files(&file, reading.map_err(io_error)?)?;
         if files.is_empty() {
             return Err(match within.as_str() {
                 "" => format!("{}: there is no file in it", file.display()),
@@ -130,15 +126,6 @@ impl Loader {
     }
 }
 
-/// All files below a directory, with their relative paths.
-fn files_below(disk: &mut dyn Disk, directory: &str, budget: &mut Budget) -> Result<Files, String> {
-    let reading = read_tree(disk, directory, budget, &mut |found| want(found));
-    complete_files(
-        Path::new(directory),
-        reading.map_err(|error| error.to_string())?,
-    )
-}
-
 /// All files are loaded. If a directory has the name of a controller's file, this is an error.
 fn want(found: &Candidate) -> Want {
     match (found.kind, FileKind::of_name(found.name())) {
@@ -162,8 +149,4 @@ fn complete_files(path: &Path, reading: Reading) -> Result<Files, String> {
     })?;
     let content = |file: ReadFile| (file.path, file.content.unwrap_or_default());
     Ok(files.into_iter().map(content).collect())
-}
-
-fn error_message(path: &Path, error: &io::Error) -> String {
-    format!("{}: {error}", path.display())
 }

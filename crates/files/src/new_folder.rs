@@ -15,7 +15,7 @@ use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
 use terminal::{Console, Diagnosis};
 
-use crate::replace::temporary;
+use crate::replace::{folder_of, temporary};
 pub use crate::replace::{replace_file, save_file};
 
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
@@ -121,7 +121,7 @@ pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagn
 
 /// Checks before a long run that [`new_file`] can create this file after it.
 pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
-    let parent = path.parent().filter(|parent| *parent != Path::new(""));
+    let folder = folder_of(path);
     if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
         let example = path.join("name-of-a-file");
         return Err(
@@ -132,10 +132,9 @@ pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
     }
     let (kind, why) = if path.symlink_metadata().is_ok() {
         (io::ErrorKind::AlreadyExists, "it exists already")
-    } else if parent.is_some_and(|parent| !parent.is_dir()) {
+    } else if folder != Path::new(".") && !folder.is_dir() {
         (io::ErrorKind::NotFound, "there is no such folder")
     } else {
-        let folder = parent.unwrap_or(Path::new("."));
         return try_to_write(folder).map_err(|error| creation_error(path, option, &error));
     };
     Err(creation_error(path, option, &io::Error::new(kind, why)))
@@ -145,16 +144,16 @@ pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
 pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     let exists = |folder: &&Path| folder.symlink_metadata().is_ok();
     let existing = path.ancestors().find(exists).unwrap_or(Path::new("."));
-    let refused = |what: String| Err(Diagnosis::new(what).at(existing.display().to_string()));
-    if !existing.is_dir() {
-        return refused(format!("{option} needs a folder, but this is a file"))
-            .map_err(|diagnosis| diagnosis.advice("name another folder"));
-    }
-    match try_to_write(existing) {
-        Ok(()) => Ok(()),
-        Err(error) => refused(format!("{option} cannot write into this folder: {error}"))
-            .map_err(|diagnosis| diagnosis.advice(write_advice(&error))),
-    }
+    let diagnosis = if !existing.is_dir() {
+        Diagnosis::new(format!("{option} needs a folder, but this is a file"))
+            .advice("name another folder")
+    } else if let Err(error) = try_to_write(existing) {
+        Diagnosis::new(format!("{option} cannot write into this folder: {error}"))
+            .advice(write_advice(&error))
+    } else {
+        return Ok(());
+    };
+    Err(diagnosis.at(existing.display().to_string()))
 }
 
 /// Creates a file in a folder, and removes it at once.
@@ -258,11 +257,7 @@ impl NewFolder {
             let what = format!("{option} needs the name of a new folder");
             return Err(Diagnosis::new(what).at(dir.display().to_string()));
         };
-        let parent = match dir.parent() {
-            Some(parent) if !parent.as_os_str().is_empty() => parent,
-            _ => Path::new("."),
-        };
-        let folder = NewFolder::create_with(parent, name, access)
+        let folder = NewFolder::create_with(folder_of(dir), name, access)
             .map_err(|error| error.of_option(option))?;
         let filled = fill(&folder);
         if filled.is_err() {

@@ -53,7 +53,5 @@ pub fn rendered(name: &str, text: &str, problem: &Problem, style: Style) -> Stri
         Style::Plain => Renderer::plain(),
         Style::Colour => Renderer::styled(),
     };
-    let mut out = renderer.render(&report);
-    out.push('\n');
-    out
+    renderer.render(&report) + "\n"
 }

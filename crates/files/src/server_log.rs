@@ -9,7 +9,7 @@ use regex_lite::Regex;
 use terminal::Diagnosis;
 
 use crate::symptom::Symptom;
-use crate::text_file;
+use crate::text_file::decode_lossy;
 
 /// Number of bytes searched at each end of a file.
 const SEARCHED_BYTES: u64 = 1 << 20;
@@ -30,13 +30,9 @@ static LOG_LINE: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(&format!("^[^=#]*({})", forms.join("|"))).expect("the pattern is a constant")
 });
 
-fn decoded(bytes: &[u8]) -> String {
-    text_file::decode(bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into_owned())
-}
-
 /// Whether a file begins with the lines of a server's log.
 pub(crate) fn is_server_log(content: &[u8]) -> bool {
-    let text = decoded(&content[..content.len().min(SEARCHED_BYTES as usize)]);
+    let text = decode_lossy(&content[..content.len().min(SEARCHED_BYTES as usize)]);
     let is_log_line = |line: &str| {
         let mut marks = LEVELS
             .into_iter()
@@ -50,21 +46,13 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
 }
 
 /// An error if the file is the log of a server. It quotes no line, because logs can contain secrets.
-pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
-    let Ok(Regular {
-        file: mut opened,
-        metadata,
-    }) = regular::open(file)
-    else {
+pub(crate) fn refuse(path: &Path) -> Result<(), Diagnosis> {
+    let Ok(Regular { mut file, metadata }) = regular::open(path) else {
         return Ok(());
     };
     let mut content = Vec::new();
-    if (&mut opened)
-        .take(SEARCHED_BYTES)
-        .read_to_end(&mut content)
-        .is_err()
-        || !is_server_log(&content)
-    {
+    let result = (&file).take(SEARCHED_BYTES).read_to_end(&mut content);
+    if result.is_err() || !is_server_log(&content) {
         return Ok(());
     }
     // The last errors matter most. If they cannot be read, the first ones remain.
@@ -72,10 +60,10 @@ pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
         .len()
         .saturating_sub(SEARCHED_BYTES)
         .max(SEARCHED_BYTES);
-    if opened.seek(SeekFrom::Start(tail)).is_ok() {
-        let _ = opened.take(SEARCHED_BYTES).read_to_end(&mut content);
+    if file.seek(SeekFrom::Start(tail)).is_ok() {
+        let _ = file.take(SEARCHED_BYTES).read_to_end(&mut content);
     }
-    let text = decoded(&content);
+    let text = decode_lossy(&content);
     let is_routine = |line: &str| LEVELS[..3].iter().any(|level| line.contains(level));
     let problems = text
         .lines()
@@ -90,7 +78,7 @@ pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
         ))
     });
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
-        .at(file.display().to_string())
+        .at(path.display().to_string())
         .advice("run `kraftsim collect -c server.properties -o host-1.tar.gz` on each node, and give the archives to `kraftsim diagnose`");
     Err(found.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
 }

@@ -1,14 +1,14 @@
 use std::io::Write;
 
 use disk::tree::NotRead;
-use tar::EntryType;
+use tar::EntryType::{self, Regular};
 
 use super::*;
 
 fn tar_of(members: &[(&str, &[u8])]) -> Vec<u8> {
     let mut builder = tar::Builder::new(Vec::new());
     for (path, content) in members {
-        append(&mut builder, path, EntryType::Regular, content);
+        append(&mut builder, path, Regular, content);
     }
     builder.into_inner().unwrap()
 }
@@ -40,6 +40,12 @@ fn files_and_errors(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
     let (files, not_read) = read_all(bytes).parts();
     let names = files.into_iter().map(|file| file.path).collect();
     (names, not_read.iter().map(NotRead::to_string).collect())
+}
+
+#[track_caller]
+fn assert_reported(errors: &[String], text: &str) {
+    let is_reported = errors.iter().any(|error| error.contains(text));
+    assert!(is_reported, "{text}: {errors:?}");
 }
 
 #[test]
@@ -113,31 +119,19 @@ fn members_that_are_not_regular_files_are_reported() {
             "a member of the type `M`",
         ),
     ];
-    append(&mut builder, "plain", EntryType::Regular, b"x");
+    append(&mut builder, "plain", Regular, b"x");
     for (kind, name, _) in kinds {
         append(&mut builder, name, kind, b"");
     }
     let sparse = b"22 GNU.sparse.major=1\n";
     append(&mut builder, "x", EntryType::XHeader, sparse);
-    append(
-        &mut builder,
-        "GNUSparseFile.0/s",
-        EntryType::Regular,
-        b"1\n",
-    );
+    append(&mut builder, "GNUSparseFile.0/s", Regular, b"1\n");
     let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, ["plain"]);
     for (_, name, why) in kinds {
-        let found = not_read.iter().find(|entry| entry.starts_with(name));
-        assert!(
-            found.is_some_and(|entry| entry.contains(why)),
-            "{not_read:?}"
-        );
+        assert_reported(&not_read, &format!("{name}: {why}"));
     }
-    assert!(
-        not_read.iter().any(|entry| entry.contains("a sparse file")),
-        "{not_read:?}"
-    );
+    assert_reported(&not_read, "a sparse file");
     assert_eq!(not_read.len(), kinds.len() + 1);
 }
 
@@ -173,16 +167,13 @@ fn escaping_and_duplicate_names_are_reported() {
 fn a_name_in_an_extended_header_is_validated_too() {
     let mut builder = tar::Builder::new(Vec::new());
     append(&mut builder, "x", EntryType::XHeader, b"14 path=../up\n");
-    append(&mut builder, "harmless", EntryType::Regular, b"1");
+    append(&mut builder, "harmless", Regular, b"1");
     append(&mut builder, "x", EntryType::XHeader, b"9 path=a\nb\n");
-    append(&mut builder, "other", EntryType::Regular, b"1");
+    append(&mut builder, "other", Regular, b"1");
     let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, Vec::<String>::new());
     assert!(not_read[0].contains("`..`"), "{not_read:?}");
-    assert!(
-        not_read[1].contains("an extended header that cannot be read"),
-        "{not_read:?}"
-    );
+    assert_reported(&not_read[1..2], "an extended header that cannot be read");
 }
 
 #[test]
@@ -200,29 +191,17 @@ fn a_small_archive_does_not_grow_without_bound() {
     let packed = encoder.finish().unwrap();
     let (files, not_read) = files_and_errors(&packed);
     assert_eq!(files, Vec::<String>::new());
-    assert!(
-        not_read
-            .iter()
-            .any(|entry| entry.contains("the limit of one file"))
-            && not_read
-                .iter()
-                .any(|entry| entry.contains("unpacks to more than 268435456")),
-        "{not_read:?}"
-    );
+    assert_reported(&not_read, "the limit of one file");
+    assert_reported(&not_read, "unpacks to more than 268435456");
 }
 
 #[test]
 fn attributes_of_macos_are_not_files() {
     let mut builder = tar::Builder::new(Vec::new());
-    append(
-        &mut builder,
-        "./d/._0.log",
-        EntryType::Regular,
-        b"\0\x05\x16\x07",
-    );
+    append(&mut builder, "./d/._0.log", Regular, b"\0\x05\x16\x07");
     let attributes = b"27 LIBARCHIVE.xattr.a=AQr/\n22 SCHILY.xattr.a=\x01\n\xff\n";
     append(&mut builder, "x", EntryType::XHeader, attributes);
-    append(&mut builder, "./d/0.log", EntryType::Regular, b"1");
+    append(&mut builder, "./d/0.log", Regular, b"1");
     assert_eq!(
         files_and_errors(&builder.into_inner().unwrap()),
         (vec!["d/0.log".to_owned()], Vec::new())
@@ -238,7 +217,7 @@ fn a_sparse_map_must_fit_its_data() {
             ("GNU.sparse.map", map.as_bytes()),
         ];
         builder.append_pax_extensions(records).unwrap();
-        append(&mut builder, "s", EntryType::Regular, b"ab");
+        append(&mut builder, "s", Regular, b"ab");
         read_all(&builder.into_inner().unwrap())
             .whole()
             .ok()?

@@ -213,15 +213,12 @@ impl Collected {
 
     /// The path of a directory from which both archives were taken.
     pub(super) fn shared_with(&self, other: &Collected) -> Option<&String> {
-        let is_shared = |identity| {
-            other
-                .manifest
-                .directories
-                .iter()
-                .any(|directory| directory.identity == Some(identity))
-        };
-        let mut own = self.manifest.directories.iter();
-        own.find(|directory| directory.identity.is_some_and(is_shared))
+        let others = &other.manifest.directories;
+        let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
+        self.manifest
+            .directories
+            .iter()
+            .find(|directory| directory.identity.is_some_and(is_shared))
             .map(|directory| &directory.path)
     }
 
@@ -251,17 +248,10 @@ impl Content {
         } else {
             Via::Name
         };
-        for path in self
-            .folders
-            .iter()
-            .map(|folder| &folder.name)
-            .chain(&directory.metadata_logs)
-        {
-            match want(&Candidate {
-                path,
-                kind: EntryKind::Directory,
-                via,
-            }) {
+        let mut want = |path: &str, kind| want(&Candidate { path, kind, via });
+        let folders = self.folders.iter().map(|folder| &folder.name);
+        for path in folders.chain(&directory.metadata_logs) {
+            match want(path, EntryKind::Directory) {
                 Want::Whole => reading.add_directory(path),
                 Want::File | Want::Openable => {
                     reading.leave_out(path, "a directory, not a regular file");
@@ -286,11 +276,7 @@ impl Content {
             .iter()
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
-            if let Want::Whole | Want::File = want(&Candidate {
-                path: &path,
-                kind: EntryKind::File { size },
-                via,
-            }) {
+            if let Want::Whole | Want::File = want(&path, EntryKind::File { size }) {
                 reading.add(ReadFile {
                     content: Some(content),
                     ..ReadFile::named(path, size)

@@ -49,17 +49,17 @@ impl Directories {
             let paths = collected.paths(dirs);
             return Ok(Directories::Collected(collected, paths));
         }
+        let service = source.service();
+        let mounts = service
+            .map(|service| service.mounts.0.clone())
+            .unwrap_or_default();
         // The source of a bind mount is not treated as a copy, because the mount already locates each directory in it.
         let is_mounted = |copy: &&str| {
             let real = |path: &str| Path::new(path).canonicalize().ok();
-            let mut mounts = source
-                .service()
-                .into_iter()
-                .flat_map(|service| service.mounts.0.clone());
             dirs.iter()
                 .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
-                && mounts.any(|(_, mount)| match mount {
-                    Mount::Bind(root) => real(&root).is_some() && real(&root) == real(copy),
+                && mounts.values().any(|mount| match mount {
+                    Mount::Bind(root) => real(root).is_some() && real(root) == real(copy),
                     _ => false,
                 })
         };
@@ -67,8 +67,8 @@ impl Directories {
             let copy = HostCopy::open(copy)?;
             let on_host: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
             let mut placed = copy
-                .place(&dirs)
-                .or_else(|error| copy.place(&on_host).map_err(|_| error))?;
+                .locate(&dirs)
+                .or_else(|error| copy.locate(&on_host).map_err(|_| error))?;
             placed.extend(copy.other_logs(&placed, config.node_id));
             for (directory, dir) in placed.iter_mut().zip(dirs) {
                 directory.dir = dir;
@@ -78,12 +78,8 @@ impl Directories {
         if let Some(failure) = &source.local_failure {
             return Err(failure.clone());
         }
-        let place = |dir: &String| (dir.clone(), source.place(dir));
-        let mut places: Vec<_> = dirs.iter().map(place).collect();
-        let mounts = source
-            .service()
-            .into_iter()
-            .flat_map(|service| service.mounts.0.clone());
+        let with_mount = |dir: &String| (dir.clone(), source.storage_of(dir));
+        let mut places: Vec<_> = dirs.iter().map(with_mount).collect();
         for (target, mount) in places.clone().into_iter().chain(mounts) {
             let Mount::Bind(root) = mount else {
                 continue;
@@ -92,7 +88,7 @@ impl Directories {
                 let dir = path::clean(&path::join(&target, &below));
                 // Without a meta.properties, a log in an arbitrary mount could belong to any node.
                 let is_own = owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
-                let other = place(&dir);
+                let other = with_mount(&dir);
                 if is_own
                     && places
                         .iter()
@@ -128,7 +124,7 @@ impl Directories {
     /// The directory paths on this machine with links resolved; `None` for those that do not exist.
     pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
         let real = |(_, mount): &(String, Mount)| match mount {
-            Mount::Bind(place) => Path::new(place).canonicalize().ok(),
+            Mount::Bind(host_path) => Path::new(host_path).canonicalize().ok(),
             _ => None,
         };
         match self {
@@ -151,7 +147,7 @@ impl Directories {
                 .collect(),
             Directories::InPlace(places) => {
                 let log_files = |(_, mount): &(String, Mount)| match mount {
-                    Mount::Bind(place) => metadata_logs::files(place),
+                    Mount::Bind(host_path) => metadata_logs::files(host_path),
                     _ => Vec::new(),
                 };
                 places.iter().flat_map(log_files).collect()
@@ -175,11 +171,11 @@ impl Directories {
             Directories::InPlace(places) => places,
         };
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let found = places.iter().map(|(dir, mount)| {
-            let (place, reading) = match mount {
-                Mount::Bind(place) => (
-                    place,
-                    read_tree(&mut disk, place, budget, &mut |found| want(dir, found)),
+        let results = places.iter().map(|(dir, mount)| {
+            let (host_path, reading) = match mount {
+                Mount::Bind(host_path) => (
+                    host_path,
+                    read_tree(&mut disk, host_path, budget, &mut |found| want(dir, found)),
                 ),
                 _ => (
                     dir,
@@ -191,10 +187,10 @@ impl Directories {
             };
             FoundDirectory {
                 dir: dir.clone(),
-                place: place.clone(),
+                place: host_path.clone(),
                 reading,
             }
         });
-        found.collect()
+        results.collect()
     }
 }

@@ -1,3 +1,5 @@
+//! The failures of a container's entry point or of a start script, with their messages and advice.
+
 use std::fmt;
 
 use super::container::image::Image;

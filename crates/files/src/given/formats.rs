@@ -75,8 +75,7 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(file)
     })?;
     // Shells and Kafka accept comments in any encoding.
-    let text =
-        text_file::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let text = text_file::decode_lossy(&bytes);
     match format_of(&text) {
         Format::Compose => services(file, &text, selected, image),
         _ if selected.is_some() => {
@@ -101,16 +100,9 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
 }
 
 fn may_run_kafka(service: &Service) -> bool {
-    let mut names = service
-        .environment
-        .variables
-        .keys()
-        .chain(&service.environment.unset);
-    service
-        .image
-        .as_deref()
-        .and_then(Image::of_reference)
-        .is_some()
+    let (environment, image) = (&service.environment, service.image.as_deref());
+    let mut names = environment.variables.keys().chain(&environment.unset);
+    image.and_then(Image::of_reference).is_some()
         || names.any(|name| {
             name.starts_with("KAFKA_")
                 && (name.ends_with("PROCESS_ROLES") || name.ends_with("ZOOKEEPER_CONNECT"))
@@ -122,17 +114,14 @@ fn may_run_kafka(service: &Service) -> bool {
 }
 
 /// All services of a Compose file, each with the host names of the whole project.
-fn read_project(
-    file: &str,
-    text: &str,
-) -> Result<impl Iterator<Item = (Service, Result<(), Diagnosis>)>, Diagnosis> {
+fn read_project(file: &str, text: &str) -> Result<Vec<compose::ReadService>, Diagnosis> {
     let mut services = compose::read(file, text, &process_variable)?;
     let names = services.iter().flat_map(|(service, _)| service.names());
     let hosts = std::sync::Arc::new(names.map(|name| name.to_lowercase()).collect());
     for (service, _) in &mut services {
         service.project_hosts.clone_from(&hosts);
     }
-    Ok(services.into_iter())
+    Ok(services)
 }
 
 /// The KRaft services of a Compose file, beginning with those that run. All others are reported in the result.
@@ -255,9 +244,7 @@ fn name_of(node: &NodeSource) -> &str {
 /// Rejects a file with several clusters. A difference in only the cluster id, or only the voters, is accepted, because it
 /// may be the mistake that the user is looking for.
 fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> {
-    fn cluster_id(node: &NodeSource) -> Option<&str> {
-        Some(node.container.as_ref()?.cluster_id()?.1)
-    }
+    let cluster_id = NodeSource::container_cluster_id;
     let pairs = nodes
         .iter()
         .enumerate()

@@ -87,13 +87,9 @@ impl HostCopy {
                 logs.insert(dir.to_owned(), None);
                 log_files.extend(metadata_logs::size_if_loaded(path.to_owned(), found.kind));
             }
-            match (found.name(), found.kind) {
-                (
-                    meta_properties::FILE_NAME,
-                    EntryKind::File {
-                        size: ..=MAX_CONFIG_BYTES,
-                    },
-                ) => Want::File,
+            let is_meta = found.name() == meta_properties::FILE_NAME;
+            match found.kind {
+                EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => Want::File,
                 _ => Want::Nothing,
             }
         };
@@ -126,11 +122,11 @@ impl HostCopy {
     }
 
     /// Locates the configured directories in the copy, which may omit any part of their common parent path.
-    pub(super) fn place(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
+    pub(super) fn locate(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
         let names: Vec<Vec<String>> = dirs.iter().map(|dir| components(dir)).collect();
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
         for skipped in 0..=common_prefix_len(&names) {
-            let place = |(dir, names): (&String, &Vec<String>)| {
+            let locate = |(dir, names): (&String, &Vec<String>)| {
                 let below = names[skipped..].join("/");
                 LocatedDir {
                     dir: dir.clone(),
@@ -138,22 +134,16 @@ impl HostCopy {
                     below,
                 }
             };
-            let placed: Vec<LocatedDir> = dirs.iter().zip(&names).map(place).collect();
+            let placed: Vec<LocatedDir> = dirs.iter().zip(&names).map(locate).collect();
             // Prefer the layout with the most formatted directories, then with the most subdirectories that match by name.
-            let inner = placed
-                .iter()
-                .filter(|directory| !directory.below.is_empty());
-            let found = (
-                placed
-                    .iter()
-                    .filter(|directory| directory.dir_kind == DirKind::LogDirectory)
-                    .count(),
-                inner
-                    .filter(|directory| directory.dir_kind != DirKind::Missing)
-                    .count(),
-            );
-            if found > best_score {
-                (best, best_score) = (Some(placed), found);
+            let (mut formatted, mut matching) = (0, 0);
+            for dir in &placed {
+                formatted += usize::from(dir.dir_kind == DirKind::LogDirectory);
+                matching += usize::from(!dir.below.is_empty() && dir.dir_kind != DirKind::Missing);
+            }
+            let score = (formatted, matching);
+            if score > best_score {
+                (best, best_score) = (Some(placed), score);
             }
         }
         best.ok_or_else(|| self.nothing_found(dirs, &links))
@@ -256,7 +246,7 @@ impl HostCopy {
                 read_archive(file, within, placed, budget, want)
             }
         };
-        let found = placed.iter().zip(readings).map(|(directory, reading)| {
+        let results = placed.iter().zip(readings).map(|(directory, reading)| {
             let place = path::join(&self.path, &directory.below)
                 .trim_end_matches('/')
                 .to_owned();
@@ -273,7 +263,7 @@ impl HostCopy {
                 },
             }
         });
-        found.collect()
+        results.collect()
     }
 
     fn read_directories(

@@ -42,6 +42,7 @@ use terminal::{CommandError, Console, Diagnosis};
 pub use self::container::image::Image;
 use self::directories::Directories;
 pub use self::entry_point_exit::EntryPointExit;
+use self::node_files::NodeFile;
 use self::node_source::{NodeSource, Presence};
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
@@ -206,11 +207,11 @@ impl NodesArgs {
         if !self.new_cluster {
             check_directories_exist(&self.unformatted, &subjects)?;
         }
-        let mut unknown = subjects
-            .iter()
-            .zip(may_format)
-            .filter(|(_, may_format)| *may_format);
-        unknown.try_for_each(|(subject, _)| check_formatted(subject))?;
+        for (subject, may_format) in subjects.iter().zip(may_format) {
+            if may_format {
+                check_formatted(subject)?;
+            }
+        }
         sharing::share_files(&mut subjects);
         Ok(subjects)
     }
@@ -317,16 +318,13 @@ fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Direc
 
 /// An unreadable file is not a missing file, so the command cannot continue.
 fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
-    let incomplete = unread_by_node
-        .iter()
-        .filter(|(_, not_read)| !not_read.is_empty());
-    let nodes: Vec<String> = incomplete
-        .clone()
-        .map(|(node, _)| node.to_string())
-        .collect();
-    let not_read: Vec<NotRead> = incomplete
-        .flat_map(|(_, not_read)| not_read.to_vec())
-        .collect();
+    let (mut nodes, mut not_read) = (Vec::new(), Vec::new());
+    for (node, entries) in unread_by_node {
+        if !entries.is_empty() {
+            nodes.push(node.to_string());
+            not_read.extend_from_slice(entries);
+        }
+    }
     if not_read.is_empty() {
         return Ok(());
     }
@@ -376,12 +374,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
 
 /// Rejects an unformatted node with an unknown command, because the result depends on whether that command formats it.
 fn check_formatted(subject: &Subject) -> Result<(), Diagnosis> {
-    if subject.exit.is_some()
-        || subject
-            .found
-            .iter()
-            .any(node_files::NodeFile::is_meta_properties)
-    {
+    if subject.exit.is_some() || subject.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
     }
     Err(Diagnosis::new(format!(

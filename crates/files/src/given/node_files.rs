@@ -44,8 +44,8 @@ impl NodeFile {
 
     /// The content of a small text file.
     pub fn text(&self) -> Option<&str> {
-        let last = self.name.rsplit('/').next().unwrap_or(&self.name);
-        let is_text = TEXT_FILES.contains(&last) && self.content.len() <= MAX_TEXT_BYTES;
+        let name = path::file_name(&self.name);
+        let is_text = TEXT_FILES.contains(&name) && self.content.len() <= MAX_TEXT_BYTES;
         std::str::from_utf8(&self.content).ok().filter(|_| is_text)
     }
 }

@@ -67,6 +67,11 @@ impl Container {
 }
 
 impl NodeSource {
+    /// The cluster id that a variable of the node's container sets.
+    pub(super) fn container_cluster_id(&self) -> Option<&str> {
+        Some(self.container.as_ref()?.cluster_id()?.1)
+    }
+
     pub(super) fn of_archive(file: &str) -> Result<Self, Diagnosis> {
         let collected = Collected::open(file)?;
         Ok(NodeSource {
@@ -217,7 +222,7 @@ impl NodeSource {
     }
 
     /// Where a path of the node is stored. It is assumed to be on the host unless the node comes from a Compose file.
-    pub(super) fn place(&self, path: &str) -> Mount {
+    pub(super) fn storage_of(&self, path: &str) -> Mount {
         self.mount(path)
             .unwrap_or_else(|| match self.compose_service() {
                 Some(_) => Mount::Container,
@@ -227,12 +232,14 @@ impl NodeSource {
 
     /// Reports the log directories that may be lost when the container is replaced.
     pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<NotChecked> {
-        let unchecked_part = |dir: &String| match (self.place(dir), dir.clone()) {
+        let unchecked_part = |dir: &String| match (self.storage_of(dir), dir.clone()) {
             (Mount::Container | Mount::Tmpfs, dir) => Some(NotChecked::NoVolume { dir }),
             (Mount::Anonymous, dir) => Some(NotChecked::AnonymousVolume { dir }),
             _ => None,
         };
-        let in_memory = dirs.iter().filter(|dir| self.place(dir) == Mount::Tmpfs);
+        let in_memory = dirs
+            .iter()
+            .filter(|dir| self.storage_of(dir) == Mount::Tmpfs);
         let in_memory = in_memory.map(|dir| NotChecked::ComposeParts {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });

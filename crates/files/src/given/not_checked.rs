@@ -103,69 +103,57 @@ impl NotChecked {
 
 impl fmt::Display for NotChecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (what, names) = match self {
-            NotChecked::ProviderValues { keys } => ("unresolved values of config providers", keys),
-            NotChecked::UnsetVariables { names } => ("variables that are not set here", names),
-            NotChecked::BrokerServices { services } => ("broker-only services", services),
-            NotChecked::ImageVariables { names } => {
-                ("variables that set no property of Kafka", names)
+        let list = |label: &str, names: &[String]| match names.split_at(names.len().min(MAX_NAMES))
+        {
+            (all, []) => format!("{label} ({})", all.join(", ")),
+            (first, rest) => format!("{label} ({} and {} more)", first.join(", "), rest.len()),
+        };
+        let text = match self {
+            Self::ProviderValues { keys } => list("unresolved values of config providers", keys),
+            Self::UnsetVariables { names } => list("variables that are not set here", names),
+            Self::BrokerServices { services } => list("broker-only services", services),
+            Self::ImageVariables { names } => {
+                list("variables that set no property of Kafka", names)
             }
-            NotChecked::LogDirEntries { paths } => ("entries that can stop a broker", paths),
-            NotChecked::ComposeParts { parts } => ("parts of the Compose project", parts),
-            NotChecked::ClusterId { variable, stored } => {
-                return write!(
-                    f,
-                    "that the container gets {variable}={stored} (it exits otherwise)"
-                );
+            Self::LogDirEntries { paths } => list("entries that can stop a broker", paths),
+            Self::ComposeParts { parts } => list("parts of the Compose project", parts),
+            Self::ClusterId { variable, stored } => {
+                format!("that the container gets {variable}={stored} (it exits otherwise)")
             }
-            NotChecked::HostName { host, service }
-            | NotChecked::UnknownHost { host, service }
-            | NotChecked::BrokerHostName { host, service } => {
-                return write!(f, "that the host name {host} reaches service {service}");
+            Self::HostName { host, service }
+            | Self::UnknownHost { host, service }
+            | Self::BrokerHostName { host, service } => {
+                format!("that the host name {host} reaches service {service}")
             }
-            NotChecked::BindAddress { host, service } => {
-                return write!(
-                    f,
+            Self::BindAddress { host, service } => {
+                format!(
                     "that {host} is an address of the container of service {service} (it exits otherwise)"
-                );
+                )
             }
-            NotChecked::ImageChecks { image } => {
-                return write!(
-                    f,
-                    "the startup checks of {image}, which differ between its tags"
-                );
+            Self::ImageChecks { image } => {
+                format!("the startup checks of {image}, which differ between its tags")
             }
-            NotChecked::NoVolume { dir } => {
-                return write!(
-                    f,
-                    "that {dir} survives a new container (it is on no volume)"
-                );
+            Self::NoVolume { dir } => {
+                format!("that {dir} survives a new container (it is on no volume)")
             }
-            NotChecked::AnonymousVolume { dir } => {
-                return write!(
-                    f,
-                    "that {dir} survives `docker compose down` (it is in an anonymous volume)"
-                );
+            Self::AnonymousVolume { dir } => {
+                format!("that {dir} survives `docker compose down` (it is in an anonymous volume)")
             }
-            NotChecked::NoContainer { service } => {
-                return write!(
-                    f,
+            Self::NoContainer { service } => {
+                format!(
                     "service {service}, which has no container (`deploy.replicas`, `scale` or `profiles`)"
-                );
+                )
             }
-            NotChecked::QuorumFlag => {
-                return f.write_str("that the start script formats with --no-initial-controllers");
+            Self::QuorumFlag => {
+                "that the start script formats with --no-initial-controllers".to_owned()
             }
-            NotChecked::CustomCommand { service } => {
-                return write!(f, "the custom command of service {service}");
+            Self::CustomCommand { service } => {
+                format!("the custom command of service {service}")
             }
-            NotChecked::UnknownImage { image } => {
-                return write!(f, "the entry point of the image {image}");
+            Self::UnknownImage { image } => {
+                format!("the entry point of the image {image}")
             }
         };
-        match names.split_at(names.len().min(MAX_NAMES)) {
-            (all, []) => write!(f, "{what} ({})", all.join(", ")),
-            (first, rest) => write!(f, "{what} ({} and {} more)", first.join(", "), rest.len()),
-        }
+        f.write_str(&text)
     }
 }

@@ -75,16 +75,13 @@ impl SeenSegments {
     }
 
     /// Records the folders in which the walk could not read something.
-    pub(super) fn add_unread(&mut self, found: &FoundDirectory) {
-        for unread in found
-            .reading
-            .iter()
-            .flat_map(|reading| reading.clone().parts().1)
-        {
-            if let Some(seen) = self.folder(
-                &found.dir,
-                unread.path.split('/').next().unwrap_or_default(),
-            ) {
+    pub(super) fn add_unread(&mut self, directory: &FoundDirectory) {
+        let Ok(reading) = &directory.reading else {
+            return;
+        };
+        for unread in reading.clone().parts().1 {
+            let folder = unread.path.split('/').next().unwrap_or_default();
+            if let Some(seen) = self.folder(&directory.dir, folder) {
                 seen.has_unread_file = true;
             }
         }
@@ -233,12 +230,9 @@ impl PartitionFiles {
         offsets.skips_offsets = ends.clone().any(|(base, end)| {
             end.skips_offsets || end.first.is_some_and(|((first, _), _)| first != base)
         });
-        offsets
-            .samples
-            .extend(ends.clone().find_map(|(_, end)| end.first));
-        offsets
-            .samples
-            .extend(ends.rev().find_map(|(_, end)| end.last));
+        let samples = &mut offsets.samples;
+        samples.extend(ends.clone().find_map(|(_, end)| end.first));
+        samples.extend(ends.rev().find_map(|(_, end)| end.last));
         // The missing segment of an orphaned index may have had records.
         let orphan = self
             .last_index

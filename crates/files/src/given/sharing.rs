@@ -9,17 +9,13 @@ pub(super) fn share_files(subjects: &mut [Subject]) {
     SimDisk::share_files(subjects.iter_mut().map(|subject| &mut subject.loaded.disk));
     for subject in subjects {
         // The list of found files would keep the duplicates in memory.
-        for file in files(
-            &mut subject.loaded.disk.clone(),
-            subject.server(),
-            &subject.config_path,
-        ) {
-            if let Ok(at) = subject
-                .found
-                .binary_search_by(|found| found.name.cmp(&file.name))
-                && subject.found[at] == file
+        let (mut disk, server) = (subject.loaded.disk.clone(), subject.loaded.config.server());
+        let initial_files = &mut subject.found;
+        for file in files(&mut disk, server, &subject.config_path) {
+            if let Ok(index) = initial_files.binary_search_by_key(&&file.name, |other| &other.name)
+                && initial_files[index] == file
             {
-                subject.found[at] = file;
+                initial_files[index] = file;
             }
         }
     }

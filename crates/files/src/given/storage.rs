@@ -21,17 +21,8 @@ const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 /// Gives each node without an entry point a start script that formats it. They share one cluster id and one voter set.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     let from_image = |(source, _): &(&mut NodeSource, _)| {
-        let container = source.container.as_ref()?;
-        let default = source
-            .entry_point()
-            .and_then(|container| container.image.default_cluster_id());
-        Some(
-            container
-                .cluster_id()
-                .map(|(_, id)| id)
-                .or(default)?
-                .to_owned(),
-        )
+        let default = || source.entry_point()?.image.default_cluster_id();
+        Some(source.container_cluster_id().or_else(default)?.to_owned())
     };
     let cluster_id = nodes
         .iter()
@@ -64,13 +55,11 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         .iter_mut()
         .filter(|(source, _)| source.entry_point().is_none())
     {
-        let own = source
-            .container
-            .as_ref()
-            .and_then(|container| Some(container.cluster_id()?.1.to_owned()));
-        source
-            .cluster_id
-            .get_or_insert_with(|| own.unwrap_or_else(|| cluster_id.clone()));
+        let id = source
+            .container_cluster_id()
+            .unwrap_or(&cluster_id)
+            .to_owned();
+        source.cluster_id.get_or_insert(id);
         source.initial_controllers = Some(voters.clone());
     }
 }

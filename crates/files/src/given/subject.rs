@@ -65,35 +65,27 @@ impl Subject {
         let (mut paths, mut has_lock_file) = (Vec::new(), false);
         let mut metadata_indexes = Vec::new();
         let mut loaded = load(config, |_, want| {
-            let found = directories.read(budget, &mut |dir, found| {
-                seen.add(dir, found);
-                if is_broker && crate::topic_data::is_unmodelled(found) {
-                    paths.push(disk::path::join(dir, found.path));
+            let contents = directories.read(budget, &mut |dir, entry| {
+                seen.add(dir, entry);
+                if is_broker && crate::topic_data::is_unmodelled(entry) {
+                    paths.push(disk::path::join(dir, entry.path));
                 }
-                if world::is_metadata_log(disk::path::parent(found.path)) {
-                    let stem = found.path.strip_suffix(".index");
+                if world::is_metadata_log(disk::path::parent(entry.path)) {
+                    let stem = entry.path.strip_suffix(".index");
                     metadata_indexes.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
-                has_lock_file |= found.path == ".lock";
-                has_links |= found.via == Via::Link;
-                want(dir, found)
+                has_lock_file |= entry.path == ".lock";
+                has_links |= entry.via == Via::Link;
+                want(dir, entry)
             });
-            for directory in &found {
+            for directory in &contents {
                 seen.add_unread(directory);
             }
-            found
+            contents
         });
-        let found = files(
-            &mut loaded.disk.clone(),
-            loaded.config.server(),
-            &source.file,
-        );
-        let exit = entry_point::run(
-            &mut source,
-            loaded.config.server(),
-            &mut loaded.disk,
-            clock_ms,
-        );
+        let server = loaded.config.server();
+        let initial_files = files(&mut loaded.disk.clone(), server, &source.file);
+        let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms);
         // Indexes are not loaded, but one without its segment can be the only trace of that segment.
         metadata_indexes.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
         let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
@@ -107,11 +99,8 @@ impl Subject {
                 add_empty_file(disk::path::join(folder, name));
             }
         }
-        let mut not_checked = [
-            source.ephemeral_directories(&dirs),
-            source.not_checked.clone(),
-        ]
-        .concat();
+        let mut not_checked = source.ephemeral_directories(&dirs);
+        not_checked.extend_from_slice(&source.not_checked);
         not_checked.extend((!paths.is_empty()).then_some(NotChecked::LogDirEntries { paths }));
         Subject {
             config_path: source.file.clone(),
@@ -119,7 +108,7 @@ impl Subject {
             segments: summaries.known,
             unread_folders: summaries.unread,
             collection: directories.collected().map(Collected::collection),
-            found,
+            found: initial_files,
             has_links,
             has_lock_file,
             other_directories: directories.paths().split_off(dirs.len()),
@@ -173,7 +162,7 @@ impl Subject {
 
     /// Why a directory of the configuration is not on this machine.
     pub(super) fn missing_reason(&self, dir: &str) -> String {
-        match self.source.place(dir) {
+        match self.source.storage_of(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
             _ if !self.other_directories.is_empty() => format!(

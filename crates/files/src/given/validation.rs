@@ -42,23 +42,22 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
 /// Config providers see the files and variables of the node's container.
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
-        match self.place(path) {
+        match self.storage_of(path) {
             Mount::Bind(file) if self.collected.is_none() => read_named(&file),
             _ => None,
         }
     }
 
     fn variable(&self, name: &str) -> Option<String> {
-        let own = self
+        let in_container = self
             .service()
-            .and_then(|service| service.environment.variables.get(name));
+            .and_then(|service| service.environment.raw_value(name));
         let inherited = || {
             RealSources
                 .variable(name)
                 .filter(|_| self.compose_service().is_none() && self.collected.is_none())
         };
-        own.map(|variable| variable.value.clone())
-            .or_else(inherited)
+        in_container.or_else(inherited)
     }
 }
 
@@ -275,10 +274,23 @@ fn is_vendor_key(key: &str) -> bool {
 /// The error for a configuration that cannot be used, with the offending line, if it is known.
 fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
     let what = error.to_string();
+    let first_set = |keys: &[&'static str]| {
+        keys.iter()
+            .copied()
+            .find(|key| source.lines.get(key).is_some())
+    };
     let blamed = match error {
         ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),
         ConfigError::Value { key, .. } => Some(key.as_str()),
-        // If the message contains both `listeners` and `advertised.listeners`, the longer key is the correct one.
+        ConfigError::DuplicateRole { .. } => Some("process.roles"),
+        ConfigError::TwoNodeIds { .. } => Some("broker.id"),
+        ConfigError::NoLogDirectory => first_set(&["log.dirs", "log.dir"]),
+        ConfigError::NoQuorum => first_set(&[
+            "controller.quorum.bootstrap.servers",
+            "controller.quorum.voters",
+            "process.roles",
+        ]),
+        // The other errors carry only text. Take the longest key in the text, so that `advertised.listeners` wins over `listeners`.
         _ => source
             .lines
             .iter()

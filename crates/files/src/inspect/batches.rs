@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use disk::path::file_name;
-use raft_log::batch::{Batch, Checksum, RecordError, RecordRules, read_batches, read_batches_with};
+use raft_log::batch::{Batch, Checksum, RecordError, read_batches, read_batches_with};
 use raft_log::checkpoint::{Checkpoint, SnapshotState, parse_name, snapshot_file_name};
 use raft_log::log::{check_offsets, offset_in_name};
 use raft_log::{Corrupt, Damage};
@@ -19,41 +19,30 @@ const LAST_OFFSET_DELTA_AT: u64 = 23;
 /// All batches with a readable header, and all damage. A batch with a wrong checksum and the batches after it are
 /// included.
 fn scan(path: &str, content: &Bytes) -> (Vec<BatchAt>, Vec<Corrupt>) {
-    let (mut found, mut damage) = (Vec::new(), Vec::new());
+    let (mut batches, mut damage) = (Vec::new(), Vec::new());
     let mut position = 0;
-    loop {
-        let mut reader = read_batches(path, content, position);
-        for next in reader.by_ref() {
-            match next {
-                Ok(batch) => {
-                    let at = position;
-                    position += batch.size() as u64;
-                    found.push(BatchAt {
-                        position: at,
-                        batch,
-                        checksum_holds: true,
-                    });
+    while position < content.len() as u64 {
+        let (batch, checksum_holds) = match read_batches(path, content, position).next() {
+            None => break,
+            Some(Ok(batch)) => (batch, true),
+            Some(Err(error)) => {
+                damage.push(error);
+                // The header of a batch with a wrong checksum may still lead to the next batch.
+                match read_batches_with(path, content, position, Checksum::Ignore).next() {
+                    Some(Ok(batch)) => (batch, false),
+                    _ => break,
                 }
-                Err(error) => damage.push(error),
             }
-        }
-        if position == content.len() as u64 || damage.last().is_none() {
-            return (found, damage);
-        }
-        // The header of a batch with a wrong checksum may still lead to the next batch.
-        match read_batches_with(path, content, position, Checksum::Ignore).next() {
-            Some(Ok(batch)) => {
-                let at = position;
-                position += batch.size() as u64;
-                found.push(BatchAt {
-                    position: at,
-                    batch,
-                    checksum_holds: false,
-                });
-            }
-            _ => return (found, damage),
-        }
+        };
+        let size = batch.size() as u64;
+        batches.push(BatchAt {
+            position,
+            batch,
+            checksum_holds,
+        });
+        position += size;
     }
+    (batches, damage)
 }
 
 fn check_records(batch: &Batch) -> Result<(), RecordError> {
@@ -64,22 +53,16 @@ fn check_records(batch: &Batch) -> Result<(), RecordError> {
     }
 }
 
-/// Records that cannot be read, although the checksum of their batch is correct or is not checked.
-fn unreadable_records(path: &str, batches: &[BatchAt], rules: RecordRules) -> Vec<Corrupt> {
-    let mut damage = Vec::new();
-    for BatchAt {
-        position,
-        batch,
-        checksum_holds,
-    } in batches
-    {
-        if !checksum_holds && rules == RecordRules::Raft {
-            continue;
-        }
-        let problem = check_records(batch);
-        damage.extend(problem.err().map(|error| error.in_file(path, *position)));
-    }
-    damage
+/// Records that cannot be read, although the checksum of their batch is correct.
+fn unreadable_records(path: &str, batches: &[BatchAt]) -> Vec<Corrupt> {
+    batches
+        .iter()
+        .filter(|entry| entry.checksum_holds)
+        .filter_map(|entry| {
+            let error = check_records(&entry.batch).err()?;
+            Some(error.in_file(path, entry.position))
+        })
+        .collect()
 }
 
 /// Inspects a segment: finds the part that the next start would remove, and offsets and epochs that are out of sequence.
@@ -98,9 +81,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         ));
     }
     report.damage.extend(damage);
-    report
-        .damage
-        .extend(unreadable_records(&path, &batches, RecordRules::Raft));
+    report.damage.extend(unreadable_records(&path, &batches));
     let base = offset_in_name(file_name(&path));
     if base.is_none() {
         report.note("its name does not begin with an offset");
@@ -187,13 +168,11 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
     }
     report.damage.extend(damage);
     let has_footer = batches.last().is_some_and(|last| {
-        let control = last
-            .batch
-            .is_control()
-            .then(|| last.batch.control_records().ok())
-            .flatten();
-        let footer = control.and_then(|records| records.into_iter().last());
-        matches!(footer, Some(ControlRecord::SnapshotFooter(_)))
+        last.batch.is_control()
+            && matches!(
+                last.batch.control_records().as_deref(),
+                Ok([.., ControlRecord::SnapshotFooter(_)])
+            )
     });
     if !has_footer && !partial {
         report.note("it has no footer, which no server requires");

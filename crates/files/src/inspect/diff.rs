@@ -103,18 +103,18 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     for unread in left.source.not_read.iter().chain(&right.source.not_read) {
         pairs.entry(&unread.path).or_default();
     }
-    let with_status = |path: &str, status| FileDiff::without_differences(path, status);
-    let compared = pairs.into_iter().map(|(path, pair)| match pair {
-        // This entry means an incomplete archive, not a file.
-        _ if path.is_empty() => None,
-        _ if may_be_unread(left, path) || may_be_unread(right, path) => {
-            Some(with_status(path, Status::NotRead))
-        }
-        (Some(a), Some(b)) => Some(compare_files(a, b, secrets)),
-        (Some(_), None) => Some(with_status(path, Status::OnlyLeft)),
-        (None, _) => Some(with_status(path, Status::OnlyRight)),
+    // The empty path marks an incomplete archive, not a file.
+    pairs.remove("");
+    let diffs = pairs.into_iter().map(|(path, pair)| {
+        let status = match pair {
+            _ if may_be_unread(left, path) || may_be_unread(right, path) => Status::NotRead,
+            (Some(a), Some(b)) => return compare_files(a, b, secrets),
+            (Some(_), None) => Status::OnlyLeft,
+            (None, _) => Status::OnlyRight,
+        };
+        FileDiff::without_differences(path, status)
     });
-    compared.flatten().collect()
+    diffs.collect()
 }
 
 /// Whether the source may contain the file, although the report does not have it, or not completely.
@@ -165,54 +165,48 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
         for at in 0..a.len().max(b.len()) {
             let (a, b) = (a.get(at), b.get(at));
             if found.more > 0 {
-                let bytes =
-                    |found: Option<&BatchAt>| found.map(|found| found.batch.bytes().clone());
+                let bytes = |entry: Option<&BatchAt>| Some(entry?.batch.bytes().clone());
                 found.more += usize::from(bytes(a) != bytes(b));
                 continue;
             }
-            let value = |secrets| {
-                let as_json = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
-                (as_json(a), as_json(b))
-            };
-            let (unredacted, shown) = (value(Secrets::Shown), value(secrets));
-            let at = format!("batches[{at}]");
-            diff_values(
-                &at,
-                (unredacted.0.as_ref(), unredacted.1.as_ref()),
-                (shown.0.as_ref(), shown.1.as_ref()),
-                found,
-            );
+            let as_json = |secrets| [a, b].map(|batch| Some(batch_at(batch?, secrets)));
+            diff_json(&format!("batches[{at}]"), as_json, secrets, found);
         }
     } else {
         let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
             Some((name, value)) => Value::from_iter([(name, value)]),
             None => Value::from_iter([("size", file.size)]),
         };
-        let unredacted = (value(left, Secrets::Shown), value(right, Secrets::Shown));
-        let shown = (value(left, secrets), value(right, secrets));
-        let (unredacted, shown) = (
-            (Some(&unredacted.0), Some(&unredacted.1)),
-            (Some(&shown.0), Some(&shown.1)),
-        );
-        diff_values("", unredacted, shown, found);
+        let as_json = |secrets| [left, right].map(|file| Some(value(file, secrets)));
+        diff_json("", as_json, secrets, found);
     }
-    let (a, b) = (damages(left), damages(right));
-    let pair = (Some(&a), Some(&b));
-    diff_values("damage", pair, pair, found);
+    let as_json = |_| [left, right].map(|file| Some(damages(file)));
+    diff_json("damage", as_json, secrets, found);
 }
 
-type Pair<'a> = (Option<&'a Value>, Option<&'a Value>);
+/// The left and the right value; `None` if that side lacks the field.
+type Pair<'a> = [Option<&'a Value>; 2];
 
 fn children(pair: Pair<'_>, key: impl serde_json::value::Index) -> Pair<'_> {
-    let [left, right] = [pair.0, pair.1].map(|value| value?.get(&key));
-    (left, right)
+    pair.map(|value| value?.get(&key))
+}
+
+fn diff_json(
+    at: &str,
+    as_json: impl Fn(Secrets) -> [Option<Value>; 2],
+    secrets: Secrets,
+    found: &mut FileDiff,
+) {
+    let (unredacted, shown) = (as_json(Secrets::Shown), as_json(secrets));
+    let [pair, shown] = [&unredacted, &shown].map(|[a, b]| [a.as_ref(), b.as_ref()]);
+    diff_values(at, pair, shown, found);
 }
 
 /// Compares `pair` recursively, but reports the values of `shown`, which may be redacted.
 fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
     match pair {
-        (a, b) if a == b => {}
-        (Some(Value::Object(a)), Some(Value::Object(b))) => {
+        [a, b] if a == b => {}
+        [Some(Value::Object(a)), Some(Value::Object(b))] => {
             let mut names: Vec<&String> = a.keys().collect();
             names.extend(b.keys().filter(|name| !a.contains_key(*name)));
             for name in names {
@@ -224,7 +218,7 @@ fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
                 diff_values(&at, children(pair, name), children(shown, name), found);
             }
         }
-        (Some(Value::Array(a)), Some(Value::Array(b))) => {
+        [Some(Value::Array(a)), Some(Value::Array(b))] => {
             for index in 0..a.len().max(b.len()) {
                 let at = format!("{at}[{index}]");
                 diff_values(&at, children(pair, index), children(shown, index), found);
@@ -232,8 +226,8 @@ fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
         }
         _ => found.add_difference(Difference {
             at: at.to_owned(),
-            left: shown.0.cloned(),
-            right: shown.1.cloned(),
+            left: shown[0].cloned(),
+            right: shown[1].cloned(),
         }),
     }
 }

@@ -125,12 +125,7 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
     let mut want = |found: &Candidate| want("", found, topics, &mut Vec::new());
     let archive = archive::open(Path::new(path), budget, &mut want);
     match archive.map_err(|error| unreadable(error.to_string()))? {
-        Some((packing, reading)) => Ok(source(
-            path,
-            SourceKind::Archive(packing),
-            reading,
-            Vec::new(),
-        )),
+        Some((packing, reading)) => Ok(new_source(path, SourceKind::Archive(packing), reading)),
         None => read_single_file(path).map_err(|error| unreadable(error.to_string())),
     }
 }
@@ -150,12 +145,8 @@ fn read_single_file(path: &str) -> io::Result<Source> {
         change: None,
     };
     Ok(Source {
-        path: path.to_owned(),
-        kind: SourceKind::File,
         files: vec![file],
-        not_read: Vec::new(),
-        in_use: Vec::new(),
-        topic_folders: 0,
+        ..new_source(path, SourceKind::File, Reading::default())
     })
 }
 
@@ -169,17 +160,18 @@ fn directory(
     let reading = read_tree(&mut disk, root, budget, &mut |found| {
         want(root, found, topics, &mut in_use)
     })?;
-    Ok(source(root, SourceKind::Directory, reading, in_use))
+    let source = new_source(root, SourceKind::Directory, reading);
+    Ok(Source { in_use, ..source })
 }
 
-fn source(path: &str, kind: SourceKind, reading: Reading, in_use: Vec<String>) -> Source {
+fn new_source(path: &str, kind: SourceKind, reading: Reading) -> Source {
     let (files, not_read) = reading.parts();
     Source {
         path: path.to_owned(),
         kind,
         files: files.into_iter().map(source_file).collect(),
         not_read,
-        in_use,
+        in_use: Vec::new(),
         topic_folders: 0,
     }
 }

@@ -3,7 +3,7 @@
 use config::java_date;
 use engine::describe::{batch_lines, visible};
 use raft_log::FileKind;
-use records::metadata::MetadataRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use terminal::console::Tone;
 use terminal::diagnosis::listed;
@@ -12,7 +12,7 @@ use terminal::{CommandError, Console};
 use super::InspectReport;
 use super::document::content;
 use super::file_report::{BatchAt, Content, FileReport};
-use crate::json::{Secrets, batch as batch_json};
+use crate::json::{self, Secrets};
 
 /// Shorter runs of no-op batches are printed like other batches.
 const MIN_FOLDED: usize = 3;
@@ -165,25 +165,17 @@ fn print_batches(
 /// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
 fn no_op_run(batches: &[BatchAt]) -> usize {
     let mut next = None;
-    let run = batches.iter().take_while(
-        |BatchAt {
-             batch,
-             checksum_holds,
-             ..
-         }| {
-            let expected = next.replace((batch.next_offset(), batch.leader_epoch()));
-            *checksum_holds
-                && !batch.is_control()
-                && expected
-                    .is_none_or(|expected| expected == (batch.base_offset(), batch.leader_epoch()))
-                && batch.data_records().is_ok_and(|records| {
-                    !records.is_empty()
-                        && records
-                            .iter()
-                            .all(|versioned| matches!(versioned.record, MetadataRecord::NoOp(_)))
-                })
-        },
-    );
+    let is_no_op = |entry: &VersionedRecord| matches!(entry.record, MetadataRecord::NoOp(_));
+    let run = batches.iter().take_while(|entry| {
+        let batch = &entry.batch;
+        let expected = next.replace((batch.next_offset(), batch.leader_epoch()));
+        entry.checksum_holds
+            && !batch.is_control()
+            && expected.is_none_or(|start| start == (batch.base_offset(), batch.leader_epoch()))
+            && batch
+                .data_records()
+                .is_ok_and(|records| !records.is_empty() && records.iter().all(is_no_op))
+    });
     run.count()
 }
 
@@ -192,20 +184,16 @@ fn print_batch(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let BatchAt {
-        position,
-        batch,
-        checksum_holds,
-    } = found;
+    let (position, batch) = (found.position, &found.batch);
     let kind = if batch.is_control() {
         "control"
     } else {
         "data"
     };
-    let checksum = if *checksum_holds {
-        ""
+    let (tone, checksum) = if found.checksum_holds {
+        (Tone::Faint, "")
     } else {
-        ", checksum wrong"
+        (Tone::Bad, ", checksum wrong")
     };
     let head = format!(
         "byte {position}: {kind} batch, offset {}, epoch {}, {} bytes, {}{checksum}",
@@ -214,16 +202,10 @@ fn print_batch(
         batch.size(),
         java_date(batch.base_timestamp()),
     );
-    let tone = if *checksum_holds {
-        Tone::Faint
-    } else {
-        Tone::Bad
-    };
     writeln!(console.out, "  {}", console.paint(tone, &head))?;
     // The description of a record never contains secrets. With `--show-secrets`, the fields are printed too.
     if secrets == Secrets::Shown {
-        let value = batch_json(batch, secrets);
-        let records = value["records"].as_array().map_or(&[][..], Vec::as_slice);
+        let records = json::records(batch, secrets);
         for (offset, record) in (batch.base_offset()..).zip(records) {
             let kind = record["type"].as_str().unwrap_or_default();
             writeln!(console.out, "    {offset:>6}  {kind} {}", record["data"])?;
@@ -238,11 +220,11 @@ fn print_batch(
 
 /// Prints small files with one line for each field.
 fn print_fields(
-    found: &Content,
+    file_content: &Content,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    match content(found, secrets) {
+    match content(file_content, secrets) {
         None => {}
         Some((_, Value::Object(fields))) => {
             for (name, value) in fields {

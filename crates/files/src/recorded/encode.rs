@@ -1,10 +1,12 @@
+//! Encodes records and messages from Kafka's JSON representation into the binary wire format.
+
 use std::fmt;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use records::metadata::RecordKind;
 use records::{FieldKind, FieldSchema, StructSchema, Uuid};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// Why a JSON record cannot be encoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -95,8 +97,6 @@ fn write_struct(
     version: i16,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
-    let empty = Map::new();
-    let data = data.as_object().unwrap_or(&empty);
     let mut tagged: Vec<(u32, Vec<u8>)> = Vec::new();
     let known = schema.fields.iter().filter(|field| field.is_in(version));
     for field in known {

@@ -6,10 +6,12 @@
 
 mod encode;
 
+use std::ops::RangeInclusive;
+
 use bytes::Bytes;
 pub use encode::{EncodeError, Expected, message, record};
 use engine::playback::Files;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 /// The record type that every controller writes itself.
 const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
@@ -18,20 +20,19 @@ const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
 /// its length, and the encoded record.
 pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
     let selection = Selection::parse(path).ok_or_else(|| format!("`{path}` names no batches"))?;
-    let actions = document["actions"].as_array().into_iter().flatten();
+    let mut actions = document["actions"].as_array().into_iter().flatten();
     let action = actions
-        .into_iter()
         .find(|action| action["n"] == selection.action)
         .ok_or_else(|| format!("there is no action {}", selection.action))?;
     let mut files = Files::new();
     for batch in action[selection.list].as_array().into_iter().flatten() {
         let offset = batch["offset"].as_i64().unwrap_or(-1);
-        if batch["control"] == true || !selection.covers(offset) {
+        if batch["control"] == true || !selection.range.contains(&offset) {
             continue;
         }
         let mut bytes = Vec::new();
-        for given in given(batch) {
-            let filled = filled_in(given, &document["volatile"]);
+        for template in given(batch) {
+            let filled = filled_in(template, &document["volatile"]);
             let frame = record(&filled).map_err(|error| format!("offset {offset}: {error}"))?;
             let length = u32::try_from(frame.len()).map_err(|error| error.to_string())?;
             bytes.extend(length.to_be_bytes());
@@ -56,21 +57,19 @@ pub fn given(batch: &Value) -> impl Iterator<Item = &Value> {
 struct Selection<'a> {
     action: u64,
     list: &'a str,
-    range: Option<(i64, i64)>,
+    range: RangeInclusive<i64>,
 }
 
 impl<'a> Selection<'a> {
     fn parse(path: &'a str) -> Option<Self> {
         let mut parts = path.split('/').peekable();
         let action = parts.next()?.parse().ok()?;
-        let list = parts
-            .next_if_eq(&"truncated")
-            .map_or("records", |list| list);
+        let list = parts.next_if_eq(&"truncated").unwrap_or("records");
         let range = match parts.next() {
-            None => None,
+            None => i64::MIN..=i64::MAX,
             Some(range) => {
                 let (from, to) = range.split_once('-').unwrap_or((range, range));
-                Some((from.parse().ok()?, to.parse().ok()?))
+                from.parse().ok()?..=to.parse().ok()?
             }
         };
         parts.next().is_none().then_some(Selection {
@@ -78,11 +77,6 @@ impl<'a> Selection<'a> {
             list,
             range,
         })
-    }
-
-    fn covers(&self, offset: i64) -> bool {
-        self.range
-            .is_none_or(|(from, to)| (from..=to).contains(&offset))
     }
 }
 
@@ -102,8 +96,7 @@ pub fn filled_in(value: &Value, volatile: &Value) -> Value {
         Value::Object(fields) => fields
             .iter()
             .map(|(name, value)| (name.clone(), filled_in(value, volatile)))
-            .collect::<Map<_, _>>()
-            .into(),
+            .collect(),
         other => other.clone(),
     }
 }

@@ -242,14 +242,10 @@ impl<'a> Writer<'a> {
 
     fn page(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
         let (directory, mut folders) = (&mut self.directories[index], Vec::new());
-        for Scan {
-            folder,
-            has_links,
-            has_segments,
-        } in scans
-        {
-            directory.has_links |= has_links;
-            directory.has_segments |= has_segments;
+        for scan in scans {
+            directory.has_links |= scan.has_links;
+            directory.has_segments |= scan.has_segments;
+            let folder = scan.folder;
             self.replicas += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {
                 self.unknown.push(NotRead {

@@ -36,12 +36,12 @@ struct Listing {
 /// Reads the folder `name` of a log directory. If a server may be using it, a summary counts only if no segment was
 /// rolled or deleted and no epoch began meanwhile.
 pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
-    let folder_path = Path::new(dir).join(name);
-    scan_with(&folder_path, name, may_change, || Listing::of(&folder_path))
+    let path = Path::new(dir).join(name);
+    scan_with(&path, name, may_change, || Listing::of(&path))
 }
 
 fn scan_with(
-    folder_path: &Path,
+    path: &Path,
     name: &str,
     may_change: bool,
     mut list: impl FnMut() -> io::Result<Listing>,
@@ -54,7 +54,7 @@ fn scan_with(
             seen.add(name, *is_regular);
         }
         seen.has_unread_file = listing.has_unread_file;
-        seen.read_ends(folder_path);
+        seen.read_ends(path);
         let summary = seen.summary();
         // A batch that is being appended looks torn, so damage must be seen twice.
         let is_intact = summary
@@ -81,9 +81,9 @@ fn scan_with(
 }
 
 impl Listing {
-    fn of(folder_path: &Path) -> io::Result<Self> {
+    fn of(path: &Path) -> io::Result<Self> {
         let mut listing = Listing::default();
-        for entry in fs::read_dir(folder_path)? {
+        for entry in fs::read_dir(path)? {
             let entry = entry?;
             let mut kind = entry.file_type()?;
             if kind.is_symlink() {
@@ -124,14 +124,14 @@ mod tests {
     }
 
     /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
-    fn write_segment(folder_path: &Path, base: i64, size: usize) {
+    fn write_segment(path: &Path, base: i64, size: usize) {
         let batch = |offset: i64| {
             let mut batch = raft_log::batch::BatchBuilder::data(offset, 0, 0);
             batch.append_value(&[0; 32]);
             batch.finish().bytes().to_vec()
         };
         let bytes: Vec<u8> = (base..base + 100).flat_map(batch).take(size).collect();
-        fs::write(folder_path.join(format!("{base:020}.log")), bytes).unwrap();
+        fs::write(path.join(format!("{base:020}.log")), bytes).unwrap();
     }
 
     /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
@@ -155,16 +155,16 @@ mod tests {
 
     #[test]
     fn an_append_in_progress_is_not_a_torn_batch() {
-        let completed = scanned(|folder_path, listing| {
-            write_segment(folder_path, 0, if listing == 1 { 250 } else { 300 });
+        let completed = scanned(|path, listing| {
+            write_segment(path, 0, if listing == 1 { 250 } else { 300 });
         });
         assert_eq!(completed, Ok((0, 3, None)));
         assert_eq!(
-            scanned(|folder_path, _| write_segment(folder_path, 0, 250)),
+            scanned(|path, _| write_segment(path, 0, 250)),
             Ok((0, 2, Some(3)))
         );
         assert_eq!(
-            scanned(|folder_path, listing| write_segment(folder_path, 0, 250 + 100 * listing)),
+            scanned(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
             Err(Unread::Unreadable)
         );
     }
@@ -172,13 +172,13 @@ mod tests {
     #[test]
     fn a_rolled_or_deleted_segment_is_read_again() {
         assert_eq!(
-            scanned(|folder_path, _| write_segment(folder_path, 2, 100)),
+            scanned(|path, _| write_segment(path, 2, 100)),
             Ok((0, 3, None))
         );
-        let after_retention = scanned(|folder_path, listing| {
+        let after_retention = scanned(|path, listing| {
             if listing == 1 {
-                write_segment(folder_path, 2, 100);
-                fs::remove_file(folder_path.join(format!("{:020}.log", 0))).unwrap();
+                write_segment(path, 2, 100);
+                fs::remove_file(path.join(format!("{:020}.log", 0))).unwrap();
             }
         });
         assert_eq!(after_retention, Ok((2, 3, None)));
@@ -187,10 +187,10 @@ mod tests {
     #[test]
     fn a_folder_that_vanishes_or_keeps_changing_is_unknown() {
         let changes: [fn(&Path, usize); 3] = [
-            |folder_path, _| fs::remove_dir_all(folder_path).unwrap(),
-            |folder_path, listing| write_segment(folder_path, 1 + listing as i64, 100),
-            |folder_path, listing| {
-                fs::write(folder_path.join(SMALL_FILES[0]), listing.to_string()).unwrap();
+            |path, _| fs::remove_dir_all(path).unwrap(),
+            |path, listing| write_segment(path, 1 + listing as i64, 100),
+            |path, listing| {
+                fs::write(path.join(SMALL_FILES[0]), listing.to_string()).unwrap();
             },
         ];
         assert_eq!(changes.map(scanned), [Err(Unread::Unreadable); 3]);

@@ -50,11 +50,8 @@ pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
 }
 
 fn read_meta_properties(dir: &str) -> Option<Properties> {
-    let content = regular::read(
-        &Path::new(dir).join(meta_properties::FILE_NAME),
-        MAX_CONFIG_BYTES,
-    )
-    .ok()?;
+    let file = Path::new(dir).join(meta_properties::FILE_NAME);
+    let content = regular::read(&file, MAX_CONFIG_BYTES).ok()?;
     Properties::parse(meta_properties::FILE_NAME, &content).ok()
 }
 

@@ -181,15 +181,9 @@ impl Parser<'_> {
     ) -> Result<(String, &'t str), String> {
         let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
         let mut end = line_end(0);
-        let from_file = |name: &str| {
-            self.into
-                .variables
-                .get(name)
-                .map(|variable| variable.value.clone())
-        };
         let mut interpolation = Interpolation {
             dialect: Dialect::Shell,
-            lookup: &|name| from_file(name).or_else(|| (self.outer)(name)),
+            lookup: &|name| self.into.raw_value(name).or_else(|| (self.outer)(name)),
             unset,
         };
         let trimmed = raw.trim_start_matches(BLANKS);

@@ -141,6 +141,15 @@ fn name_in_secret(name: String, text: &str, place: &str) -> String {
     }
 }
 
+fn check_depth(depth: usize) -> Result<(), String> {
+    if depth > MAX_CONFIG_DEPTH {
+        return Err(format!(
+            "references are nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
+        ));
+    }
+    Ok(())
+}
+
 fn split_name(text: &str) -> (&str, &str) {
     if text.starts_with(|ch: char| ch.is_ascii_digit()) {
         return ("", text);
@@ -157,11 +166,7 @@ fn closing_bracket(text: &str, open: char, close: char) -> Result<usize, String>
         if depth == 0 {
             return Ok(at);
         }
-        if depth > MAX_CONFIG_DEPTH {
-            return Err(format!(
-                "references are nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
-            ));
-        }
+        check_depth(depth)?;
     }
     Err(format!("`${open}` has no closing `{close}`"))
 }
@@ -197,11 +202,7 @@ fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
             }
         }
         // The skipped characters could hide any depth from the count above.
-        if opened > MAX_CONFIG_DEPTH {
-            return Err(format!(
-                "references are nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
-            ));
-        }
+        check_depth(opened)?;
     }
     last.ok_or_else(invalid)
 }

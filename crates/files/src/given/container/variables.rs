@@ -35,6 +35,11 @@ impl Environment {
         (!value.is_empty()).then_some(value)
     }
 
+    /// The value of a variable, even if the value is empty.
+    pub(crate) fn raw_value(&self, name: &str) -> Option<String> {
+        Some(self.variables.get(name)?.value.clone())
+    }
+
     /// Limits the total size, because references can double it with each line.
     pub(crate) fn count(&mut self, bytes: usize, file: &str, line: usize) -> Result<(), Diagnosis> {
         self.assigned_bytes += bytes as u64;
@@ -55,12 +60,11 @@ impl Environment {
         file: &str,
         line: usize,
     ) -> Result<(), Diagnosis> {
-        let earlier = self
-            .variables
-            .get(name)
-            .filter(|variable| variable.file == file && variable.value != value);
-        if let Some(earlier) =
-            earlier.filter(|variable| name.starts_with("KAFKA_") && variable.line != line)
+        if let Some(earlier) = self.variables.get(name)
+            && name.starts_with("KAFKA_")
+            && earlier.file == file
+            && earlier.line != line
+            && earlier.value != value
         {
             let name = shown_name(name);
             self.notes.push(format!(

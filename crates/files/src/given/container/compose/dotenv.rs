@@ -50,11 +50,10 @@ pub(super) fn read(
         let value = match raw_value {
             Some(RawValue::Literal(value)) => Some(value),
             Some(RawValue::Template(template)) => {
-                let from_file = |name: &str| Some(into.variables.get(name)?.value.clone());
                 let mut unset = BTreeSet::new();
                 let mut interpolation = Interpolation {
                     dialect: Dialect::Compose,
-                    lookup: &|name| outer(name).or_else(|| from_file(name)),
+                    lookup: &|name| outer(name).or_else(|| into.raw_value(name)),
                     unset: &mut unset,
                 };
                 let value = interpolation.expand(&template).map_err(|why| error(&why))?;

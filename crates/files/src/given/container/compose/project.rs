@@ -63,15 +63,12 @@ pub(super) fn read_text(file: &str) -> Result<String, Diagnosis> {
 
 /// `dir` is the folder to which the paths in the file are relative.
 fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
-    let (file, dir) = (file.to_owned(), dir.to_owned());
-    yaml::parse(
-        &Rc::new(Origin {
-            file,
-            dir,
-            is_extended: false,
-        }),
-        text,
-    )
+    let origin = Origin {
+        file: file.to_owned(),
+        dir: dir.to_owned(),
+        is_extended: false,
+    };
+    yaml::parse(&Rc::new(origin), text)
 }
 
 impl<'a> Project<'a> {
@@ -122,7 +119,7 @@ impl<'a> Project<'a> {
         if name == PROJECT_NAME && !self.name.is_empty() {
             return Some(self.name.clone());
         }
-        (self.outer)(name).or_else(|| Some(self.dot_env.variables.get(name)?.value.clone()))
+        (self.outer)(name).or_else(|| self.dot_env.raw_value(name))
     }
 
     /// The files that Compose merges into this one. Other files that look like overrides are reported.
@@ -145,19 +142,9 @@ impl<'a> Project<'a> {
             self.unread.push("the files in COMPOSE_FILE".to_owned());
             return Vec::new();
         }
-        if MAIN_FILES
-            .into_iter()
-            .map(sibling)
-            .find(exists)
-            .as_ref()
-            .is_some_and(is_main_file)
-        {
-            return OVERRIDE_FILES
-                .into_iter()
-                .map(sibling)
-                .filter(exists)
-                .take(1)
-                .collect();
+        let first_existing = |names: [&str; 4]| names.into_iter().map(sibling).find(exists);
+        if first_existing(MAIN_FILES).is_some_and(|main| is_main_file(&main)) {
+            return first_existing(OVERRIDE_FILES).into_iter().collect();
         }
         let stem = Path::new(file).with_extension("");
         let similar = ["yml", "yaml"].map(|end| format!("{}.override.{end}", stem.display()));
@@ -308,15 +295,12 @@ impl<'a> Project<'a> {
             .get("services")
             .and_then(|all| all.entry(name))
             .cloned();
-        let base = base
+        let mut base = base
             .ok_or_else(|| extends.error(&format!("{} has no service {name} to extend", link.0)))?;
         chain.push(link);
-        let is_empty = matches!(base.value, Value::Null);
-        let base = if is_empty {
-            base.with(Value::Map(Rc::default()))
-        } else {
-            base
-        };
+        if matches!(base.value, Value::Null) {
+            base.value = Value::Map(Rc::default());
+        }
         Ok((root, base))
     }
 

@@ -309,8 +309,7 @@ impl Reader<'_> {
         }
         let mut from_files = Environment::default();
         for (file, format) in self.env_files(definition) {
-            let from_service =
-                |name: &str| Some(self.service.environment.variables.get(name)?.value.clone());
+            let from_service = |name: &str| self.service.environment.raw_value(name);
             let lookup = &|name: &str| self.project.variable(name).or_else(|| from_service(name));
             let read = read_text(&file)
                 .and_then(|text| dotenv::read(&file, &text, format, lookup, &mut from_files));

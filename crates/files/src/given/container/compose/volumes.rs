@@ -39,19 +39,15 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
     // An unresolved variable more often begins a path than a name.
     let is_path =
         |source: &str| source.starts_with(['.', '/', '~', '$', '\\']) || has_drive(source);
+    let is_bind = source.is_some_and(is_path);
+    let mode = options
+        .split(',')
+        .rfind(|option| matches!(*option, "ro" | "rw"));
     Some(MountSpec {
-        kind: if source.is_some_and(is_path) {
-            "bind"
-        } else {
-            "volume"
-        }
-        .to_owned(),
+        kind: if is_bind { "bind" } else { "volume" }.to_owned(),
         source: source.map(str::to_owned),
         target: target.to_owned(),
-        is_read_only: options
-            .split(',')
-            .rfind(|option| matches!(*option, "ro" | "rw"))
-            == Some("ro"),
+        is_read_only: mode == Some("ro"),
     })
 }
 
@@ -159,12 +155,8 @@ impl Reader<'_> {
     pub(super) fn tmpfs(&mut self, node: &Node) {
         let text = self.text(node);
         let (target, options) = text.split_once(':').unwrap_or((&text, ""));
-        self.mount(
-            "tmpfs",
-            target,
-            Mount::Tmpfs,
-            options.split(',').any(|option| option == "ro"),
-        );
+        let is_read_only = options.split(',').any(|option| option == "ro");
+        self.mount("tmpfs", target, Mount::Tmpfs, is_read_only);
     }
 
     /// An entry of `configs` or `secrets`.
@@ -178,12 +170,8 @@ impl Reader<'_> {
         let declared = self.project.resource(kind, &name);
         if let Some(file) = declared.and_then(|node| node.get("file")) {
             let named = self.text(file);
-            return self.mount(
-                kind,
-                &target,
-                Mount::Bind(self.project.path(file, &named)),
-                true,
-            );
+            let mount = Mount::Bind(self.project.path(file, &named));
+            return self.mount(kind, &target, mount, true);
         }
         // A secret in its usual folder can reach Kafka only through a config provider or as a key store.
         if declared.is_none() || !target.starts_with("/run/secrets/") {

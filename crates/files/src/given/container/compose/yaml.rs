@@ -254,14 +254,9 @@ impl Loader<'_> {
                 }
                 EventData::MappingStart { anchor, .. } => (self.map(depth + 1, tag)?, anchor),
                 EventData::Alias { anchor } => {
-                    let unknown =
-                        || self.error(line, "an alias refers to itself, or to no earlier anchor");
-                    return self
-                        .anchors
-                        .get(&anchor)
-                        .cloned()
-                        .map(Some)
-                        .ok_or_else(unknown);
+                    let why = "an alias refers to itself, or to no earlier anchor";
+                    let node = self.anchors.get(&anchor).cloned();
+                    return node.map(Some).ok_or_else(|| self.error(line, why));
                 }
                 EventData::SequenceEnd | EventData::MappingEnd | EventData::StreamEnd => break,
                 _ => continue,
@@ -301,14 +296,12 @@ impl Loader<'_> {
             if &*key == "<<" {
                 merges.push(node);
             } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
-                return Err(self.error(
-                    line,
-                    &format!(
-                        "`{}` is already set in line {}",
-                        shown_name(&key),
-                        first.line
-                    ),
-                ));
+                let why = format!(
+                    "`{}` is already set in line {}",
+                    shown_name(&key),
+                    first.line
+                );
+                return Err(self.error(line, &why));
             }
         }
         // A map's own keys win over merged ones, and earlier merges over later ones.
@@ -326,11 +319,8 @@ impl Loader<'_> {
                 let own = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
                 if own.tag == Tag::Reset && node.tag != Tag::Reset && outer == Tag::None {
-                    let tag = Tag::Override;
-                    *own = Node {
-                        tag,
-                        ..node.clone()
-                    };
+                    own.clone_from(node);
+                    own.tag = Tag::Override;
                 }
             }
         }
@@ -342,9 +332,9 @@ impl Loader<'_> {
 mod tests {
     use super::*;
 
-    fn parse(file: &str, text: &str) -> Result<Node, Diagnosis> {
+    fn parse(text: &str) -> Result<Node, Diagnosis> {
         let origin = Origin {
-            file: file.to_owned(),
+            file: "f".to_owned(),
             ..Origin::default()
         };
         Ok(super::parse(&Rc::new(origin), text)?.remove(0))
@@ -352,11 +342,8 @@ mod tests {
 
     #[test]
     fn own_keys_and_earlier_merges_win() {
-        let root = parse(
-            "f",
-            "a: &a {x: 1, y: 1}\nb: &b {y: 2, z: 02}\nc:\n  x: 3\n  <<: [*a, *b]\n",
-        )
-        .unwrap();
+        let root =
+            parse("a: &a {x: 1, y: 1}\nb: &b {y: 2, z: 02}\nc:\n  x: 3\n  <<: [*a, *b]\n").unwrap();
         let entries = root.get("c").unwrap().entries();
         let entries = entries
             .iter()
@@ -369,11 +356,7 @@ mod tests {
 
     #[test]
     fn brackets_and_quotes_may_close_in_the_column_of_their_key() {
-        let root = parse(
-            "f",
-            "s:\n  a: [\n    '1',\n  ]\n  b: \"x\n  \"\n  c: |\n    y",
-        )
-        .unwrap();
+        let root = parse("s:\n  a: [\n    '1',\n  ]\n  b: \"x\n  \"\n  c: |\n    y").unwrap();
         assert_eq!(root.get("s").unwrap().entries().len(), 3);
     }
 
@@ -388,7 +371,7 @@ mod tests {
             ("<<: 1", "only maps"),
             (&"- ".repeat(100), "the limit"),
         ] {
-            let error = parse("f", text).unwrap_err().to_string();
+            let error = parse(text).unwrap_err().to_string();
             assert!(error.contains(why), "{error}");
         }
     }
