@@ -60,7 +60,7 @@ impl<'a> Repeatable<'a> {
         }
     }
 
-    /// Like [`Self::attribute`], for the violations with this status. A bug cannot be removed from jars, so runs with real nodes get no causes.
+    /// Like [`Self::attribute`], for the violations with this status. Runs on real Kafka jars get no causes.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
         let has_jars = || {
             self.scenario.has_jars() || self.options.release.is_some_and(releases::Release::is_jars)

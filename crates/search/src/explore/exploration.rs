@@ -101,7 +101,7 @@ impl Exploration {
         })
     }
 
-    /// Fixes some of the parameters that a seed would otherwise rng.
+    /// Sets some of the parameters that a seed would otherwise choose at random.
     ///
     /// # Errors
     ///

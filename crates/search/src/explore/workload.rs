@@ -27,7 +27,7 @@ pub enum Workload {
 
 /// The counters and the hash of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[deprecated = "RENAME Measurement"]
+#[deprecated = "RENAME RunMetrics"]
 pub struct Measured {
     pub events: u64,
     pub messages: u64,
