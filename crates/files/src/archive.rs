@@ -23,7 +23,7 @@ use disk::tree::{Budget, Candidate, ReadFile, Reading, Want};
 use lzma_rust2::XzReader;
 
 use self::gzip::Gzip;
-use self::members::{Pass, pass};
+use self::members::{Pass, run_pass};
 use self::unpacked::Input;
 use crate::limits::{
     GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB,
@@ -52,6 +52,7 @@ const OTHER_FORMATS: [(&[u8], &str); 11] = [
 
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Compression"]
 pub enum Packing {
     Plain,
     Gzip,
@@ -59,13 +60,14 @@ pub enum Packing {
 }
 
 /// The compression, if these bytes are the beginning of an archive.
+#[deprecated = "RENAME detect_compression"]
 pub fn packing(head: &[u8]) -> Option<Packing> {
     if head.starts_with(&[0x1f, 0x8b]) {
         Some(Packing::Gzip)
     } else if head.starts_with(b"\xfd7zXZ\0") {
         Some(Packing::Xz)
     } else if head.get(TAR_MAGIC_AT..TAR_MAGIC_AT + 5) == Some(b"ustar")
-        || header::checked(head).is_some()
+        || header::parse_verified(head).is_some()
     {
         Some(Packing::Plain)
     } else {
@@ -73,7 +75,7 @@ pub fn packing(head: &[u8]) -> Option<Packing> {
     }
 }
 
-/// Splits a path into the path of an existing file and the rest.
+/// Splits a path such as `a.tar/dir` into the path of an existing file and the path inside that file.
 pub fn split(path: &Path) -> Result<(PathBuf, String), String> {
     let not_found = || format!("{}: no such directory or archive", path.display());
     let mut existing = None;
@@ -100,16 +102,17 @@ pub fn split(path: &Path) -> Result<(PathBuf, String), String> {
     if file.is_dir() || file.as_os_str().is_empty() {
         return Err(not_found());
     }
-    let within = path::below(&rest)
-        .map_err(|misplaced| format!("{}: within it, {misplaced}", file.display()))?;
-    Ok((file.to_path_buf(), within))
+    let subdir =
+        path::below(&rest).map_err(|error| format!("{}: within it, {error}", file.display()))?;
+    Ok((file.to_path_buf(), subdir))
 }
 
-/// The path relative to `within`; the whole path if `within` is the archive itself.
-pub fn inside<'a>(path: &'a str, within: &str) -> Option<&'a str> {
-    match within {
+/// The path of a member relative to `subdir`, which is empty for the archive's root. `None` if the member is outside `subdir`.
+#[deprecated = "RENAME strip_subdir"]
+pub fn inside<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
+    match subdir {
         "" => Some(path),
-        _ => path.strip_prefix(within)?.strip_prefix('/'),
+        _ => path.strip_prefix(subdir)?.strip_prefix('/'),
     }
 }
 
@@ -137,17 +140,17 @@ pub fn open(
         || input_from_start(packing, &file, size),
         unpacked_limit(size),
     );
-    let mut first = pass(input()?, limit, FIRST_PASS_BYTES, budget, want);
+    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, want);
     let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
-        let mut want = |found: &Candidate| {
-            if first.deferred.contains_key(found.path) {
+        let mut want = |entry: &Candidate| {
+            if first.deferred.contains_key(entry.path) {
                 Want::File
             } else {
                 Want::Nothing
             }
         };
-        let second = pass(input()?, limit, u64::MAX, &mut Budget::default(), &mut want);
+        let second = run_pass(input()?, limit, u64::MAX, &mut Budget::default(), &mut want);
         let (stored, not_read) = second.reading.parts();
         for ReadFile { path, content, .. } in stored {
             for file in first.deferred.remove(&path).unwrap_or_default() {
@@ -169,8 +172,8 @@ pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
     let file = regular::open(path).ok()?.file;
     let head = read_head(&file).ok()?;
     let input = stream(packing(&head)?, head.as_slice().chain(file));
-    let (allowance, mut first) = (unpacked::Allowance::new(u64::MAX), vec![0; name.len()]);
-    let read = unpacked::Unpacked::new(input, &allowance).read_exact(&mut first);
+    let (byte_limit, mut first) = (unpacked::ByteLimit::new(u64::MAX), vec![0; name.len()]);
+    let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut first);
     Some(read.is_ok() && first == name.as_bytes())
 }
 
@@ -184,8 +187,8 @@ pub(crate) fn stream_members(
     let head = read_head(&file).ok()?;
     let input = input_from_start(packing(&head)?, &file, metadata.len()).ok()?;
     // The first pass has already applied the limits.
-    let allowance = unpacked::Allowance::new(u64::MAX);
-    let mut archive = tar::Archive::new(unpacked::Unpacked::new(input, &allowance));
+    let byte_limit = unpacked::ByteLimit::new(u64::MAX);
+    let mut archive = tar::Archive::new(unpacked::LimitedReader::new(input, &byte_limit));
     for entry in archive.entries_with_seek().ok()? {
         let mut entry = entry.ok()?;
         if let (name, header::Kind::File { size, sparse: None }) =
@@ -202,13 +205,13 @@ pub(crate) fn stream_members(
 /// Reads the requested members of an archive with `size` compressed bytes.
 pub fn read(
     packing: Packing,
-    packed: impl Read,
+    compressed: impl Read,
     size: u64,
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Reading {
-    let input = stream(packing, packed);
-    let single_pass = pass(input, unpacked_limit(size), u64::MAX, budget, want);
+    let input = stream(packing, compressed);
+    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, want);
     report_deferred_as_unread(single_pass, "a hard link to a member that was not read")
 }
 
@@ -226,12 +229,12 @@ fn input_from_start(packing: Packing, mut file: &File, size: u64) -> io::Result<
     })
 }
 
-fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
+fn stream<'a>(packing: Packing, compressed: impl Read + 'a) -> Input<'a> {
     Input::Stream(match packing {
-        Packing::Plain => Box::new(packed),
-        Packing::Gzip => Box::new(Gzip::new(BufReader::new(packed))),
+        Packing::Plain => Box::new(compressed),
+        Packing::Gzip => Box::new(Gzip::new(BufReader::new(compressed))),
         Packing::Xz => Box::new(XzReader::new_mem_limit(
-            BufReader::new(packed),
+            BufReader::new(compressed),
             true,
             MAX_XZ_MEMORY_KIB,
         )),
@@ -244,9 +247,9 @@ fn unpacked_limit(size: u64) -> u64 {
         .clamp(GROWTH_ALLOWED_BYTES, MAX_UNPACKED_BYTES)
 }
 
-fn report_deferred_as_unread(mut pass: Pass, why: &str) -> Reading {
+fn report_deferred_as_unread(mut pass: Pass, reason: &str) -> Reading {
     for file in pass.deferred.into_values().flatten() {
-        pass.reading.leave_out(file.path, why);
+        pass.reading.leave_out(file.path, reason);
     }
     pass.reading
 }

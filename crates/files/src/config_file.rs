@@ -16,26 +16,26 @@ use crate::{server_log, text_file};
 
 /// Reads and parses a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
-    server_log::refuse(path)?;
-    let shown = path.display().to_string();
+    server_log::reject_if_server_log(path)?;
+    let file_name = path.display().to_string();
     let bytes = regular::read(path, MAX_CONFIG_BYTES).map_err(|error| {
-        Diagnosis::new(format!("cannot read the configuration: {error}")).at(shown.clone())
+        Diagnosis::new(format!("cannot read the configuration: {error}")).at(file_name.clone())
     })?;
     if text_file::is_utf_16(&bytes) {
         return Err(
             Diagnosis::new("the configuration is UTF-16 text, which Kafka cannot read")
-                .at(shown)
+                .at(file_name)
                 .advice("save it as UTF-8 without a byte order mark"),
         );
     }
-    Properties::parse(&shown, &bytes).map_err(|corrupt| {
+    Properties::parse(&file_name, &bytes).map_err(|corrupt| {
         Diagnosis::new("the configuration is not a Java properties file")
-            .at(shown.clone())
+            .at(file_name.clone())
             .expected(format!("{} at byte {}", corrupt.expected, corrupt.position))
     })
 }
 
-/// Java reads a byte order mark as three characters of the first key. That is harmless only before a comment or a blank line.
+/// A warning if a byte order mark hides the first property. Java reads the mark as part of the first key.
 pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
     let bytes = properties.to_bytes();
     let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
@@ -57,8 +57,8 @@ pub fn read_config(
 ) -> Result<Result<ServerConfig, ConfigError>, Diagnosis> {
     let properties = read_properties(path)?;
     check_joined_lines(properties.iter()).map_err(|error| error.at(path.display().to_string()))?;
-    let lines = resolve(properties.iter(), &mut RealSources);
-    match lines.and_then(|lines| ServerConfig::parse(rules, lines)) {
+    let values = resolve(properties.iter(), &mut RealSources);
+    match values.and_then(|values| ServerConfig::parse(rules, values)) {
         Err(error @ ConfigError::TooMuch { .. }) => {
             Err(Diagnosis::new(error.to_string()).at(path.display().to_string()))
         }
@@ -76,6 +76,7 @@ pub fn read_config(
 
 /// Like `read_config`, for a configuration with which several releases will start. The first release that accepts the
 /// configuration reads it; the others refuse at their start. If all refuse, the error is that of the first release.
+#[deprecated = "RENAME config_for_any_release"]
 pub fn config_for_any(
     releases: &[Rules],
     properties: &Properties,
@@ -86,11 +87,11 @@ pub fn config_for_any(
 /// Like [`config_for_any`], after config providers have been applied.
 pub(crate) fn parse_for_any(
     releases: &[Rules],
-    lines: &BTreeMap<String, String>,
+    values: &BTreeMap<String, String>,
 ) -> Result<ServerConfig, ConfigError> {
     let mut first_error = None;
     for rules in releases {
-        match ServerConfig::parse(rules, lines.clone()) {
+        match ServerConfig::parse(rules, values.clone()) {
             Ok(config) => return Ok(config),
             Err(error) => first_error = first_error.or(Some(error)),
         }
@@ -100,6 +101,7 @@ pub(crate) fn parse_for_any(
 
 /// The content of a regular file that a configuration or an argument names. `None` if it is not a regular file, is
 /// too large, or cannot be read.
+#[deprecated = "RENAME read_referenced_file"]
 pub fn read_named(path: &str) -> Option<Vec<u8>> {
     let content = regular::read(Path::new(path), MAX_CONFIG_BYTES).ok()?;
     Some(content.into())

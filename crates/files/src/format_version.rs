@@ -13,10 +13,11 @@ pub const CURRENT: u64 = 1;
 #[error(
     "this file has version {0}, and this kraftsim reads version {CURRENT}; use a newer kraftsim"
 )]
+#[deprecated = "RENAME UnsupportedVersion"]
 pub struct Unsupported(String);
 
 impl Unsupported {
-    /// The error for this file.
+    /// Converts the error into a diagnosis that points to `file`.
     pub fn at(&self, file: &Path) -> Diagnosis {
         Diagnosis::new(self.to_string()).at(file.display().to_string())
     }
@@ -32,20 +33,22 @@ pub fn check(version: u64) -> Result<(), Unsupported> {
 }
 
 /// Checks the key `version` of a document.
+#[deprecated = "RENAME check_json"]
 pub fn of_json(document: &Value) -> Result<(), Unsupported> {
     match &document["version"] {
         Value::Null => Ok(()),
-        found => found
+        version => version
             .as_u64()
-            .map_or_else(|| Err(Unsupported(found.to_string())), check),
+            .map_or_else(|| Err(Unsupported(version.to_string())), check),
     }
 }
 
 /// The lines of a text with their indexes, without a line `version N`, which is checked first.
+#[deprecated = "RENAME content_lines"]
 pub fn lines_of(text: &str) -> Result<impl Iterator<Item = (usize, &str)>, Unsupported> {
-    for found in text.lines().filter_map(version_in) {
-        let not_a_number = |_| Unsupported(format!("{found:?}"));
-        check(found.parse().map_err(not_a_number)?)?;
+    for version in text.lines().filter_map(version_in) {
+        let not_a_number = |_| Unsupported(format!("{version:?}"));
+        check(version.parse().map_err(not_a_number)?)?;
     }
     Ok(text
         .lines()

@@ -21,6 +21,7 @@ use crate::to_json::to_json;
 
 /// Serializes a list item by item, so that a long list is never in memory as JSON.
 #[derive(Debug)]
+#[deprecated = "RENAME MappedSeq"]
 pub struct Each<'a, T, F>(pub &'a [T], pub F);
 
 impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
@@ -161,6 +162,7 @@ pub fn violation(violation: &Violation) -> Value {
 }
 
 /// A violation with the known bugs that cause it.
+#[deprecated = "RENAME violation_with_bugs"]
 pub fn attributed(violated: &Violation, bugs: &[&str]) -> Value {
     let mut value = violation(violated);
     value["known_bugs"] = bugs.into();

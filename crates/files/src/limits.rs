@@ -5,9 +5,11 @@
 
 /// Maximum number of uncompressed bytes in an archive, outside the folders of partitions: 4 GiB.
 pub const MAX_UNPACKED_BYTES: u64 = 4 << 30;
-/// Maximum uncompressed size of a compressed archive: 256 MiB …
+/// The uncompressed size that any compressed archive may reach, whatever its compression ratio: 256 MiB.
+#[deprecated = "RENAME MIN_UNPACK_LIMIT_BYTES"]
 pub const GROWTH_ALLOWED_BYTES: u64 = 256 << 20;
-/// … or this many times its compressed size, whichever is more.
+/// Maximum compression ratio of an archive that unpacks to more than 256 MiB.
+#[deprecated = "RENAME MAX_COMPRESSION_RATIO"]
 pub const GROWTH_ALLOWED_TIMES: u64 = 32;
 /// Maximum memory for unpacking an `.xz`, in KiB: 128 MiB.
 pub const MAX_XZ_MEMORY_KIB: u32 = 128 * 1024;

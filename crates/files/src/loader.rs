@@ -27,6 +27,7 @@ pub struct Loader {
 
 impl Loader {
     /// A loader for the scenario at this path.
+    #[deprecated = "RENAME for_scenario"]
     pub fn beside(scenario: &Path) -> Self {
         let directory = folder_of(scenario).to_path_buf();
         Loader {
@@ -38,6 +39,7 @@ impl Loader {
     }
 
     /// A loader for a scenario whose directories are already in memory.
+    #[deprecated = "RENAME with_files"]
     pub fn of_files(scenario: &Path, loaded: BTreeMap<String, Files>) -> Self {
         Loader {
             loaded,
@@ -48,23 +50,23 @@ impl Loader {
     /// Returns the files of a directory, or of a directory in an archive, with their relative paths. For a
     /// `result.json`, it returns the requested batches (see [`recorded`]). If anything cannot be read completely,
     /// nothing is loaded.
-    pub fn load(&mut self, named: &str) -> Result<Files, String> {
-        if let Some(files) = self.loaded.get(named) {
+    pub fn load(&mut self, relative_path: &str) -> Result<Files, String> {
+        if let Some(files) = self.loaded.get(relative_path) {
             return Ok(files.clone());
         }
-        let files = self.read(named)?;
+        let files = self.read(relative_path)?;
         for (file, content) in &files {
             let kind = FileKind::of_name(path::file_name(file));
             if let Some(batch) = raft_log::batch::first_unsupported(kind, content) {
-                return Err(format!("{named} is not loaded: {file}: {batch}"));
+                return Err(format!("{relative_path} is not loaded: {file}: {batch}"));
             }
         }
-        self.loaded.insert(named.to_owned(), files.clone());
+        self.loaded.insert(relative_path.to_owned(), files.clone());
         Ok(files)
     }
 
-    fn read(&mut self, named: &str) -> Result<Files, String> {
-        let path = self.directory.join(named);
+    fn read(&mut self, relative_path: &str) -> Result<Files, String> {
+        let path = self.directory.join(relative_path);
         if path.is_dir() {
             let text = path
                 .to_str()
@@ -73,7 +75,7 @@ impl Loader {
             let reading = read_tree(&mut disk, text, &mut self.budget, &mut want);
             return complete_files(&path, reading.map_err(|error| error.to_string())?);
         }
-        let (file, within) = archive::split(&path)?;
+        let (file, subdir) = archive::split(&path)?;
         let io_error = |error: io::Error| format!("{}: {error}", file.display());
         if file
             .extension()
@@ -82,23 +84,23 @@ impl Loader {
             let bytes = regular::read(&file, MAX_RECORDING_BYTES).map_err(io_error)?;
             let document = serde_json::from_slice(&bytes)
                 .map_err(|error| format!("{}: {error}", file.display()))?;
-            return recorded::batches(&document, &within)
+            return recorded::batches(&document, &subdir)
                 .map_err(|why| format!("{}: {why}", file.display()));
         }
-        let reading = self.archive_at(&file, &within);
+        let reading = self.read_archive(&file, &subdir);
         let files = complete_files(&file, reading.map_err(io_error)?)?;
         if files.is_empty() {
-            return Err(match within.as_str() {
+            return Err(match subdir.as_str() {
                 "" => format!("{}: there is no file in it", file.display()),
-                within => format!("{}: nothing in it is under `{within}`", file.display()),
+                subdir => format!("{}: nothing in it is under `{subdir}`", file.display()),
             });
         }
         Ok(files)
     }
 
-    fn archive_at(&mut self, file: &Path, within: &str) -> io::Result<Reading> {
-        let mut want = |found: &Candidate| match archive::inside(found.path, within) {
-            Some(_) => want(found),
+    fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<Reading> {
+        let mut want = |entry: &Candidate| match archive::inside(entry.path, subdir) {
+            Some(_) => want(entry),
             None => Want::Nothing,
         };
         let Some((_, reading)) = archive::open(file, &mut self.budget, &mut want)? else {
@@ -109,16 +111,16 @@ impl Loader {
         let (files, not_read) = reading.parts();
         let mut subtree = Reading::default();
         for file in files {
-            if let Some(path) = archive::inside(&file.path, within) {
+            if let Some(path) = archive::inside(&file.path, subdir) {
                 let path = path.to_owned();
                 subtree.add(ReadFile { path, ..file });
             }
         }
         // Members that certainly belong to another directory do not matter.
         for unread in not_read {
-            let elsewhere = path::below(&unread.path)
-                .is_ok_and(|path| archive::inside(&path, within).is_none());
-            if !elsewhere {
+            let is_outside = path::below(&unread.path)
+                .is_ok_and(|path| archive::inside(&path, subdir).is_none());
+            if !is_outside {
                 subtree.leave_out(unread.path, unread.why);
             }
         }
@@ -127,11 +129,11 @@ impl Loader {
 }
 
 /// All files are loaded. If a directory has the name of a controller's file, this is an error.
-fn want(found: &Candidate) -> Want {
-    match (found.kind, FileKind::of_name(found.name())) {
+fn want(entry: &Candidate) -> Want {
+    match (entry.kind, FileKind::of_name(entry.name())) {
         (EntryKind::Directory, kind) if kind != FileKind::Unknown => Want::File,
         (EntryKind::Directory, _)
-            if found.via == Via::Link && found.name() != METADATA_LOG_DIR_NAME =>
+            if entry.via == Via::Link && entry.name() != METADATA_LOG_DIR_NAME =>
         {
             Want::Refused("a symbolic link to a directory, which is not followed")
         }

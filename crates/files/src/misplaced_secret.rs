@@ -1,4 +1,4 @@
-//! Passwords that a typo has moved into a name, or into the value of another property.
+//! Detects passwords that a typo has moved into a property name or into another property's value, so that they are never printed.
 
 use std::sync::LazyLock;
 
@@ -40,7 +40,7 @@ pub(crate) fn may_hold_secret(variable: &str) -> bool {
 }
 
 /// The name of a property or a variable, without the value that follows a secret's key if the separator is missing.
-pub(crate) fn shown_name(name: &str) -> String {
+pub(crate) fn masked_name(name: &str) -> String {
     let Some((key, rest)) = end_of_secret_key(name).map(|end| name.split_at(end)) else {
         return name.to_owned();
     };

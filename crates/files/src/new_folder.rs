@@ -15,7 +15,7 @@ use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
 use terminal::{Console, Diagnosis};
 
-use crate::replace::{folder_of, temporary};
+use crate::replace::{folder_of, temp_builder};
 pub use crate::replace::{replace_file, save_file};
 
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
@@ -102,13 +102,13 @@ pub fn new_file(path: &Path, option: &str) -> Result<File, Diagnosis> {
 
 /// Checks before a long run that no two options name the same new file or folder.
 pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagnosis> {
-    let mut known: BTreeMap<PathBuf, &str> = BTreeMap::new();
+    let mut options_by_path: BTreeMap<PathBuf, &str> = BTreeMap::new();
     for (option, path) in targets {
         let Some(path) = path else { continue };
         let path = std::path::absolute(path).unwrap_or_else(|_| path.clone());
         // The components leave out a slash at the end.
         let path: PathBuf = path.components().collect();
-        if let Some(other) = known.insert(path.clone(), option) {
+        if let Some(other) = options_by_path.insert(path.clone(), option) {
             return Err(
                 Diagnosis::new(format!("{other} and {option} have the same name"))
                     .at(path.display().to_string())
@@ -158,7 +158,7 @@ pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
 
 /// Creates a file in a folder, and removes it at once.
 fn try_to_write(folder: &Path) -> io::Result<()> {
-    temporary(0o600).tempfile_in(folder)?.close()
+    temp_builder(0o600).tempfile_in(folder)?.close()
 }
 
 /// The hint for a file or a folder that cannot be written.
@@ -196,6 +196,7 @@ fn creation_error(path: &Path, option: &str, error: &io::Error) -> Diagnosis {
 }
 
 /// The error for a file of [`new_file`] that was not written completely. The partial file is removed, so the same command can run again.
+#[deprecated = "RENAME discard_partial_file"]
 pub fn not_completed(path: &Path, error: &io::Error) -> Diagnosis {
     // If this fails too, only the first error is reported.
     let _ = fs::remove_file(path);
@@ -203,6 +204,7 @@ pub fn not_completed(path: &Path, error: &io::Error) -> Diagnosis {
 }
 
 /// The error for a file that was not written.
+#[deprecated = "RENAME write_error"]
 pub fn not_written(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
 }
@@ -216,6 +218,7 @@ fn validate_name(name: &str) -> Result<String, WriteError> {
 
 impl WriteError {
     /// The diagnosis for the option that named the new folder.
+    #[deprecated = "RENAME to_diagnosis"]
     pub fn of_option(&self, option: &str) -> Diagnosis {
         match self {
             WriteError::Exists { .. } => {
@@ -254,17 +257,17 @@ impl NewFolder {
     ) -> Result<(), Diagnosis> {
         let name = dir.file_name().and_then(|name| name.to_str());
         let Some(name) = name else {
-            let what = format!("{option} needs the name of a new folder");
-            return Err(Diagnosis::new(what).at(dir.display().to_string()));
+            let message = format!("{option} needs the name of a new folder");
+            return Err(Diagnosis::new(message).at(dir.display().to_string()));
         };
         let folder = NewFolder::create_with(folder_of(dir), name, access)
             .map_err(|error| error.of_option(option))?;
-        let filled = fill(&folder);
-        if filled.is_err() {
+        let result = fill(&folder);
+        if result.is_err() {
             // If this fails too, only the first error is reported.
             let _ = fs::remove_dir_all(&folder.path);
         }
-        filled
+        result
     }
 
     /// Creates the folder `name` in `parent`. If `parent` does not exist, it is created too.
@@ -290,7 +293,7 @@ impl NewFolder {
         let path = parent.join(validate_name(name)?);
         fs::create_dir_all(parent).map_err(io_error_at(parent))?;
         let access = Access::Umask;
-        let staging = temporary(access.mode()).tempdir_in(parent);
+        let staging = temp_builder(access.mode()).tempdir_in(parent);
         let mut staging = staging.map_err(io_error_at(parent))?;
         fill(&NewFolder {
             path: staging.path().to_owned(),
@@ -306,15 +309,15 @@ impl NewFolder {
         &self.path
     }
 
-    /// Creates a folder inside it, with its parents.
+    /// Creates a subfolder, with its parents.
     pub fn folder(&self, name: &str) -> Result<(), WriteError> {
         let mut path = self.path.clone();
         for part in validate_name(name)?.split('/') {
             path.push(part);
             match self.access.create_dir(&path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                    let found = fs::symlink_metadata(&path).map_err(io_error_at(&path))?;
-                    if !found.is_dir() {
+                    let metadata = fs::symlink_metadata(&path).map_err(io_error_at(&path))?;
+                    if !metadata.is_dir() {
                         return Err(WriteError::Exists { path });
                     }
                 }
@@ -324,7 +327,7 @@ impl NewFolder {
         Ok(())
     }
 
-    /// Creates a new file inside it, with its parent folders.
+    /// Creates a new file in this folder, with its parent folders.
     pub fn file(&self, name: &str, content: &[u8]) -> Result<(), WriteError> {
         let name = validate_name(name)?;
         match path::parent(&name) {
@@ -362,7 +365,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn everything_goes_below_and_nothing_is_overwritten() {
+    fn writes_stay_inside_the_folder_and_never_overwrite() {
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path();
         fs::write(root.join("outside"), "kept").unwrap();

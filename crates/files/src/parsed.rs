@@ -1,4 +1,4 @@
-//! A scenario for commands that run it many times.
+//! Parses a scenario and preloads its files, for commands that run the scenario many times.
 
 use std::path::Path;
 
@@ -15,13 +15,13 @@ use super::scenarios::ScenarioText;
 pub fn with_files(source: &ScenarioText) -> Result<(Scenario, Given), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
     let scenario = parse(&source.text).map_err(locate)?;
-    let given = load_inputs(&scenario, &source.path).map_err(locate)?;
-    Ok((scenario, given))
+    let files_by_path = load_inputs(&scenario, &source.path).map_err(locate)?;
+    Ok((scenario, files_by_path))
 }
 
 fn load_inputs(scenario: &Scenario, path: &Path) -> Result<Given, Problem> {
     let mut loader = Loader::beside(path);
-    let mut given = Given::new();
+    let mut files_by_path = Given::new();
     for statement in scenario.all_statements() {
         if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
             &statement.command.value
@@ -29,8 +29,8 @@ fn load_inputs(scenario: &Scenario, path: &Path) -> Result<Given, Problem> {
             let files = loader.load(&path.value).map_err(|error| {
                 Problem::new(path.span.clone(), format!("cannot load: {error}"))
             })?;
-            given.insert(path.value.clone(), files);
+            files_by_path.insert(path.value.clone(), files);
         }
     }
-    Ok(given)
+    Ok(files_by_path)
 }

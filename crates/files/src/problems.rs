@@ -25,20 +25,22 @@ impl LocatedProblem {
     }
 
     /// The formatted error, with a trailing newline.
+    #[deprecated = "RENAME render"]
     pub fn rendered(&self, style: Style) -> String {
         rendered(&self.name, &self.text, &self.problem, style)
     }
 }
 
 /// Formats an error for a terminal or a file, with a trailing newline.
+#[deprecated = "RENAME render"]
 pub fn rendered(name: &str, text: &str, problem: &Problem, style: Style) -> String {
     let length = text.len();
     let span = problem.span.start.min(length)..problem.span.end.min(length);
-    let mark = AnnotationKind::Primary.span(span);
+    let annotation = AnnotationKind::Primary.span(span);
     let snippet = Snippet::source(text)
         .line_start(1)
         .path(visible(name))
-        .annotation(mark);
+        .annotation(annotation);
     let mut report = vec![
         Level::ERROR
             .primary_title(visible(&problem.message).into_owned())

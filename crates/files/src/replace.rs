@@ -9,7 +9,7 @@ use tempfile::NamedTempFile;
 
 /// Gives hidden temporary files and folders random names. A process id is not unique: every container has a process 1, so a
 /// retry would collide with the leftovers of a killed process, and two pods on one volume with each other.
-pub(crate) fn temporary(mode: u32) -> tempfile::Builder<'static, 'static> {
+pub(crate) fn temp_builder(mode: u32) -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(".kraftsim.").suffix(".tmp");
     builder.permissions(Permissions::from_mode(mode));
@@ -52,7 +52,7 @@ fn target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
         Err(error) if error.kind() == io::ErrorKind::NotFound && !path.is_symlink() => {
             return Ok((path.to_owned(), None));
         }
-        found => found?,
+        result => result?,
     };
     let old = OpenOptions::new().write(true).open(&path)?;
     if old.metadata()?.permissions().readonly() {
@@ -66,7 +66,7 @@ fn target(path: &Path) -> io::Result<(PathBuf, Option<File>)> {
 fn write_temporary(path: &Path, old: Option<&File>, text: &str) -> io::Result<NamedTempFile> {
     // The old file can be private, so nobody else may open the new one before it has the same mode.
     let mode = if old.is_some() { 0o600 } else { 0o666 };
-    let mut new = temporary(mode).tempfile_in(folder_of(path))?;
+    let mut new = temp_builder(mode).tempfile_in(folder_of(path))?;
     if let Some(old) = old {
         new.as_file()
             .set_permissions(old.metadata()?.permissions())?;
@@ -77,7 +77,7 @@ fn write_temporary(path: &Path, old: Option<&File>, text: &str) -> io::Result<Na
 
 fn rename(new: NamedTempFile, path: &Path) -> io::Result<()> {
     new.persist(path)?;
-    // Earlier releases left this file when they were killed. There is usually none.
+    // Remove the temporary file `NAME.PID.tmp` that a killed process of an older kraftsim may have left.
     let _ = fs::remove_file(path.with_added_extension(format!("{}.tmp", std::process::id())));
     // The new name must survive a power loss, but not every file system can sync a folder.
     let _ = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
@@ -103,29 +103,29 @@ mod tests {
     fn leftovers_of_a_killed_process_with_this_id_are_harmless() {
         let temp = tempfile::tempdir().unwrap();
         let path = temp.path().join("shard.json");
-        let earlier = format!("shard.json.{}.tmp", std::process::id());
+        let stale_name = format!("shard.json.{}.tmp", std::process::id());
         for content in ["first", "second"] {
-            fs::write(temp.path().join(&earlier), "half").unwrap();
-            let killed = write_temporary(&path, None, "half").unwrap();
-            killed.keep().unwrap();
+            fs::write(temp.path().join(&stale_name), "half").unwrap();
+            let leftover = write_temporary(&path, None, "half").unwrap();
+            leftover.keep().unwrap();
             save_file(&path, content).unwrap();
             assert_eq!(text(&path), content);
-            assert!(!temp.path().join(&earlier).exists());
+            assert!(!temp.path().join(&stale_name).exists());
         }
     }
 
     #[test]
     fn a_reader_never_sees_a_partial_file() {
         let temp = tempfile::tempdir().unwrap();
-        let whole = "x".repeat(1 << 20);
+        let content = "x".repeat(1 << 20);
         for round in 0..8 {
             let path = temp.path().join(round.to_string());
             std::thread::scope(|scope| {
-                // The two writers stand for two pods whose processes have the same id.
-                let writers = [(); 2].map(|()| scope.spawn(|| save_file(&path, &whole).unwrap()));
+                // The two writers simulate two pods whose processes have the same id.
+                let writers = [(); 2].map(|()| scope.spawn(|| save_file(&path, &content).unwrap()));
                 while writers.iter().any(|writer| !writer.is_finished()) {
-                    if let Ok(found) = fs::metadata(&path) {
-                        assert_eq!(found.len(), whole.len() as u64);
+                    if let Ok(metadata) = fs::metadata(&path) {
+                        assert_eq!(metadata.len(), content.len() as u64);
                     }
                     std::thread::yield_now();
                 }

@@ -1,4 +1,4 @@
-//! Reads the rule-set files that options and scenarios name instead of a release.
+//! Reads rule-set files: TOML files that describe a Kafka release's behaviour, and can be used wherever a release name can.
 
 use std::path::Path;
 
@@ -12,16 +12,17 @@ use crate::replace::folder_of;
 use crate::text_file;
 
 /// A release by its name, or the rule set in a `.toml` file.
-pub fn release(word: &str) -> Result<Release, String> {
-    if word.starts_with("jars:") {
+pub fn release(token: &str) -> Result<Release, String> {
+    if token.starts_with("jars:") {
         Err("this needs the model, whose rules and state kraftsim can read and copy; run, explore, sweep, shrink, matrix and rehearse \
              take jars as a release".to_owned())
-    } else if Release::with_jars_suffix(word).is_some() {
+    } else if Release::with_jars_suffix(token).is_some() {
         Err("only a scenario names jars like this; an option names them as jars:DIR".to_owned())
-    } else if is_rule_file(word) {
-        read(Path::new(word))
+    } else if is_rule_file(token) {
+        read(Path::new(token))
     } else {
-        word.parse()
+        token
+            .parse()
             .map_err(|error: releases::UnknownRelease| error.to_string())
     }
 }
@@ -29,7 +30,7 @@ pub fn release(word: &str) -> Result<Release, String> {
 fn read(path: &Path) -> Result<Release, String> {
     let name = path.display();
     let text = text_file::read(path, MAX_CONFIG_BYTES)
-        .map_err(|why| format!("the rule set {name} cannot be read: {why}"))?;
+        .map_err(|reason| format!("the rule set {name} cannot be read: {reason}"))?;
     rule_set(&text).map_err(|problem| {
         let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
         format!(
@@ -42,25 +43,28 @@ fn read(path: &Path) -> Result<Release, String> {
 }
 
 /// The files that the scenario at `path` names, each with its rule set.
-fn named_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Release)>, Diagnosis> {
-    let words = release_words(text)
+fn referenced_rule_files(
+    text: &str,
+    path: &Path,
+) -> Result<Vec<(Spanned<String>, Release)>, Diagnosis> {
+    let tokens = release_words(text)
         .into_iter()
-        .filter(|word| is_rule_file(&word.value));
-    let rule_sets = words.map(|word| match read(&folder_of(path).join(&word.value)) {
-        Ok(release) => Ok((word, release)),
-        Err(why) => Err(Diagnosis::new(why).at(format!(
+        .filter(|token| is_rule_file(&token.value));
+    let rule_sets = tokens.map(|token| match read(&folder_of(path).join(&token.value)) {
+        Ok(release) => Ok((token, release)),
+        Err(reason) => Err(Diagnosis::new(reason).at(format!(
             "{}:{}",
             path.display(),
-            Place::of(text, word.span.start).line
+            Place::of(text, token.span.start).line
         ))),
     });
     rule_sets.collect()
 }
 
 /// The text of a scenario with each rule-set file replaced by the name that lists its rules. It then runs without those files.
-pub(crate) fn inlined(mut text: String, path: &Path) -> Result<String, Diagnosis> {
-    for (word, release) in named_in(&text, path)?.into_iter().rev() {
-        text.replace_range(word.span, release.name());
+pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String, Diagnosis> {
+    for (token, release) in referenced_rule_files(&text, path)?.into_iter().rev() {
+        text.replace_range(token.span, release.name());
     }
     Ok(text)
 }
@@ -68,13 +72,16 @@ pub(crate) fn inlined(mut text: String, path: &Path) -> Result<String, Diagnosis
 /// Replaces the inlined rule sets in `new` with the rule file names that the scenario at `path` uses.
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
-    let (files, mut new) = (named_in(&old, path).unwrap_or_default(), new.to_owned());
-    for word in release_words(&new).into_iter().rev() {
+    let (files, mut new) = (
+        referenced_rule_files(&old, path).unwrap_or_default(),
+        new.to_owned(),
+    );
+    for token in release_words(&new).into_iter().rev() {
         if let Some((file, _)) = files
             .iter()
-            .find(|(_, release)| release.name() == word.value)
+            .find(|(_, release)| release.name() == token.value)
         {
-            new.replace_range(word.span, &old[file.span.clone()]);
+            new.replace_range(token.span, &old[file.span.clone()]);
         }
     }
     new

@@ -28,6 +28,7 @@ pub struct ScenarioText {
 
 impl ScenarioText {
     /// The text with its secrets masked. All positions stay the same.
+    #[deprecated = "RENAME masked_text"]
     pub fn shown(&self) -> String {
         without_secrets(&self.text)
     }
@@ -36,22 +37,22 @@ impl ScenarioText {
 /// The given files, and all scenarios below the given directories. Each file appears once. The order is that of the
 /// arguments, and alphabetical within a directory.
 pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
-    let mut found = Vec::new();
+    let mut scenario_paths = Vec::new();
     for path in paths {
         if path.is_dir() {
-            found.extend(find_in_directory(path)?);
+            scenario_paths.extend(find_in_directory(path)?);
         } else {
-            found.push(path.clone());
+            scenario_paths.push(path.clone());
         }
     }
     let mut sources: Vec<ScenarioText> = Vec::new();
-    for path in found {
+    for path in scenario_paths {
         if sources.iter().any(|known| known.path == path) {
             continue;
         }
         let text = crate::text_file::read(&path, MAX_SCENARIO_BYTES)
             .map_err(|error| cannot_read(&path).found(error))?;
-        let text = crate::rule_files::inlined(text, &path)?;
+        let text = crate::rule_files::inline_rule_files(text, &path)?;
         sources.push(ScenarioText {
             name: path.display().to_string(),
             path,
@@ -86,13 +87,14 @@ pub fn access_for(text: &str) -> Access {
 
 /// Writes a scenario for an option such as `--write`. A file that exists already is not changed.
 pub fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis> {
-    let written = access_for(text)
+    let result = access_for(text)
         .new_file(path, option)?
         .write_all(text.as_bytes());
-    written.map_err(|error| not_completed(path, &error))
+    result.map_err(|error| not_completed(path, &error))
 }
 
 /// Rewrites a scenario that moves from the file `from` to the file `to`, so that its `load` commands find the same data.
+#[deprecated = "RENAME rebase_paths"]
 pub fn moved(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
     let scenario = parse(text).expect("this text has just been run");
     let prefix = relative_prefix(folder_of(from), folder_of(to))?;
@@ -108,13 +110,13 @@ pub fn moved(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
 
 /// The prefix with which paths that are relative to the folder `to` can be used from the folder `from`.
 fn relative_prefix(to: &Path, from: &Path) -> Result<String, Diagnosis> {
-    let real = |folder: &Path| {
+    let canonicalize = |folder: &Path| {
         fs::canonicalize(folder).map_err(|error| {
             Diagnosis::new(format!("the folder cannot be used: {error}"))
                 .at(folder.display().to_string())
         })
     };
-    let prefix = pathdiff::diff_paths(real(to)?, real(from)?).unwrap_or_default();
+    let prefix = pathdiff::diff_paths(canonicalize(to)?, canonicalize(from)?).unwrap_or_default();
     match prefix.to_str() {
         Some("") => Ok(String::new()),
         Some(prefix) => Ok(format!("{prefix}/")),
@@ -142,11 +144,11 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-fn want(found: &Candidate) -> Want {
-    let is_scenario = Path::new(found.path)
+fn want(entry: &Candidate) -> Want {
+    let is_scenario = Path::new(entry.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);
-    match (found.kind, found.via) {
+    match (entry.kind, entry.via) {
         (EntryKind::Directory, Via::Name) => Want::Whole,
         (EntryKind::Directory, Via::Link) => {
             Want::Refused("a symbolic link to a directory, which is not followed")

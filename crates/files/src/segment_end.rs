@@ -22,6 +22,7 @@ const INDEX_ENTRY_BYTES: u64 = 8;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
+#[deprecated = "RENAME UnreadReason"]
 pub enum Unread {
     #[error("a compaction has left a .swap file")]
     SwapFile,
@@ -43,7 +44,7 @@ impl From<io::Error> for Unread {
 
 /// Where a segment ends.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct End {
+pub(crate) struct SegmentEnd {
     /// The offset after its last complete batch.
     pub(crate) offset: i64,
     /// The offset after an incomplete batch that follows, as far as its header or the time index shows.
@@ -69,24 +70,28 @@ fn sample(header: &[u8]) -> Sample {
     )
 }
 
-/// Finds the end offset in the next `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
+/// Finds the end offset in the next `remaining` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
 /// log ends before the first invalid header.
-pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Result<End, Unread> {
-    let (mut torn, mut found) = (None, End::default());
-    while left > 0 {
+pub(crate) fn scan_stream(
+    input: &mut dyn Read,
+    mut remaining: u64,
+    mut end: i64,
+) -> Result<SegmentEnd, Unread> {
+    let (mut torn, mut summary) = (None, SegmentEnd::default());
+    while remaining > 0 {
         let mut header = [0; HEADER_BYTES];
-        input.read_exact(&mut header[..left.min(HEADER_BYTES as u64) as usize])?;
+        input.read_exact(&mut header[..remaining.min(HEADER_BYTES as u64) as usize])?;
         let mut fields = header.as_slice();
         let (base, length) = (fields.get_i64(), fields.get_i32());
         let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32();
         let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
-        if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= left {
+        if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= remaining {
             return Err(Unread::OldFormat);
         }
         if header[MAGIC_AT] != 2
             || base < end
             || delta < 0
-            || !(BATCH_OVERHEAD as u64..=left).contains(&size)
+            || !(BATCH_OVERHEAD as u64..=remaining).contains(&size)
         {
             // A preallocated segment ends with zeros.
             let records = if (header[MAGIC_AT], base) == (2, end) {
@@ -104,32 +109,32 @@ pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Re
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
             return Err(Unread::WrongChecksum);
         }
-        found.skips_offsets |= found.last.is_some() && base > end;
-        found.last = Some(sample(&header));
-        found.first = found.first.or(found.last);
-        (left, end) = (
-            left - size,
+        summary.skips_offsets |= summary.last.is_some() && base > end;
+        summary.last = Some(sample(&header));
+        summary.first = summary.first.or(summary.last);
+        (remaining, end) = (
+            remaining - size,
             base.checked_add(i64::from(delta) + 1)
                 .ok_or(Unread::Unreadable)?,
         );
     }
-    Ok(End {
+    Ok(SegmentEnd {
         offset: end,
         torn,
-        excess: left,
-        ..found
+        excess: remaining,
+        ..summary
     })
 }
 
-/// Begins at the last entry of the offset index, so that a full segment costs a few reads.
-pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
+/// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
+pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unread> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_entry(&path.with_extension("index"));
     let Regular { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(&file);
     let mut scan_from = |position: u64| {
         input.seek(SeekFrom::Start(position))?;
-        of_stream(&mut input, metadata.len().saturating_sub(position), base)
+        scan_stream(&mut input, metadata.len().saturating_sub(position), base)
     };
     // After a crash, the index can point past the end of the segment.
     if let Some((delta, position)) = entry {
@@ -137,7 +142,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
             Ok(end) if end.offset - base > delta.into() => {
                 let mut header = [0; HEADER_BYTES];
                 file.read_exact_at(&mut header, 0)?;
-                return Ok(End {
+                return Ok(SegmentEnd {
                     first: Some(sample(&header)),
                     ..end
                 });
@@ -148,7 +153,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
     }
     let end = scan_from(0)?;
     let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
-    Ok(End {
+    Ok(SegmentEnd {
         has_wrong_index: entry.is_some_and(is_inside),
         ..end
     })
@@ -165,7 +170,7 @@ pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
     (fields.get_i64() > 0).then(|| base.saturating_add(i64::from(fields.get_u32()) + 1))
 }
 
-/// The relative offset and the position. The index of an active segment is padded with zeros.
+/// The relative offset and file position in the last index entry, ignoring zero padding. `None` for a missing or empty index.
 fn last_entry(index: &Path) -> Option<(u32, u32)> {
     let Regular { file, metadata } = regular::open(index).ok()?;
     let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
@@ -208,7 +213,7 @@ mod tests {
                 let mut bytes = [batch(20), batch(25), batch(30)].concat();
                 bytes[intact..].fill(0);
                 std::fs::write(&segment, &bytes).unwrap();
-                match of_file(&segment, 20) {
+                match scan_file(&segment, 20) {
                     Ok(end) => assert_eq!(end.offset, 20 + 5 * (intact as i64 / 100)),
                     Err(_) => assert_ne!(intact % 100, 0),
                 }
@@ -219,7 +224,7 @@ mod tests {
     #[test]
     fn a_truncated_segment_ends_after_its_last_complete_batch_with_any_index() {
         let folder = tempfile::tempdir().unwrap();
-        let (segment, whole) = (
+        let (segment, content) = (
             folder.path().join("0.log"),
             [batch(20), batch(25), batch(30)].concat(),
         );
@@ -227,29 +232,29 @@ mod tests {
         for index in indexes {
             let entries: Vec<u8> = index.iter().flat_map(|part| part.to_be_bytes()).collect();
             std::fs::write(segment.with_extension("index"), entries).unwrap();
-            for size in 0..=whole.len() {
-                std::fs::write(&segment, &whole[..size]).unwrap();
+            for size in 0..=content.len() {
+                std::fs::write(&segment, &content[..size]).unwrap();
                 let offset = 20 + 5 * (size as i64 / 100);
                 let torn = match size % 100 {
                     ..8 => None,
                     8..HEADER_BYTES => Some(offset + 1),
                     _ => Some(offset + 5),
                 };
-                let end = End {
+                let end = SegmentEnd {
                     offset,
                     torn,
                     excess: size as u64 % 100,
-                    first: (size >= 100).then(|| sample(&whole)),
-                    last: whole[..size].chunks_exact(100).last().map(sample),
-                    ..End::default()
+                    first: (size >= 100).then(|| sample(&content)),
+                    last: content[..size].chunks_exact(100).last().map(sample),
+                    ..SegmentEnd::default()
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;
-                let expected = Ok(End {
+                let expected = Ok(SegmentEnd {
                     has_wrong_index,
                     ..end
                 });
-                assert_eq!(of_file(&segment, 20), expected, "{size} {index:?}");
-                assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), Ok(end));
+                assert_eq!(scan_file(&segment, 20), expected, "{size} {index:?}");
+                assert_eq!(scan_stream(&mut &content[..size], size as u64, 20), Ok(end));
             }
         }
     }

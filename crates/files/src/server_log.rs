@@ -20,24 +20,24 @@ const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
 /// the journal put their own prefixes first. A `=` or a `#` there would make it a property or a comment.
 static LOG_LINE: LazyLock<Regex> = LazyLock::new(|| {
     let level = LEVELS.join("|");
-    let forms = [
+    let patterns = [
         format!(r"\d\d:\d\d:\d\d[^=]*\b({level})\b"),
         format!(r"\b({level}) .*\((kafka|org\.apache)\.[\w.$]+\)\s*$"),
         format!(r#""(log\.level|level|severity)": ?"({level})""#),
         r"\bat (kafka|org\.apache\.kafka)\.[\w.$<>]+\(".to_owned(),
         "Exception in thread \"".to_owned(),
     ];
-    Regex::new(&format!("^[^=#]*({})", forms.join("|"))).expect("the pattern is a constant")
+    Regex::new(&format!("^[^=#]*({})", patterns.join("|"))).expect("the pattern is a constant")
 });
 
 /// Whether a file begins with the lines of a server's log.
 pub(crate) fn is_server_log(content: &[u8]) -> bool {
     let text = decode_lossy(&content[..content.len().min(SEARCHED_BYTES as usize)]);
     let is_log_line = |line: &str| {
-        let mut marks = LEVELS
+        let mut keywords = LEVELS
             .into_iter()
             .chain(["at kafka.", "at org.", "Exception"]);
-        marks.any(|mark| line.contains(mark)) && LOG_LINE.is_match(line)
+        keywords.any(|keyword| line.contains(keyword)) && LOG_LINE.is_match(line)
     };
     // A segment can have log lines as its messages, and a Compose file in a command.
     !text.contains('\0')
@@ -46,7 +46,7 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
 }
 
 /// An error if the file is the log of a server. It quotes no line, because logs can contain secrets.
-pub(crate) fn refuse(path: &Path) -> Result<(), Diagnosis> {
+pub(crate) fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
     let Ok(Regular { mut file, metadata }) = regular::open(path) else {
         return Ok(());
     };
@@ -55,7 +55,7 @@ pub(crate) fn refuse(path: &Path) -> Result<(), Diagnosis> {
     if result.is_err() || !is_server_log(&content) {
         return Ok(());
     }
-    // The last errors matter most. If they cannot be read, the first ones remain.
+    // Also search the end of the file, which has the latest errors. If that read fails, only the beginning is searched.
     let tail = metadata
         .len()
         .saturating_sub(SEARCHED_BYTES)
@@ -70,7 +70,7 @@ pub(crate) fn refuse(path: &Path) -> Result<(), Diagnosis> {
         .filter(|line| !is_routine(line))
         .collect::<Vec<_>>()
         .join("\n");
-    let found = Symptom::all().iter().filter_map(|symptom| {
+    let symptoms = Symptom::all().iter().filter_map(|symptom| {
         Some(format!(
             "{}: {}",
             symptom.name_in(&problems)?,
@@ -80,7 +80,7 @@ pub(crate) fn refuse(path: &Path) -> Result<(), Diagnosis> {
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
         .at(path.display().to_string())
         .advice("run `kraftsim collect -c server.properties -o host-1.tar.gz` on each node, and give the archives to `kraftsim diagnose`");
-    Err(found.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
+    Err(symptoms.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
 }
 
 #[cfg(test)]

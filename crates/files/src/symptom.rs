@@ -1,19 +1,19 @@
-//! The error codes, exceptions and messages by which Kafka reports what kraftsim calls causes.
+//! Maps Kafka's error codes, exceptions and log messages to the root causes that kraftsim diagnoses.
 //!
 //! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
 //! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager`, `MetadataLoader`, `KafkaConfig`,
 //! `KafkaRaftClient`, `ControllerApis`, `ClusterControlManager`, `PartitionMetadataReadBuffer` and `UnifiedLog`.
 
-/// Something that a server or a tool prints.
+/// An error that a Kafka server or tool prints.
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Symptom {
     /// The error's name in the protocol, its exception and parts of its messages, where it has them.
     pub names: &'static [&'static str],
-    /// Its code in the protocol.
+    /// The error code in the Kafka protocol, if there is one.
     pub code: Option<i16>,
     pub meaning: &'static str,
-    /// The names that `diagnose` and `rehearse` have for its causes.
+    /// The ids of the possible causes, as `diagnose` and `rehearse` report them.
     pub causes: &'static [&'static str],
 }
 
@@ -134,22 +134,22 @@ impl Symptom {
         let has_other_message = |line: &str| {
             let mut names = SYMPTOMS.iter().flat_map(|other| other.names);
             names.any(|name| {
-                name.contains(' ') && !self.names.contains(name) && has_words(line, name)
+                name.contains(' ') && !self.names.contains(name) && contains_phrase(line, name)
             })
         };
         self.names.iter().copied().find(|name| {
             text.contains(name)
                 && text.lines().any(|line| {
-                    has_words(line, name)
+                    contains_phrase(line, name)
                         && !(name.ends_with("Exception") && has_other_message(line))
                 })
         })
     }
 }
 
-fn has_words(line: &str, words: &str) -> bool {
+fn contains_phrase(line: &str, phrase: &str) -> bool {
     let in_word = |ch: char| ch.is_alphanumeric() || ch == '_';
-    line.match_indices(words).any(|(at, _)| {
-        !line[..at].ends_with(in_word) && !line[at + words.len()..].starts_with(in_word)
+    line.match_indices(phrase).any(|(at, _)| {
+        !line[..at].ends_with(in_word) && !line[at + phrase.len()..].starts_with(in_word)
     })
 }

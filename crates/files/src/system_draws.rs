@@ -7,6 +7,7 @@ use storage_tool::{Draws, salt_text};
 
 /// The operating system's random numbers and clock.
 #[derive(Clone, Copy, Debug, Default)]
+#[deprecated = "RENAME SystemEntropy"]
 pub struct SystemDraws;
 
 /// A random id that Kafka would also accept.
@@ -30,10 +31,10 @@ impl Draws for SystemDraws {
     }
 
     fn now_ms(&mut self) -> i64 {
-        let since = SystemTime::now()
+        let since_epoch = SystemTime::now()
             .duration_since(UNIX_EPOCH)
             .unwrap_or_default();
-        i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
+        i64::try_from(since_epoch.as_millis()).unwrap_or(i64::MAX)
     }
 
     fn salt(&mut self) -> Vec<u8> {

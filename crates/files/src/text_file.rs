@@ -5,6 +5,7 @@ use std::path::Path;
 use disk::regular;
 
 /// The byte order mark, which Windows editors and `PowerShell` write first.
+#[deprecated = "RENAME BYTE_ORDER_MARK"]
 pub const MARK: &str = "\u{feff}";
 
 /// The text of a regular file of at most `max_bytes`. The error is worded to follow the prefix `FILE: `.
@@ -45,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mark_selects_the_encoding() {
+    fn the_byte_order_mark_selects_the_encoding() {
         for bytes in [
             &b"a\xc3\xa4"[..],
             b"\xef\xbb\xbfa\xc3\xa4",

@@ -1,15 +1,15 @@
-//! A gzip file with any number of members.
+//! Decompresses gzip files with any number of members.
 
 use std::io::{self, BufRead, Read};
 
 use flate2::bufread::GzDecoder;
 
-/// Unlike flate2's `MultiGzDecoder`, it accepts zeros after the last member. bsdtar pads its standard output with them.
+/// A decoder that, unlike flate2's `MultiGzDecoder`, accepts the zero padding that bsdtar writes after the last member.
 pub(super) struct Gzip<R>(Option<GzDecoder<R>>);
 
 impl<R: BufRead> Gzip<R> {
-    pub(super) fn new(packed: R) -> Self {
-        Gzip(Some(GzDecoder::new(packed)))
+    pub(super) fn new(compressed: R) -> Self {
+        Gzip(Some(GzDecoder::new(compressed)))
     }
 }
 

@@ -5,12 +5,12 @@ use std::io::{self, BufRead, BufReader, Read};
 use disk::path;
 use tar::{Entry, EntryType, Header};
 
-use super::sparse::Sparse;
+use super::sparse::SparseLayout;
 
 pub(super) enum Kind {
     File {
         size: u64,
-        sparse: Option<Sparse>,
+        sparse: Option<SparseLayout>,
     },
     Directory,
     /// Another name for an earlier member.
@@ -24,16 +24,18 @@ pub(super) enum Kind {
 }
 
 /// The header at the beginning of `bytes`, if its checksum is valid. V7 headers and volume labels have no magic bytes.
-pub(super) fn checked(bytes: &[u8]) -> Option<Header> {
+pub(super) fn parse_verified(bytes: &[u8]) -> Option<Header> {
     let mut header = Header::from_byte_slice(bytes.get(..512)?).clone();
     let stored = header.cksum().ok()?;
     header.set_cksum();
     (header.cksum().ok()? == stored).then_some(header)
 }
 
-/// GNU tar leaves the size of a volume label blank, which the tar crate refuses.
+/// Fills in the size of a volume label. GNU tar leaves the size blank, which the tar crate rejects.
 pub(super) fn fix_volume_label(block: &mut [u8]) {
-    if let Some(mut label) = checked(block).filter(|header| header.entry_type().as_byte() == b'V') {
+    if let Some(mut label) =
+        parse_verified(block).filter(|header| header.entry_type().as_byte() == b'V')
+    {
         label.set_size(0);
         label.set_cksum();
         block.copy_from_slice(label.as_bytes());
@@ -42,7 +44,7 @@ pub(super) fn fix_volume_label(block: &mut [u8]) {
 
 /// The name and the kind of a member.
 pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kind)> {
-    let other = |what: &str| Kind::Other(format!("{what}, not a regular file"));
+    let other = |description: &str| Kind::Other(format!("{description}, not a regular file"));
     let Ok(mut name) = String::from_utf8(entry.path_bytes().into_owned()) else {
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
         return Ok((name, Kind::Other("a name that is not UTF-8".to_owned())));
@@ -53,14 +55,14 @@ pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kin
         // macOS stores the extended attributes of NAME in an AppleDouble member `._NAME`.
         EntryType::Regular if path::file_name(&name).starts_with("._") => Kind::Header,
         EntryType::Regular | EntryType::Continuous | EntryType::GNUSparse => {
-            file(entry, &mut name)?
+            file_kind(entry, &mut name)?
         }
         EntryType::Directory => {
             let mut records = entry.pax_extensions()?.into_iter().flatten().flatten();
             let listing = records.find(|record| record.key_bytes() == b"GNU.dumpdir");
-            directory(listing.map_or(&[][..], |record| record.value_bytes()))?
+            directory_kind(listing.map_or(&[][..], |record| record.value_bytes()))?
         }
-        kind if kind.as_byte() == b'D' => directory(BufReader::new(entry))?,
+        kind if kind.as_byte() == b'D' => directory_kind(BufReader::new(entry))?,
         kind if kind.as_byte() == b'V' => Kind::Header,
         EntryType::Link => Kind::HardLink(path::clean(&target)),
         EntryType::Symlink => other(&format!("a symbolic link to {target}")),
@@ -76,8 +78,8 @@ pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kin
     Ok((name, kind))
 }
 
-/// In an incremental archive, GNU tar lists the entries of a directory. The letter `N` precedes those that it left out.
-fn directory(listing: impl BufRead) -> io::Result<Kind> {
+/// Classifies a directory by its GNU tar listing, in which `N` marks the entries that an incremental archive omits.
+fn directory_kind(listing: impl BufRead) -> io::Result<Kind> {
     let mut previous = 0;
     for byte in listing.bytes() {
         match (previous, byte?) {
@@ -89,10 +91,10 @@ fn directory(listing: impl BufRead) -> io::Result<Kind> {
 }
 
 /// Applies the extended header of a member that looks like a regular file.
-fn file<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
+fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
-    let refused = |why: &str| Ok(Kind::Other(why.to_owned()));
-    let (mut sparse, mut paths, mut in_attributes) = (None::<Sparse>, 0, false);
+    let unsupported = |why: &str| Ok(Kind::Other(why.to_owned()));
+    let (mut sparse, mut paths, mut in_attributes) = (None::<SparseLayout>, 0, false);
     for record in entry.pax_extensions()?.into_iter().flatten() {
         let Some((key, value)) = record
             .ok()
@@ -102,31 +104,31 @@ fn file<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
             if in_attributes {
                 continue;
             }
-            return refused("an extended header that cannot be read");
+            return unsupported("an extended header that cannot be read");
         };
         if let Some(key) = key.strip_prefix("GNU.sparse.")
             && value
                 .and_then(|value| sparse.get_or_insert_default().add(key, value))
                 .is_none()
         {
-            return refused(BAD_SPARSE);
+            return unsupported(BAD_SPARSE);
         }
         in_attributes |= key.ends_with("time") || key.starts_with("LIBARCHIVE.");
         paths += u32::from(key == "path");
     }
-    if let Some(real) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {
-        *name = real;
+    if let Some(real_name) = sparse.as_mut().and_then(|sparse| sparse.name.take()) {
+        *name = real_name;
     }
     match sparse
         .as_ref()
         .map_or(Some(entry.size()), |sparse| sparse.size)
     {
-        _ if paths > 1 => refused("an extended header with two paths"),
+        _ if paths > 1 => unsupported("an extended header with two paths"),
         Some(0) if name.ends_with('/') => Ok(Kind::Directory),
-        Some(_) if name.ends_with('/') => refused("a file with the name of a directory"),
+        Some(_) if name.ends_with('/') => unsupported("a file with the name of a directory"),
         // The name is a placeholder if the records that replace it were not read.
         Some(size) if !name.contains("GNUSparseFile.") => Ok(Kind::File { size, sparse }),
-        _ => refused(BAD_SPARSE),
+        _ => unsupported(BAD_SPARSE),
     }
 }
 

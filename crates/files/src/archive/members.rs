@@ -1,4 +1,4 @@
-//! One pass over the members of an archive.
+//! Reads the members of an archive in one pass. A callback selects the members whose content is kept.
 
 use std::collections::BTreeMap;
 use std::io::{self, Read};
@@ -9,8 +9,8 @@ use disk::{EntryKind, Via, path};
 use tar::Entry;
 
 use super::header::{Kind, describe};
-use super::sparse::Sparse;
-use super::unpacked::{Allowance, Input, Unpacked};
+use super::sparse::SparseLayout;
+use super::unpacked::{ByteLimit, Input, LimitedReader};
 use crate::topic_data::{is_partition_name, is_topic_file};
 
 /// The headers and the padding of a member with a long name.
@@ -26,30 +26,30 @@ pub(super) struct Pass {
 }
 
 /// Reads requested files up to `eager_bytes`, and defers the others.
-pub(super) fn pass(
+pub(super) fn run_pass(
     input: Input,
     limit: u64,
     eager_bytes: u64,
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Pass {
-    let allowance = &Allowance::new(limit);
-    let mut members = Members {
+    let byte_limit = &ByteLimit::new(limit);
+    let mut members = MemberReader {
         budget,
         want,
-        allowance,
+        byte_limit,
         eager_bytes,
-        known: BTreeMap::new(),
+        seen_entries: BTreeMap::new(),
         contents: BTreeMap::new(),
         folder: String::new(),
         pass: Pass::default(),
     };
-    if let Err(error) = members.read_all(tar::Archive::new(Unpacked::new(input, allowance))) {
-        let member_count = members.known.len();
+    if let Err(error) = members.read_all(tar::Archive::new(LimitedReader::new(input, byte_limit))) {
+        let member_count = members.seen_entries.len();
         // The messages of the libraries describe their internal state, so they are replaced.
         let is_truncated = error.kind() == io::ErrorKind::UnexpectedEof
             || error.to_string().contains("failed to read entire block");
-        let why = if allowance.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
+        let reason = if byte_limit.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
             format!("after {member_count} members, {error}")
         } else if is_truncated {
             format!("the archive is truncated after {member_count} members")
@@ -58,18 +58,18 @@ pub(super) fn pass(
                 "the archive is damaged after {member_count} members: the rest cannot be unpacked"
             )
         };
-        members.pass.reading.leave_out("", why);
+        members.pass.reading.leave_out("", reason);
     }
     members.report_file_directory_conflicts();
     members.pass
 }
 
-struct Members<'a> {
+struct MemberReader<'a> {
     budget: &'a mut Budget,
     want: &'a mut dyn FnMut(&Candidate) -> Want,
-    allowance: &'a Allowance,
+    byte_limit: &'a ByteLimit,
     eager_bytes: u64,
-    known: BTreeMap<String, EntryKind>,
+    seen_entries: BTreeMap<String, EntryKind>,
     /// The files that were read, for hard links to them.
     contents: BTreeMap<String, bytes::Bytes>,
     /// The folder of the last skipped file of a topic.
@@ -77,13 +77,13 @@ struct Members<'a> {
     pass: Pass,
 }
 
-impl Members<'_> {
-    fn read_all(&mut self, mut archive: tar::Archive<Unpacked>) -> io::Result<()> {
+impl MemberReader<'_> {
+    fn read_all(&mut self, mut archive: tar::Archive<LimitedReader>) -> io::Result<()> {
         for entry in archive.entries_with_seek()? {
-            if self.member(entry?)?
-                && let Err(excess) = self.budget.entry()
+            if self.read_member(entry?)?
+                && let Err(error) = self.budget.entry()
             {
-                self.pass.reading.leave_out("", excess);
+                self.pass.reading.leave_out("", error);
                 return Ok(());
             }
             if self.pass.is_over_budget {
@@ -92,74 +92,74 @@ impl Members<'_> {
         }
         let mut rest = archive.into_inner();
         if rest.reached_eof {
-            let why = "the archive has no end-of-archive marker: it may be truncated";
-            self.pass.reading.leave_out("", why);
+            let reason = "the archive has no end-of-archive marker: it may be truncated";
+            self.pass.reading.leave_out("", reason);
             return Ok(());
         }
         // Read to the end, so that the decoder verifies the trailing checksum.
         let mut buffer = [0; 8192];
-        let why = loop {
+        let reason = loop {
             match rest.read(&mut buffer) {
                 Ok(0) => return Ok(()),
                 Ok(read) if buffer[..read].iter().all(|byte| *byte == 0) => {}
                 Ok(_) => break "data follows the end-of-archive marker",
-                Err(error) if self.allowance.is_exceeded.get() => return Err(error),
+                Err(error) if self.byte_limit.is_exceeded.get() => return Err(error),
                 Err(_) => {
                     break "all members were read, but the trailing checksum is wrong, or data follows that is \
                            not part of the archive";
                 }
             }
         };
-        self.pass.reading.leave_out("", why);
+        self.pass.reading.leave_out("", reason);
         Ok(())
     }
 
     /// Handles one member. Returns whether it counts against the entry limit; all skipped files of a partition count as one.
-    fn member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
-        let (raw, kind) = describe(&mut entry)?;
-        let path = match (path::below(&raw), &kind) {
+    fn read_member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
+        let (raw_name, kind) = describe(&mut entry)?;
+        let path = match (path::below(&raw_name), &kind) {
             (_, Kind::Header) => return Ok(false),
             (_, Kind::IncrementalDirectory) => {
-                let why = format!(
-                    "it is an incremental archive, which lacks the unchanged files of {raw}"
+                let reason = format!(
+                    "it is an incremental archive, which lacks the unchanged files of {raw_name}"
                 );
-                self.pass.reading.leave_out("", why);
+                self.pass.reading.leave_out("", reason);
                 return Ok(true);
             }
             // This member is the packed directory itself.
-            (_, Kind::Directory) if path::clean(&raw).is_empty() => return Ok(true),
+            (_, Kind::Directory) if path::clean(&raw_name).is_empty() => return Ok(true),
             (Ok(path), _) => path,
-            (Err(misplaced), _) => {
-                self.pass.reading.leave_out(raw, misplaced);
+            (Err(error), _) => {
+                self.pass.reading.leave_out(raw_name, error);
                 return Ok(true);
             }
         };
-        // Indexes and no-op records compress far better than the limit allows, and the budget bounds what is kept.
+        // Exempt partition files from the decompression limit, because indexes and no-op records compress extremely well.
         let folder = path::parent(&path);
         let stored = entry.size().min(entry.header().entry_size()?);
         if is_partition_name(path::file_name(folder)) && stored <= MAX_FILE_BYTES {
-            self.allowance.exempt(stored + OVERHEAD_BYTES);
+            self.byte_limit.exempt(stored + OVERHEAD_BYTES);
         }
-        let found = match &kind {
+        let entry_kind = match &kind {
             Kind::File { size, .. } => Ok(EntryKind::File { size: *size }),
             // tar stores a file that is named twice as a link to itself.
-            Kind::HardLink(target) if *target == path && self.known.contains_key(target) => {
+            Kind::HardLink(target) if *target == path && self.seen_entries.contains_key(target) => {
                 return Ok(true);
             }
             Kind::HardLink(target) => {
                 let file = self
-                    .known
+                    .seen_entries
                     .get(target)
                     .filter(|kind| **kind != EntryKind::Directory);
                 file.copied().ok_or_else(|| {
                     format!("a hard link to {target}, which is not an earlier file of the archive")
                 })
             }
-            Kind::Other(why) => Err(why.clone()),
+            Kind::Other(reason) => Err(reason.clone()),
             Kind::Directory | Kind::Header | Kind::IncrementalDirectory => Ok(EntryKind::Directory),
         };
         let is_topic = is_topic_file(&path);
-        let candidate_kind = found
+        let candidate_kind = entry_kind
             .clone()
             .ok()
             .or(is_topic.then_some(EntryKind::File { size: 0 }));
@@ -173,17 +173,17 @@ impl Members<'_> {
         if is_topic && want == Want::Nothing {
             return Ok(std::mem::replace(&mut self.folder, folder.to_owned()) != folder);
         }
-        match (found, self.known.get(&path)) {
-            (Err(why), _) => self.pass.reading.leave_out(raw, why),
+        match (entry_kind, self.seen_entries.get(&path)) {
+            (Err(reason), _) => self.pass.reading.leave_out(raw_name, reason),
             (Ok(EntryKind::Directory), Some(EntryKind::Directory)) => {}
             (Ok(_), Some(_)) => self
                 .pass
                 .reading
                 .leave_out(path, "it appears in the archive twice"),
-            (Ok(found), None) => {
-                self.known.insert(path.clone(), found);
-                if let Some(file) = self.admit(path, found, want) {
-                    self.content(file, kind, &mut entry)?;
+            (Ok(entry_kind), None) => {
+                self.seen_entries.insert(path.clone(), entry_kind);
+                if let Some(file) = self.admit(path, entry_kind, want) {
+                    self.read_or_defer(file, kind, &mut entry)?;
                 }
             }
         }
@@ -195,7 +195,7 @@ impl Members<'_> {
         let reading = &mut self.pass.reading;
         match (want, kind) {
             (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-            (Want::Refused(why), _) => reading.leave_out(path, why),
+            (Want::Refused(reason), _) => reading.leave_out(path, reason),
             (Want::Whole, EntryKind::Directory) => reading.add_directory(path),
             (_, EntryKind::Directory) => reading.leave_out(path, "a directory, not a regular file"),
             (_, EntryKind::Special(special)) => reading.leave_out(path, special),
@@ -208,17 +208,17 @@ impl Members<'_> {
             (_, EntryKind::File { size }) => match self.budget.file(size) {
                 Ok(()) => return Some(ReadFile::named(path, size)),
                 // This aborts the pass, so the error applies to the whole archive.
-                Err(excess @ LimitExceeded::Bytes { .. }) => {
+                Err(error @ LimitExceeded::Bytes { .. }) => {
                     self.pass.is_over_budget = true;
-                    reading.leave_out("", format!("{path}: {excess}"));
+                    reading.leave_out("", format!("{path}: {error}"));
                 }
-                Err(excess) => reading.leave_out(path, excess),
+                Err(error) => reading.leave_out(path, error),
             },
         }
         None
     }
 
-    fn content(
+    fn read_or_defer(
         &mut self,
         mut file: ReadFile,
         kind: Kind,
@@ -228,7 +228,7 @@ impl Members<'_> {
             Kind::HardLink(target) => target,
             Kind::File { size, sparse } if size <= self.eager_bytes => {
                 self.eager_bytes -= size;
-                let content = self.bytes(&file, sparse, stored)?;
+                let content = self.read_content(&file, sparse, stored)?;
                 self.contents.insert(file.path.clone(), content.into());
                 file.path.clone()
             }
@@ -243,10 +243,10 @@ impl Members<'_> {
         Ok(())
     }
 
-    fn bytes(
+    fn read_content(
         &mut self,
         file: &ReadFile,
-        sparse: Option<Sparse>,
+        sparse: Option<SparseLayout>,
         stored: &mut impl Read,
     ) -> io::Result<Vec<u8>> {
         let (mut content, size) = (Vec::new(), file.size);
@@ -255,10 +255,10 @@ impl Members<'_> {
             Some(sparse) => sparse.expand(stored, size, &mut content),
             None => stored.take(size).read_to_end(&mut content).map(drop),
         };
-        let found = content.len() as u64;
-        if read.is_err() || found < size {
-            let why = format!("the archive ends after {found} of its {size} bytes");
-            self.pass.reading.leave_out(&file.path, why);
+        let length = content.len() as u64;
+        if read.is_err() || length < size {
+            let reason = format!("the archive ends after {length} of its {size} bytes");
+            self.pass.reading.leave_out(&file.path, reason);
             return read.and_then(|()| Err(io::ErrorKind::UnexpectedEof.into()));
         }
         Ok(content)
@@ -267,13 +267,13 @@ impl Members<'_> {
     /// Reports members that are a file in one place and a directory in another.
     fn report_file_directory_conflicts(&mut self) {
         for (path, _) in self
-            .known
+            .seen_entries
             .iter()
             .filter(|(_, kind)| **kind != EntryKind::Directory)
         {
-            let inside = format!("{path}/");
-            let next = self.known.range(inside.clone()..).next();
-            if next.is_some_and(|(other, _)| other.starts_with(&inside)) {
+            let prefix = format!("{path}/");
+            let next = self.seen_entries.range(prefix.clone()..).next();
+            if next.is_some_and(|(other, _)| other.starts_with(&prefix)) {
                 self.pass
                     .reading
                     .leave_out(path, "it is a file and a directory in the archive");

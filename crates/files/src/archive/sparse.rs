@@ -9,7 +9,7 @@ const BLOCK_BYTES: usize = 512;
 
 /// The content of the `GNU.sparse.` records of an extended header.
 #[derive(Default)]
-pub(super) struct Sparse {
+pub(super) struct SparseLayout {
     pub(super) name: Option<String>,
     /// The file size including holes.
     pub(super) size: Option<u64>,
@@ -18,7 +18,7 @@ pub(super) struct Sparse {
     map_precedes_data: bool,
 }
 
-impl Sparse {
+impl SparseLayout {
     /// Adds a record, given its key without the prefix. Returns `None` if the record is unknown or malformed.
     pub(super) fn add(&mut self, key: &str, value: &str) -> Option<()> {
         match (key, value) {

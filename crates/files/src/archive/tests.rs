@@ -37,9 +37,9 @@ fn read_all(bytes: &[u8]) -> Reading {
 }
 
 fn files_and_errors(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
-    let (files, not_read) = read_all(bytes).parts();
+    let (files, errors) = read_all(bytes).parts();
     let names = files.into_iter().map(|file| file.path).collect();
-    (names, not_read.iter().map(NotRead::to_string).collect())
+    (names, errors.iter().map(NotRead::to_string).collect())
 }
 
 #[track_caller]
@@ -54,9 +54,9 @@ fn plain_and_compressed_archives_have_the_same_content() {
     assert_eq!(packing(&plain), Some(Packing::Plain));
     let files = read_all(&plain).whole().unwrap();
     assert_eq!(files[1].content.as_deref(), Some(&b"second"[..]));
-    let packed = gzip(&plain);
-    assert_eq!(packing(&packed), Some(Packing::Gzip));
-    assert_eq!(read_all(&packed), read_all(&plain));
+    let compressed = gzip(&plain);
+    assert_eq!(packing(&compressed), Some(Packing::Gzip));
+    assert_eq!(read_all(&compressed), read_all(&plain));
     let concatenated = [gzip(&plain[..700]), gzip(&plain[700..])].concat();
     assert_eq!(read_all(&concatenated), read_all(&plain));
     assert_eq!(packing(b"quorum-state"), None);
@@ -65,20 +65,23 @@ fn plain_and_compressed_archives_have_the_same_content() {
 #[test]
 fn an_archive_truncated_anywhere_is_incomplete() {
     let plain = tar_of(&[("a", b"first"), ("d/b", b"second")]);
-    let packed = gzip(&plain);
+    let compressed = gzip(&plain);
     // Zeros at the end of a tar are only padding.
-    for cut in 0..2048 + 512 {
-        assert!(!files_and_errors(&plain[..cut]).1.is_empty(), "{cut}");
+    for length in 0..2048 + 512 {
+        assert!(!files_and_errors(&plain[..length]).1.is_empty(), "{length}");
     }
     assert!(files_and_errors(&plain[..2048 + 512]).1.is_empty());
-    for cut in 2..packed.len() {
-        assert!(!files_and_errors(&packed[..cut]).1.is_empty(), "{cut}");
+    for length in 2..compressed.len() {
+        assert!(
+            !files_and_errors(&compressed[..length]).1.is_empty(),
+            "{length}"
+        );
     }
-    let (files, not_read) = files_and_errors(&plain[..512 + 512 + 512 + 3]);
+    let (files, errors) = files_and_errors(&plain[..512 + 512 + 512 + 3]);
     assert_eq!(files, ["a"]);
     assert!(
-        not_read.contains(&"d/b: the archive ends after 3 of its 6 bytes".to_owned()),
-        "{not_read:?}"
+        errors.contains(&"d/b: the archive ends after 3 of its 6 bytes".to_owned()),
+        "{errors:?}"
     );
 }
 
@@ -86,20 +89,20 @@ fn an_archive_truncated_anywhere_is_incomplete() {
 fn data_after_the_end_marker_is_reported() {
     let archive = tar_of(&[("a", b"first")]);
     let concatenated = [archive.clone(), tar_of(&[("b", b"second")])].concat();
-    let (files, not_read) = files_and_errors(&concatenated);
+    let (files, errors) = files_and_errors(&concatenated);
     assert_eq!(files, ["a"]);
-    assert_eq!(not_read, ["data follows the end-of-archive marker"]);
+    assert_eq!(errors, ["data follows the end-of-archive marker"]);
     let padded = [archive, vec![0; 20_000]].concat();
     assert!(read_all(&padded).whole().is_ok());
 }
 
 #[test]
 fn only_zeros_may_follow_the_last_gzip_member() {
-    let packed = gzip(&tar_of(&[("a", b"first")]));
-    for (tail, is_whole) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
+    let compressed = gzip(&tar_of(&[("a", b"first")]));
+    for (tail, is_complete) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
         assert_eq!(
-            read_all(&[&packed, tail].concat()).whole().is_ok(),
-            is_whole
+            read_all(&[&compressed, tail].concat()).whole().is_ok(),
+            is_complete
         );
     }
 }
@@ -126,18 +129,18 @@ fn members_that_are_not_regular_files_are_reported() {
     let sparse = b"22 GNU.sparse.major=1\n";
     append(&mut builder, "x", EntryType::XHeader, sparse);
     append(&mut builder, "GNUSparseFile.0/s", Regular, b"1\n");
-    let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
+    let (files, errors) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, ["plain"]);
-    for (_, name, why) in kinds {
-        assert_reported(&not_read, &format!("{name}: {why}"));
+    for (_, name, reason) in kinds {
+        assert_reported(&errors, &format!("{name}: {reason}"));
     }
-    assert_reported(&not_read, "a sparse file");
-    assert_eq!(not_read.len(), kinds.len() + 1);
+    assert_reported(&errors, "a sparse file");
+    assert_eq!(errors.len(), kinds.len() + 1);
 }
 
 #[test]
 fn escaping_and_duplicate_names_are_reported() {
-    let (files, not_read) = files_and_errors(&tar_of(&[
+    let (files, errors) = files_and_errors(&tar_of(&[
         ("../up", b"1"),
         ("d/../../up", b"1"),
         ("/etc/absolute", b"1"),
@@ -148,8 +151,8 @@ fn escaping_and_duplicate_names_are_reported() {
         ("fine", b"1"),
     ]));
     assert_eq!(files, ["both", "both/inside", "fine", "twice"]);
-    assert_eq!(not_read.len(), 5, "{not_read:?}");
-    for why in [
+    assert_eq!(errors.len(), 5, "{errors:?}");
+    for reason in [
         "../up: a path with `..`",
         "d/../../up: a path with `..`",
         "/etc/absolute: an absolute path",
@@ -157,8 +160,8 @@ fn escaping_and_duplicate_names_are_reported() {
         "both: it is a file and a directory",
     ] {
         assert!(
-            not_read.iter().any(|entry| entry.starts_with(why)),
-            "{why}: {not_read:?}"
+            errors.iter().any(|entry| entry.starts_with(reason)),
+            "{reason}: {errors:?}"
         );
     }
 }
@@ -170,10 +173,10 @@ fn a_name_in_an_extended_header_is_validated_too() {
     append(&mut builder, "harmless", Regular, b"1");
     append(&mut builder, "x", EntryType::XHeader, b"9 path=a\nb\n");
     append(&mut builder, "other", Regular, b"1");
-    let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
+    let (files, errors) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, Vec::<String>::new());
-    assert!(not_read[0].contains("`..`"), "{not_read:?}");
-    assert_reported(&not_read[1..2], "an extended header that cannot be read");
+    assert!(errors[0].contains("`..`"), "{errors:?}");
+    assert_reported(&errors[1..2], "an extended header that cannot be read");
 }
 
 #[test]
@@ -188,11 +191,11 @@ fn a_small_archive_does_not_grow_without_bound() {
     for _ in 0..300 {
         encoder.write_all(&zeros).unwrap();
     }
-    let packed = encoder.finish().unwrap();
-    let (files, not_read) = files_and_errors(&packed);
+    let compressed = encoder.finish().unwrap();
+    let (files, errors) = files_and_errors(&compressed);
     assert_eq!(files, Vec::<String>::new());
-    assert_reported(&not_read, "the limit of one file");
-    assert_reported(&not_read, "unpacks to more than 268435456");
+    assert_reported(&errors, "the limit of one file");
+    assert_reported(&errors, "unpacks to more than 268435456");
 }
 
 #[test]
@@ -243,7 +246,7 @@ fn partitions_do_not_count_against_the_unpacked_size() {
     let fits = |name: &str| {
         let archive = tar_of(&[(name, &vec![0; 100_000])]);
         let input = stream(Packing::Plain, archive.as_slice());
-        pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
+        run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
             Want::Nothing
         })
         .reading
@@ -260,9 +263,9 @@ fn partitions_do_not_count_against_the_unpacked_size() {
 
 #[test]
 fn damage_never_causes_a_panic() {
-    let packed = gzip(&tar_of(&[("a", b"first"), ("d/b", b"second")]));
-    for at in 0..packed.len() {
-        let mut flipped = packed.clone();
+    let compressed = gzip(&tar_of(&[("a", b"first"), ("d/b", b"second")]));
+    for at in 0..compressed.len() {
+        let mut flipped = compressed.clone();
         flipped[at] ^= 0x10;
         drop(read_all(&flipped));
     }

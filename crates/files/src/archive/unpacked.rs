@@ -1,4 +1,4 @@
-//! The uncompressed bytes of an archive, up to a limit.
+//! Reads the uncompressed bytes of an archive, with a size limit that guards against decompression bombs.
 
 use std::cell::Cell;
 use std::fs::File;
@@ -8,35 +8,36 @@ use super::header::fix_volume_label;
 use crate::limits::MAX_XZ_MEMORY_KIB;
 
 /// How many more bytes may be unpacked.
-pub(super) struct Allowance {
+pub(super) struct ByteLimit {
     limit: u64,
-    left: Cell<u64>,
+    remaining: Cell<u64>,
     pub(super) is_exceeded: Cell<bool>,
 }
 
-impl Allowance {
+impl ByteLimit {
     pub(super) fn new(limit: u64) -> Self {
-        Allowance {
+        ByteLimit {
             limit,
-            left: Cell::new(limit),
+            remaining: Cell::new(limit),
             is_exceeded: Cell::new(false),
         }
     }
 
     /// Exempts the next `bytes` from the limit.
     pub(super) fn exempt(&self, bytes: u64) {
-        self.left.set(self.left.get().saturating_add(bytes));
+        self.remaining
+            .set(self.remaining.get().saturating_add(bytes));
     }
 
     fn spend(&self, bytes: u64) -> io::Result<()> {
-        let Some(left) = self.left.get().checked_sub(bytes) else {
+        let Some(remaining) = self.remaining.get().checked_sub(bytes) else {
             self.is_exceeded.set(true);
             let limit = self.limit;
             return Err(io::Error::other(format!(
                 "it unpacks to more than {limit} bytes, which is the limit for an archive of this size"
             )));
         };
-        self.left.set(left);
+        self.remaining.set(remaining);
         Ok(())
     }
 }
@@ -47,18 +48,18 @@ pub(super) enum Input<'a> {
     Stream(Box<dyn Read + 'a>),
 }
 
-pub(super) struct Unpacked<'a> {
+pub(super) struct LimitedReader<'a> {
     input: Input<'a>,
-    allowance: &'a Allowance,
+    byte_limit: &'a ByteLimit,
     position: u64,
     pub(super) reached_eof: bool,
 }
 
-impl<'a> Unpacked<'a> {
-    pub(super) fn new(input: Input<'a>, allowance: &'a Allowance) -> Self {
-        Unpacked {
+impl<'a> LimitedReader<'a> {
+    pub(super) fn new(input: Input<'a>, byte_limit: &'a ByteLimit) -> Self {
+        LimitedReader {
             input,
-            allowance,
+            byte_limit,
             position: 0,
             reached_eof: false,
         }
@@ -70,14 +71,14 @@ fn explain_memory_limit(error: io::Error) -> io::Error {
     if error.kind() != io::ErrorKind::OutOfMemory {
         return error;
     }
-    let why = format!(
+    let message = format!(
         "unpacking needs more than {} MiB of memory, which is the limit",
         MAX_XZ_MEMORY_KIB / 1024
     );
-    io::Error::new(error.kind(), why)
+    io::Error::new(error.kind(), message)
 }
 
-impl Read for Unpacked<'_> {
+impl Read for LimitedReader<'_> {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let input: &mut dyn Read = match &mut self.input {
             Input::File(file, _) => file,
@@ -94,13 +95,13 @@ impl Read for Unpacked<'_> {
         };
         self.reached_eof |= read == 0 && !buf.is_empty();
         self.position += read as u64;
-        self.allowance.spend(read as u64)?;
+        self.byte_limit.spend(read as u64)?;
         Ok(read)
     }
 }
 
 /// Supports only forward seeks, which is all that the tar reader needs.
-impl Seek for Unpacked<'_> {
+impl Seek for LimitedReader<'_> {
     fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
         let SeekFrom::Current(bytes @ 0..) = to else {
             return Err(io::ErrorKind::Unsupported.into());

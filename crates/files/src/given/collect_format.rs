@@ -1,4 +1,4 @@
-//! The members of an archive, which `docs/formats.md` describes. A change of their meaning needs a new [`VERSION`].
+//! The file format of `kraftsim collect` archives (see `docs/formats.md`). An incompatible change needs a new [`VERSION`].
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -30,7 +30,7 @@ pub(super) fn page_member(directory: usize, page: usize) -> String {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Collection {
-    /// The host's time at the end, in ms since 1970.
+    /// The host's time when the collection finished, in ms since 1970.
     pub time_ms: i64,
     /// Whether a server was seen to use the directories.
     pub was_running: bool,
@@ -61,6 +61,7 @@ impl Manifest {
 pub(super) struct Configuration {
     /// The path of `server.properties` on the host, for the commands in recovery procedures.
     pub(super) file: String,
+    /// Whether a line of the file ends with a backslash.
     pub(super) has_continuations: bool,
     pub(super) properties: Vec<Property>,
 }
@@ -72,7 +73,7 @@ pub(super) struct Property {
     pub(super) line: Option<usize>,
 }
 
-/// A log directory. All paths but its own are relative to it.
+/// A log directory. The paths in all fields except `path` are relative to the directory.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Directory {
     pub(super) path: String,
@@ -99,7 +100,7 @@ pub(super) struct Folder {
     pub(super) name: String,
     /// The content of `partition.metadata` and `leader-epoch-checkpoint`.
     pub(super) files: BTreeMap<String, String>,
-    /// `None` if it has no file of a partition.
+    /// `None` if the folder contains no partition files.
     pub(super) log: Option<Log>,
 }
 
@@ -125,15 +126,15 @@ pub(super) enum Log {
 
 impl From<Result<SegmentOffsets, Unread>> for Log {
     fn from(summary: Result<SegmentOffsets, Unread>) -> Self {
-        summary.map_or_else(Log::Unknown, |known| Log::Known {
-            offsets: known.offsets,
-            gaps: known.gaps,
-            truncated: known.truncated,
-            torn_end: known.torn_end,
-            misnamed: known.misnamed,
-            excess: known.excess,
-            skips_offsets: known.skips_offsets,
-            samples: known.samples,
+        summary.map_or_else(Log::Unknown, |summary| Log::Known {
+            offsets: summary.offsets,
+            gaps: summary.gaps,
+            truncated: summary.truncated,
+            torn_end: summary.torn_end,
+            misnamed: summary.misnamed,
+            excess: summary.excess,
+            skips_offsets: summary.skips_offsets,
+            samples: summary.samples,
         })
     }
 }
@@ -152,11 +153,11 @@ impl From<Log> for Result<SegmentOffsets, Unread> {
                 skips_offsets,
                 samples,
             } => {
-                let mut known = SegmentOffsets::from(offsets);
-                (known.gaps, known.truncated, known.torn_end) = (gaps, truncated, torn_end);
-                (known.misnamed, known.excess) = (misnamed, excess);
-                (known.skips_offsets, known.samples) = (skips_offsets, samples);
-                Ok(known)
+                let mut summary = SegmentOffsets::from(offsets);
+                (summary.gaps, summary.truncated, summary.torn_end) = (gaps, truncated, torn_end);
+                (summary.misnamed, summary.excess) = (misnamed, excess);
+                (summary.skips_offsets, summary.samples) = (skips_offsets, samples);
+                Ok(summary)
             }
         }
     }

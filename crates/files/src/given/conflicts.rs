@@ -21,7 +21,9 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
             unknown_bootstrap_host(a, nodes).into_iter().collect();
         unverified.extend(foreign_bind_addresses(a));
         for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
-            if let Some(error) = shared_directory(a, b).or_else(|| unreachable(a, b, nodes)) {
+            if let Some(error) =
+                shared_directory(a, b).or_else(|| unreachable_controller(a, b, nodes))
+            {
                 return Err(error);
             }
             unverified.extend(unverified_route(a, b));
@@ -39,13 +41,13 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
 /// Whether a node and its whole quorum are ordinary services of one project. Otherwise a host name can be that of another machine.
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
     let (source, config, _) = node;
-    let is_given = |id| nodes.iter().any(|other| other.1.node_id == id);
+    let is_in_input = |id| nodes.iter().any(|other| other.1.node_id == id);
     isolated_service(node).is_some()
         && source.file == nodes[0].0.file
-        && config.quorum_voters.iter().all(|(id, _)| is_given(*id))
-        && !source.not_checked.iter().any(|part| {
+        && config.quorum_voters.iter().all(|(id, _)| is_in_input(*id))
+        && !source.not_checked.iter().any(|item| {
             matches!(
-                part,
+                item,
                 NotChecked::CustomCommand { .. } | NotChecked::UnsetVariables { .. }
             )
         })
@@ -54,17 +56,17 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
 /// Flags plain host names that no service of the project has. IP addresses, qualified names and other services stay merely
 /// unverified, since a published port or a proxy may make them work.
 fn mark_unknown_hosts(source: &mut NodeSource) {
-    let known = source
+    let project_hosts = source
         .service()
         .map(|service| service.project_hosts.clone())
         .unwrap_or_default();
-    for part in &mut source.not_checked {
-        if let NotChecked::HostName { host, service } = part.clone()
+    for item in &mut source.not_checked {
+        if let NotChecked::HostName { host, service } = item.clone()
             && !host.contains(['.', ':', '$'])
             && !is_loopback(&host)
-            && !known.contains(&host.to_lowercase())
+            && !project_hosts.contains(&host.to_lowercase())
         {
-            *part = NotChecked::UnknownHost { host, service };
+            *item = NotChecked::UnknownHost { host, service };
         }
     }
 }
@@ -79,7 +81,7 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
             .take(dirs.len())
             .flatten();
         // The services of one file run on one host, even if their directories do not exist yet.
-        let is_local = matches!(directories, Directories::InPlace(_)) && a.0.file == b.0.file;
+        let is_local = matches!(directories, Directories::Local(_)) && a.0.file == b.0.file;
         let mounted =
             dirs.iter()
                 .filter(|_| is_local)
@@ -95,8 +97,8 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
             .collect::<Vec<_>>()
     });
     let shared = match (&a.2, &b.2) {
-        (Directories::Collected(own, _), Directories::Collected(other, _)) => {
-            own.shared_with(other)?
+        (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
+            archive.shared_with(other)?
         }
         _ => ours.iter().find(|path| theirs.contains(path))?,
     };
@@ -120,8 +122,8 @@ pub(super) fn is_loopback(host: &str) -> bool {
             .is_ok_and(|address: IpAddr| address.is_loopback())
 }
 
-/// The host at which `from` looks for the controller `to`; `None` if it does not.
-fn host_of<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
+/// The host name that node `from` uses to connect to the controller `to`; `None` if `from` has no address for `to`.
+fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
     if !from.1.quorum_voters.is_empty() {
         return Some(&from.1.quorum_voter(to.1.node_id)?.host);
     }
@@ -138,11 +140,11 @@ fn host_of<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
 }
 
 /// Why one container certainly cannot connect to a controller in another.
-fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
+fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     let (client, server, host) = (
         isolated_service(from)?,
         isolated_service(to)?,
-        host_of(from, to)?,
+        controller_host(from, to)?,
     );
     let (id, name) = (to.1.node_id, server.name.as_ref()?);
     let error = |why: &str| {
@@ -176,11 +178,11 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
         .iter()
         .filter_map(isolated_service)
         .filter(|service| service.file == client.file);
-    let reached = neighbours.find(|service| service.is_reachable_from(client, host));
-    if let Some(reached) = is_loopback(host).then_some(client).or(reached) {
+    let actual_target = neighbours.find(|service| service.is_reachable_from(client, host));
+    if let Some(actual_target) = is_loopback(host).then_some(client).or(actual_target) {
         let error = error(&format!(
             "{host} leads to service {}",
-            reached.name.as_ref()?
+            actual_target.name.as_ref()?
         ));
         return Some(
             error
@@ -202,7 +204,10 @@ fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
     let (client, server) = (isolated_service(from)?, isolated_service(to)?);
     let service = server.name.clone()?;
     let is_unverified = |host: &&str| !server.is_reachable_from(client, host);
-    if let Some(host) = host_of(from, to).filter(is_unverified).map(str::to_owned) {
+    if let Some(host) = controller_host(from, to)
+        .filter(is_unverified)
+        .map(str::to_owned)
+    {
         return Some(NotChecked::HostName { host, service });
     }
     let listener =
@@ -217,20 +222,20 @@ fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
     Some(NotChecked::BrokerHostName { host, service })
 }
 
-/// A container can bind only its own addresses.
+/// Reports the listener hosts that are not known addresses of the node's container, which may therefore fail to bind them.
 fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
     node.1.listeners.iter().filter_map(|listener| {
-        let (own, host) = (isolated_service(node)?, listener.host.clone()?);
+        let (container, host) = (isolated_service(node)?, listener.host.clone()?);
         let is_any = host
             .parse()
             .is_ok_and(|address: IpAddr| address.is_unspecified());
-        let service = own.name.clone()?;
-        (!is_any && !is_loopback(&host) && !own.is_named(&host))
+        let service = container.name.clone()?;
+        (!is_any && !is_loopback(&host) && !container.is_named(&host))
             .then_some(NotChecked::BindAddress { host, service })
     })
 }
 
-/// A broker without static voters finds the quorum only through its bootstrap servers.
+/// Reports a broker without static voters if none of its bootstrap servers names a controller service.
 fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
     let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
     let client = isolated_service(from)

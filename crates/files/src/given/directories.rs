@@ -1,4 +1,4 @@
-//! Where the directories of a node are on this machine.
+//! Locates and reads the log directories of a node: on this machine, in a copy of its host, or in a `collect` archive.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -9,7 +9,7 @@ use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
 use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
-use super::collected::Collected;
+use super::collect_archive::CollectArchive;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, LocatedDir};
 use super::metadata_logs;
@@ -17,18 +17,18 @@ use super::node_source::NodeSource;
 
 /// The directories of a configuration, followed by other directories of the node that hold a metadata log.
 pub(super) enum Directories {
-    /// Each path of the node, with the place where it is stored.
-    InPlace(Vec<(String, Mount)>),
+    /// Each directory path as the node sees it, with the mount that stores the directory.
+    Local(Vec<(String, Mount)>),
     Copied(HostCopy, Vec<LocatedDir>),
     /// An archive of `collect`, with the paths of the node.
-    Collected(Arc<Collected>, Vec<String>),
+    Archive(Arc<CollectArchive>, Vec<String>),
 }
 
 impl Directories {
     /// The directories of a node that has not been formatted yet. Nothing on this machine is read.
-    pub(super) fn none(config: &ServerConfig) -> Self {
+    pub(super) fn unformatted(config: &ServerConfig) -> Self {
         let dirs = config.all_directories().into_iter();
-        Directories::InPlace(dirs.map(|dir| (dir, Mount::Container)).collect())
+        Directories::Local(dirs.map(|dir| (dir, Mount::Container)).collect())
     }
 
     /// Locates the directories in the `copy` of the host, if there is one, or else at the mounted or configured paths.
@@ -38,16 +38,16 @@ impl Directories {
         copy: Option<&str>,
     ) -> Result<Self, Diagnosis> {
         let dirs = config.all_directories();
-        let collected = match copy {
-            Some(copy) if Collected::is_collect_archive(copy) => {
-                Some(Arc::new(Collected::open(copy)?))
+        let collect_archive = match copy {
+            Some(copy) if CollectArchive::is_collect_archive(copy) => {
+                Some(Arc::new(CollectArchive::open(copy)?))
             }
             Some(_) => None,
-            None => source.collected.clone(),
+            None => source.collect_archive.clone(),
         };
-        if let Some(collected) = collected {
-            let paths = collected.paths(dirs);
-            return Ok(Directories::Collected(collected, paths));
+        if let Some(collect_archive) = collect_archive {
+            let paths = collect_archive.paths(dirs);
+            return Ok(Directories::Archive(collect_archive, paths));
         }
         let service = source.service();
         let mounts = service
@@ -55,56 +55,59 @@ impl Directories {
             .unwrap_or_default();
         // The source of a bind mount is not treated as a copy, because the mount already locates each directory in it.
         let is_mounted = |copy: &&str| {
-            let real = |path: &str| Path::new(path).canonicalize().ok();
+            let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
             dirs.iter()
                 .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
                 && mounts.values().any(|mount| match mount {
-                    Mount::Bind(root) => real(root).is_some() && real(root) == real(copy),
+                    Mount::Bind(root) => {
+                        canonicalize(root).is_some() && canonicalize(root) == canonicalize(copy)
+                    }
                     _ => false,
                 })
         };
         if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
             let copy = HostCopy::open(copy)?;
-            let on_host: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
-            let mut placed = copy
+            let host_path: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
+            let mut located_dirs = copy
                 .locate(&dirs)
-                .or_else(|error| copy.locate(&on_host).map_err(|_| error))?;
-            placed.extend(copy.other_logs(&placed, config.node_id));
-            for (directory, dir) in placed.iter_mut().zip(dirs) {
+                .or_else(|error| copy.locate(&host_path).map_err(|_| error))?;
+            located_dirs.extend(copy.unconfigured_log_dirs(&located_dirs, config.node_id));
+            for (directory, dir) in located_dirs.iter_mut().zip(dirs) {
                 directory.dir = dir;
             }
-            return Ok(Directories::Copied(copy, placed));
+            return Ok(Directories::Copied(copy, located_dirs));
         }
         if let Some(failure) = &source.local_failure {
             return Err(failure.clone());
         }
         let with_mount = |dir: &String| (dir.clone(), source.storage_of(dir));
-        let mut places: Vec<_> = dirs.iter().map(with_mount).collect();
-        for (target, mount) in places.clone().into_iter().chain(mounts) {
+        let mut dir_mounts: Vec<_> = dirs.iter().map(with_mount).collect();
+        for (target, mount) in dir_mounts.clone().into_iter().chain(mounts) {
             let Mount::Bind(root) = mount else {
                 continue;
             };
-            for (below, owner) in metadata_logs::find_all(Path::new(&root)) {
-                let dir = path::clean(&path::join(&target, &below));
+            for (relative_path, owner) in metadata_logs::find_all(Path::new(&root)) {
+                let dir = path::clean(&path::join(&target, &relative_path));
                 // Without a meta.properties, a log in an arbitrary mount could belong to any node.
-                let is_own = owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
+                let belongs_to_node =
+                    owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
                 let other = with_mount(&dir);
-                if is_own
-                    && places
+                if belongs_to_node
+                    && dir_mounts
                         .iter()
                         .all(|(known, mount)| path::clean(known) != dir && *mount != other.1)
                 {
-                    places.push(other);
+                    dir_mounts.push(other);
                 }
             }
         }
-        Ok(Directories::InPlace(places))
+        Ok(Directories::Local(dir_mounts))
     }
 
     /// The `collect` archive, if the directories come from one.
-    pub(super) fn collected(&self) -> Option<&Collected> {
+    pub(super) fn collect_archive(&self) -> Option<&CollectArchive> {
         match self {
-            Directories::Collected(collected, _) => Some(collected),
+            Directories::Archive(collect_archive, _) => Some(collect_archive),
             _ => None,
         }
     }
@@ -112,9 +115,11 @@ impl Directories {
     /// The directory paths as the node sees them.
     pub(super) fn paths(&self) -> Vec<String> {
         match self {
-            Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
-            Directories::Collected(_, paths) => paths.clone(),
-            Directories::Copied(_, placed) => placed
+            Directories::Local(dir_mounts) => {
+                dir_mounts.iter().map(|(dir, _)| dir.clone()).collect()
+            }
+            Directories::Archive(_, paths) => paths.clone(),
+            Directories::Copied(_, located_dirs) => located_dirs
                 .iter()
                 .map(|directory| directory.dir.clone())
                 .collect(),
@@ -123,14 +128,14 @@ impl Directories {
 
     /// The directory paths on this machine with links resolved; `None` for those that do not exist.
     pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
-        let real = |(_, mount): &(String, Mount)| match mount {
+        let canonicalize = |(_, mount): &(String, Mount)| match mount {
             Mount::Bind(host_path) => Path::new(host_path).canonicalize().ok(),
             _ => None,
         };
         match self {
-            Directories::InPlace(places) => places.iter().map(real).collect(),
-            Directories::Collected(_, paths) => vec![None; paths.len()],
-            Directories::Copied(copy, placed) => placed
+            Directories::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
+            Directories::Archive(_, paths) => vec![None; paths.len()],
+            Directories::Copied(copy, located_dirs) => located_dirs
                 .iter()
                 .map(|directory| copy.real_path(directory))
                 .collect(),
@@ -138,19 +143,19 @@ impl Directories {
     }
 
     /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
-    pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
+    pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<NotRead> {
         let files: Vec<(String, u64)> = match self {
-            Directories::Collected(collected, _) => collected.sizes(),
-            Directories::Copied(copy, placed) => placed
+            Directories::Archive(collect_archive, _) => collect_archive.sizes(),
+            Directories::Copied(copy, located_dirs) => located_dirs
                 .iter()
                 .flat_map(|directory| copy.log_files(directory))
                 .collect(),
-            Directories::InPlace(places) => {
+            Directories::Local(dir_mounts) => {
                 let log_files = |(_, mount): &(String, Mount)| match mount {
                     Mount::Bind(host_path) => metadata_logs::files(host_path),
                     _ => Vec::new(),
                 };
-                places.iter().flat_map(log_files).collect()
+                dir_mounts.iter().flat_map(log_files).collect()
             }
         };
         let excess = |(path, size)| {
@@ -163,19 +168,24 @@ impl Directories {
     }
 
     pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
-        let places = match self {
-            Directories::Collected(collected, paths) => {
-                return paths.iter().map(|dir| collected.read(dir, want)).collect();
+        let dir_mounts = match self {
+            Directories::Archive(collect_archive, paths) => {
+                return paths
+                    .iter()
+                    .map(|dir| collect_archive.read(dir, want))
+                    .collect();
             }
-            Directories::Copied(copy, placed) => return copy.read(placed, budget, want),
-            Directories::InPlace(places) => places,
+            Directories::Copied(copy, located_dirs) => {
+                return copy.read(located_dirs, budget, want);
+            }
+            Directories::Local(dir_mounts) => dir_mounts,
         };
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let results = places.iter().map(|(dir, mount)| {
+        let results = dir_mounts.iter().map(|(dir, mount)| {
             let (host_path, reading) = match mount {
                 Mount::Bind(host_path) => (
                     host_path,
-                    read_tree(&mut disk, host_path, budget, &mut |found| want(dir, found)),
+                    read_tree(&mut disk, host_path, budget, &mut |entry| want(dir, entry)),
                 ),
                 _ => (
                     dir,

@@ -12,7 +12,7 @@ use world::SimDisk;
 
 use super::container::image::Image;
 use super::container::mounts::Mount;
-use super::container::service::{Service, Start};
+use super::container::service::{Service, Startup};
 use super::entry_point_exit::{Cause, EntryPointExit};
 use super::node_source::{Container, NodeSource};
 use super::not_checked::NotChecked;
@@ -29,10 +29,10 @@ pub(super) fn run(
 ) -> Option<EntryPointExit> {
     if let Some(container) = &source.container {
         let mut parts = Vec::new();
-        let cause = read_only(container, config, &mut parts).or_else(|| {
+        let cause = check_writable_paths(container, config, &mut parts).or_else(|| {
             let checks = container.runs_entry_point && container.image != Image::Bitnami;
             checks.then(|| {
-                refused_variable(container, config, source.cluster_id.as_deref(), &mut parts)
+                check_variables(container, config, source.cluster_id.as_deref(), &mut parts)
             })?
         });
         if let Some(cause) = cause {
@@ -49,7 +49,7 @@ pub(super) fn run(
 }
 
 /// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are reported as unchecked in `parts`.
-fn read_only(
+fn check_writable_paths(
     container: &Container,
     config: &ServerConfig,
     parts: &mut Vec<String>,
@@ -82,7 +82,7 @@ fn read_only(
 }
 
 /// The checks of Apache's and Confluent's `configure`.
-fn refused_variable(
+fn check_variables(
     container: &Container,
     config: &ServerConfig,
     cluster_id: Option<&str>,
@@ -117,7 +117,7 @@ fn refused_variable(
         .is_some_and(|(_, rest)| rest.contains("://"));
     required.extend(has_sasl.then_some("KAFKA_OPTS"));
     // A command before the script may export variables and create files.
-    if service.start(*image) == Start::Image {
+    if service.startup(*image) == Startup::Image {
         let is_missing =
             |name: &&str| get(name).is_none() && !service.environment.unset.contains(*name);
         if let Some(name) = required.into_iter().find(is_missing) {

@@ -20,17 +20,17 @@ pub(super) enum Cause {
     Missing(Setting),
     /// The variable names a file in `/etc/kafka/secrets`.
     MissingFile(Setting),
-    OtherClusterId {
+    ClusterIdMismatch {
         /// `None` if the id is that of `--cluster-id`.
         setting: Option<Setting>,
-        given: String,
+        configured: String,
         stored: String,
     },
     DynamicQuorum(Setting),
     FormatFails(String),
     ReadOnly {
         path: String,
-        /// The target of the mount that contains it, or `/`.
+        /// The target of the mount that contains `path`, or `/`.
         target: String,
     },
 }
@@ -43,8 +43,10 @@ impl EntryPointExit {
             Cause::Deprecated(_) => "image-refuses-variable",
             Cause::Missing(_) => "image-requires-variable",
             Cause::MissingFile(_) => "image-requires-file",
-            Cause::OtherClusterId { .. } if self.image.is_none() => "script-has-other-cluster-id",
-            Cause::OtherClusterId { .. } => "image-has-other-cluster-id",
+            Cause::ClusterIdMismatch { .. } if self.image.is_none() => {
+                "script-has-other-cluster-id"
+            }
+            Cause::ClusterIdMismatch { .. } => "image-has-other-cluster-id",
             Cause::DynamicQuorum(_) => "image-requires-static-voters",
             Cause::FormatFails(_) if self.image.is_none() => "script-cannot-format",
             Cause::FormatFails(_) => "image-cannot-format",
@@ -71,12 +73,12 @@ impl EntryPointExit {
             Cause::MissingFile(_) => {
                 "mount the key stores and credentials at /etc/kafka/secrets".to_owned()
             }
-            Cause::OtherClusterId {
+            Cause::ClusterIdMismatch {
                 setting: Some(setting),
                 stored,
                 ..
             } => format!("set {setting} to {stored}"),
-            Cause::OtherClusterId { stored, .. } => {
+            Cause::ClusterIdMismatch { stored, .. } => {
                 format!("if this is the right volume, let the script format with {stored}")
             }
             Cause::DynamicQuorum(setting) => {
@@ -109,9 +111,9 @@ impl fmt::Display for EntryPointExit {
             Cause::MissingFile(setting) => {
                 write!(f, "no mount has the file that {} names", setting.name)
             }
-            Cause::OtherClusterId {
+            Cause::ClusterIdMismatch {
                 setting,
-                given,
+                configured,
                 stored,
             } => {
                 let name = setting
@@ -119,7 +121,7 @@ impl fmt::Display for EntryPointExit {
                     .map_or("the id for `kafka-storage format`", |setting| &setting.name);
                 write!(
                     f,
-                    "{name} is {given}, but meta.properties has the cluster id {stored}"
+                    "{name} is {configured}, but meta.properties has the cluster id {stored}"
                 )
             }
             Cause::DynamicQuorum(_) => {

@@ -7,11 +7,11 @@ use releases::is_known_key;
 use terminal::Diagnosis;
 
 use super::container::image::Image;
-use super::container::service::{Service, Start};
+use super::container::service::{Service, Startup};
 use super::container::{compose, env_file};
-use super::node_source::{NodeSource, Presence};
+use super::node_source::{NodeSource, Participation};
 use super::not_checked::NotChecked;
-use super::validation::zookeeper_mode;
+use super::validation::zookeeper_mode_error;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log, text_file};
 
@@ -55,14 +55,14 @@ fn format_of(text: &str) -> Format {
     }
 }
 
-fn process_variable(name: &str) -> Option<String> {
+fn env_var(name: &str) -> Option<String> {
     std::env::var(name).ok()
 }
 
 /// The nodes of `FILE`, or the node of `FILE#SERVICE`.
 pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
     if archive::begins_with(Path::new(argument), "").is_some() {
-        return Ok(vec![NodeSource::of_archive(argument)?]);
+        return Ok(vec![NodeSource::from_archive(argument)?]);
     }
     let (file, selected) = match argument.rsplit_once('#') {
         Some((file, service)) if !Path::new(argument).exists() && Path::new(file).is_file() => {
@@ -70,7 +70,7 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
         }
         _ => (argument, None),
     };
-    server_log::refuse(Path::new(file))?;
+    server_log::reject_if_server_log(Path::new(file))?;
     let bytes = regular::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|error| {
         Diagnosis::new(format!("cannot read the configuration: {error}")).at(file)
     })?;
@@ -81,14 +81,14 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
         _ if selected.is_some() => {
             Err(Diagnosis::new("only a Compose file has services to select with #").at(argument))
         }
-        Format::Properties => Ok(vec![NodeSource::of_properties(file)?]),
+        Format::Properties => Ok(vec![NodeSource::from_properties(file)?]),
         Format::Environment => {
             let mut service = Service {
                 file: file.to_owned(),
                 ..Service::default()
             };
-            env_file::read(file, &text, &process_variable, &mut service.environment)?;
-            Ok(vec![NodeSource::of_service(service, image)?])
+            env_file::read(file, &text, &env_var, &mut service.environment)?;
+            Ok(vec![NodeSource::from_service(service, image)?])
         }
         Format::Kubernetes => Err(Diagnosis::new(
             "this is a Kubernetes manifest, not the configuration of a node",
@@ -102,20 +102,20 @@ pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSourc
 fn may_run_kafka(service: &Service) -> bool {
     let (environment, image) = (&service.environment, service.image.as_deref());
     let mut names = environment.variables.keys().chain(&environment.unset);
-    image.and_then(Image::of_reference).is_some()
+    image.and_then(Image::from_reference).is_some()
         || names.any(|name| {
             name.starts_with("KAFKA_")
                 && (name.ends_with("PROCESS_ROLES") || name.ends_with("ZOOKEEPER_CONNECT"))
         })
         || service
-            .words()
+            .command_words()
             .iter()
             .any(|word| word.contains("kafka-server-start"))
 }
 
 /// All services of a Compose file, each with the host names of the whole project.
-fn read_project(file: &str, text: &str) -> Result<Vec<compose::ReadService>, Diagnosis> {
-    let mut services = compose::read(file, text, &process_variable)?;
+fn read_project(file: &str, text: &str) -> Result<Vec<compose::ParsedService>, Diagnosis> {
+    let mut services = compose::read(file, text, &env_var)?;
     let names = services.iter().flat_map(|(service, _)| service.names());
     let hosts = std::sync::Arc::new(names.map(|name| name.to_lowercase()).collect());
     for (service, _) in &mut services {
@@ -131,7 +131,7 @@ fn services(
     selected: Option<&str>,
     image: Option<Image>,
 ) -> Result<Vec<NodeSource>, Diagnosis> {
-    let (mut nodes, mut with_zookeeper, mut others, mut unreadable) =
+    let (mut nodes, mut zookeeper_services, mut others, mut unreadable) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for (service, result) in read_project(file, text)? {
         let name = service.name.clone().unwrap_or_default();
@@ -149,23 +149,23 @@ fn services(
         result?;
         let replicas = service.replicas.unwrap_or(1);
         let is_stopped = replicas == 0 || service.is_disabled && selected.is_none();
-        let mut node = NodeSource::of_service(service, image)?;
-        let has_key = |key| node.lines.get(key).is_some();
+        let mut node = NodeSource::from_service(service, image)?;
+        let has_key = |key| node.properties.get(key).is_some();
         let is_custom = node
             .container
             .as_ref()
-            .is_some_and(|container| container.service.start(container.image) == Start::Custom);
-        node.presence = match node.lines.get("process.roles").map(str::trim) {
+            .is_some_and(|container| container.service.startup(container.image) == Startup::Custom);
+        node.participation = match node.properties.get("process.roles").map(str::trim) {
             // A client that uses Kafka's image for its tools.
             None if !has_key("node.id") && !has_key("listeners") && is_custom => {
                 others.push(name);
                 continue;
             }
             None | Some("") if has_key("zookeeper.connect") => {
-                with_zookeeper.push(name);
+                zookeeper_services.push(name);
                 continue;
             }
-            _ if is_stopped => Presence::NoContainer,
+            _ if is_stopped => Participation::NoContainer,
             _ if replicas > 1 => {
                 return Err(Diagnosis::new(format!(
                     "service {name} has {replicas} containers with the same node.id"
@@ -173,26 +173,26 @@ fn services(
                 .at(file)
                 .advice("write one service for each node, without `scale` and `deploy.replicas`"));
             }
-            Some("broker") if selected.is_none() => Presence::OnRequest,
-            _ => Presence::Runs,
+            Some("broker") if selected.is_none() => Participation::OnRequest,
+            _ => Participation::Always,
         };
         nodes.push(node);
     }
-    nodes.sort_by_key(|node| node.presence != Presence::Runs);
-    let running = nodes.partition_point(|node| node.presence == Presence::Runs);
+    nodes.sort_by_key(|node| node.participation != Participation::Always);
+    let running = nodes.partition_point(|node| node.participation == Participation::Always);
     check_one_cluster(file, &nodes[..running])?;
     if running == 0 {
-        return Err(match (with_zookeeper.first(), unreadable.pop()) {
-            (Some(name), _) => zookeeper_mode(&format!("service {name}")).at(file),
+        return Err(match (zookeeper_services.first(), unreadable.pop()) {
+            (Some(name), _) => zookeeper_mode_error(&format!("service {name}")).at(file),
             (None, Some((_, error))) => error,
-            (None, None) => no_controller(file, selected, &nodes, &others),
+            (None, None) => no_controller_error(file, selected, &nodes, &others),
         });
     }
     let first = &mut nodes[0];
     let unreadable = unreadable.iter().map(|(name, _)| format!("service {name}"));
     let describe = |name| format!("service {name} in ZooKeeper mode");
-    let with_zookeeper = with_zookeeper.iter().map(describe);
-    let parts: Vec<_> = unreadable.chain(with_zookeeper).collect();
+    let zookeeper_services = zookeeper_services.iter().map(describe);
+    let parts: Vec<_> = unreadable.chain(zookeeper_services).collect();
     first
         .not_checked
         .extend((!parts.is_empty()).then_some(NotChecked::ComposeParts { parts }));
@@ -205,24 +205,24 @@ fn services(
     Ok(nodes)
 }
 
-/// Keeps the nodes that run, and the brokers that are `wanted`. The others are reported as not checked.
+/// Keeps the nodes that run, and the brokers that are `is_requested`. The others are reported as not checked.
 pub(super) fn select(
     all: Vec<NodeSource>,
-    wanted: impl Fn(&NodeSource) -> bool,
+    is_requested: impl Fn(&NodeSource) -> bool,
 ) -> Vec<NodeSource> {
     let (mut nodes, rest): (Vec<_>, Vec<_>) = all
         .into_iter()
-        .partition(|node| node.presence == Presence::Runs);
+        .partition(|node| node.participation == Participation::Always);
     let (mut brokers, mut stopped) = (Vec::new(), Vec::new());
     for node in rest {
         let service = name_of(&node).to_owned();
         let is_same = |known: &NodeSource| {
             name_of(known) == service && Path::new(&known.file) == Path::new(&node.file)
         };
-        match node.presence {
+        match node.participation {
             _ if nodes.iter().any(is_same) => {}
-            Presence::NoContainer => stopped.push(NotChecked::NoContainer { service }),
-            _ if wanted(&node) => nodes.push(node),
+            Participation::NoContainer => stopped.push(NotChecked::NoContainer { service }),
+            _ if is_requested(&node) => nodes.push(node),
             _ => brokers.push(service),
         }
     }
@@ -250,8 +250,8 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
         .enumerate()
         .flat_map(|(at, b)| nodes[..at].iter().map(move |a| (a, b)));
     for (a, b) in pairs {
-        let same = |key| a.lines.get(key) == b.lines.get(key);
-        let why = if same("node.id") && a.lines.get("node.id").is_some() {
+        let same = |key| a.properties.get(key) == b.properties.get(key);
+        let why = if same("node.id") && a.properties.get("node.id").is_some() {
             "the same node.id"
         } else if cluster_id(a) != cluster_id(b) && !same("controller.quorum.voters") {
             "different cluster ids and voters"
@@ -266,7 +266,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
     Ok(())
 }
 
-fn no_controller(
+fn no_controller_error(
     file: &str,
     selected: Option<&str>,
     nodes: &[NodeSource],
@@ -279,18 +279,18 @@ fn no_controller(
         .at(file)
         .expected("a service whose process.roles contains controller")
         .advice("if other files complete this one, give the output of `docker compose config`; if a command writes the server.properties, give that file");
-    let names_with = |presence| {
+    let names_with = |participation| {
         nodes
             .iter()
-            .filter(move |node| node.presence == presence)
+            .filter(move |node| node.participation == participation)
             .map(name_of)
             .collect()
     };
-    for (what, names) in [
-        ("brokers", names_with(Presence::OnRequest)),
+    for (label, names) in [
+        ("brokers", names_with(Participation::OnRequest)),
         (
             "services without a container",
-            names_with(Presence::NoContainer),
+            names_with(Participation::NoContainer),
         ),
         (
             "other services",
@@ -298,7 +298,7 @@ fn no_controller(
         ),
     ] {
         if !names.is_empty() {
-            error = error.found(format!("{what}: {}", names.join(", ")));
+            error = error.found(format!("{label}: {}", names.join(", ")));
         }
     }
     error

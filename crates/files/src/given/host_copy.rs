@@ -1,4 +1,4 @@
-//! A copy of a host's directories: a directory or a tar archive.
+//! Locates and reads log directories in a copy of a host's files, which is a directory or a tar archive.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,7 +36,7 @@ enum CopyKind {
     Archive {
         file: PathBuf,
         /// The selected directory in the archive; empty for the whole archive.
-        within: String,
+        subdir: String,
         /// The directories in the copy, by relative path.
         directories: BTreeMap<String, DirKind>,
         /// The files of all metadata logs with their sizes, by relative path.
@@ -59,51 +59,52 @@ enum DirKind {
 pub(super) struct LocatedDir {
     pub(super) dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
-    below: String,
+    relative_path: String,
     dir_kind: DirKind,
 }
 
 impl HostCopy {
-    pub(super) fn open(named: &str) -> Result<Self, Diagnosis> {
-        let unusable = |why: String| {
-            Diagnosis::new(format!("this is not a copy of a host's directories: {why}")).at(named)
+    pub(super) fn open(copy_path: &str) -> Result<Self, Diagnosis> {
+        let invalid_copy = |why: String| {
+            Diagnosis::new(format!("this is not a copy of a host's directories: {why}"))
+                .at(copy_path)
         };
-        let path = named.to_owned();
-        if Path::new(named).is_dir() {
+        let path = copy_path.to_owned();
+        if Path::new(copy_path).is_dir() {
             let kind = CopyKind::Directory;
-            let logs = metadata_logs::find_all(Path::new(named));
+            let logs = metadata_logs::find_all(Path::new(copy_path));
             return Ok(HostCopy { path, kind, logs });
         }
-        server_log::refuse(Path::new(named))?;
-        let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
+        server_log::reject_if_server_log(Path::new(copy_path))?;
+        let (file, subdir) = archive::split(Path::new(copy_path)).map_err(invalid_copy)?;
         let mut directories = BTreeMap::new();
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
-        let mut record = |found: &Candidate| {
-            let Some(path) = archive::inside(found.path, &within) else {
+        let mut record = |entry: &Candidate| {
+            let Some(path) = archive::inside(entry.path, &subdir) else {
                 return Want::Nothing;
             };
-            record_directories(&mut directories, path, found.kind);
+            record_directories(&mut directories, path, entry.kind);
             if let Some(dir) = metadata_logs::directory_of(path) {
                 logs.insert(dir.to_owned(), None);
-                log_files.extend(metadata_logs::size_if_loaded(path.to_owned(), found.kind));
+                log_files.extend(metadata_logs::size_if_loaded(path.to_owned(), entry.kind));
             }
-            let is_meta = found.name() == meta_properties::FILE_NAME;
-            match found.kind {
+            let is_meta = entry.name() == meta_properties::FILE_NAME;
+            match entry.kind {
                 EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => Want::File,
                 _ => Want::Nothing,
             }
         };
-        // This pass has its own limit, so that the whole limit remains for the files.
+        // Listing uses a separate budget, so that the caller's budget remains available for file contents.
         let listing = archive::open(&file, &mut Budget::default(), &mut record);
-        let Some((_, listing)) = listing.map_err(|error| unusable(error.to_string()))? else {
+        let Some((_, listing)) = listing.map_err(|error| invalid_copy(error.to_string()))? else {
             return Err(
-                unusable("it is neither a directory nor an archive".to_owned())
+                invalid_copy("it is neither a directory nor an archive".to_owned())
                     .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
             );
         };
         let (files, not_read) = listing.parts();
         for file in files {
-            let dir = archive::inside(&file.path, &within).map(path::parent);
+            let dir = archive::inside(&file.path, &subdir).map(path::parent);
             if let Some(dir) = dir {
                 logs.insert(
                     dir.to_owned(),
@@ -113,7 +114,7 @@ impl HostCopy {
         }
         let kind = CopyKind::Archive {
             file,
-            within,
+            subdir,
             directories,
             log_files,
             not_read,
@@ -127,80 +128,90 @@ impl HostCopy {
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
         for skipped in 0..=common_prefix_len(&names) {
             let locate = |(dir, names): (&String, &Vec<String>)| {
-                let below = names[skipped..].join("/");
+                let relative_path = names[skipped..].join("/");
                 LocatedDir {
                     dir: dir.clone(),
-                    dir_kind: self.dir_kind(&below, &mut links),
-                    below,
+                    dir_kind: self.dir_kind(&relative_path, &mut links),
+                    relative_path,
                 }
             };
-            let placed: Vec<LocatedDir> = dirs.iter().zip(&names).map(locate).collect();
+            let located_dirs: Vec<LocatedDir> = dirs.iter().zip(&names).map(locate).collect();
             // Prefer the layout with the most formatted directories, then with the most subdirectories that match by name.
             let (mut formatted, mut matching) = (0, 0);
-            for dir in &placed {
+            for dir in &located_dirs {
                 formatted += usize::from(dir.dir_kind == DirKind::LogDirectory);
-                matching += usize::from(!dir.below.is_empty() && dir.dir_kind != DirKind::Missing);
+                matching +=
+                    usize::from(!dir.relative_path.is_empty() && dir.dir_kind != DirKind::Missing);
             }
             let score = (formatted, matching);
             if score > best_score {
-                (best, best_score) = (Some(placed), score);
+                (best, best_score) = (Some(located_dirs), score);
             }
         }
-        best.ok_or_else(|| self.nothing_found(dirs, &links))
+        best.ok_or_else(|| self.not_found_error(dirs, &links))
     }
 
-    /// The log directories that are not among `placed`, and do not belong to another node.
-    pub(super) fn other_logs(&self, placed: &[LocatedDir], node: NodeId) -> Vec<LocatedDir> {
-        let Some(first) = placed.first() else {
+    /// The log directories that are not among `located_dirs`, and do not belong to another node.
+    pub(super) fn unconfigured_log_dirs(
+        &self,
+        located_dirs: &[LocatedDir],
+        node: NodeId,
+    ) -> Vec<LocatedDir> {
+        let Some(first) = located_dirs.first() else {
             return Vec::new();
         };
         let host_path = path::without_dots(&first.dir);
-        let root = host_path.strip_suffix(&first.below).unwrap_or_default();
-        let others = self.logs.iter().filter(|(below, owner)| {
+        let root = host_path
+            .strip_suffix(&first.relative_path)
+            .unwrap_or_default();
+        let others = self.logs.iter().filter(|(relative_path, owner)| {
             owner.is_none_or(|owner| owner == node)
-                && placed.iter().all(|directory| directory.below != **below)
+                && located_dirs
+                    .iter()
+                    .all(|directory| directory.relative_path != **relative_path)
         });
-        let others = others.map(|(below, _)| LocatedDir {
-            dir: path::clean(&path::join(root, below)),
-            below: below.clone(),
+        let others = others.map(|(relative_path, _)| LocatedDir {
+            dir: path::clean(&path::join(root, relative_path)),
+            relative_path: relative_path.clone(),
             dir_kind: DirKind::LogDirectory,
         });
         others.collect()
     }
 
     /// The paths and sizes of the files in a directory's metadata log.
-    pub(super) fn log_files(&self, placed: &LocatedDir) -> Vec<(String, u64)> {
+    pub(super) fn log_files(&self, located_dirs: &LocatedDir) -> Vec<(String, u64)> {
         let CopyKind::Archive { log_files, .. } = &self.kind else {
-            return metadata_logs::files(&path::join(&self.path, &placed.below));
+            return metadata_logs::files(&path::join(&self.path, &located_dirs.relative_path));
         };
-        let own = log_files
-            .iter()
-            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&placed.below));
-        own.map(|(file, size)| (path::join(&self.path, file), *size))
+        let files = log_files.iter().filter(|(file, _)| {
+            metadata_logs::directory_of(file) == Some(&located_dirs.relative_path)
+        });
+        files
+            .map(|(file, size)| (path::join(&self.path, file), *size))
             .collect()
     }
 
     /// The path of an existing directory with links resolved. It may point into an archive.
-    pub(super) fn real_path(&self, placed: &LocatedDir) -> Option<PathBuf> {
+    pub(super) fn real_path(&self, located_dirs: &LocatedDir) -> Option<PathBuf> {
         let root = match &self.kind {
             CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
-            CopyKind::Archive { file, within, .. } => file.canonicalize().ok()?.join(within),
+            CopyKind::Archive { file, subdir, .. } => file.canonicalize().ok()?.join(subdir),
         };
-        (placed.dir_kind != DirKind::Missing).then(|| root.join(&placed.below))
+        (located_dirs.dir_kind != DirKind::Missing).then(|| root.join(&located_dirs.relative_path))
     }
 
-    fn nothing_found(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
+    fn not_found_error(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
         let not_read = match &self.kind {
             CopyKind::Directory => links,
             CopyKind::Archive { not_read, .. } => not_read.as_slice(),
         };
-        if let Some(whole) = not_read.iter().find(|unread| unread.path.is_empty()) {
-            return Diagnosis::new(format!("the archive cannot be read: {}", whole.why))
+        if let Some(archive_error) = not_read.iter().find(|unread| unread.path.is_empty()) {
+            return Diagnosis::new(format!("the archive cannot be read: {}", archive_error.why))
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
         }
-        let logs = self.logs.keys().map(|below| NotRead {
-            path: path::join(&self.path, below),
+        let logs = self.logs.keys().map(|relative_path| NotRead {
+            path: path::join(&self.path, relative_path),
             why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"
                 .to_owned(),
         });
@@ -214,61 +225,65 @@ impl HostCopy {
             .found_each(&logs.collect::<Vec<_>>())
     }
 
-    /// The archive and the path of a directory in it, or no archive and its path on this machine.
-    pub(super) fn location(&self, placed: &LocatedDir) -> (Option<&Path>, String) {
+    /// Returns `(Some(archive), path in the archive)` for an archived directory, or else `(None, local path)`.
+    pub(super) fn location(&self, located_dirs: &LocatedDir) -> (Option<&Path>, String) {
         match &self.kind {
-            CopyKind::Directory => (None, path::join(&self.path, &placed.below)),
-            CopyKind::Archive { file, within, .. } => {
-                (Some(file), path::join(within, &placed.below))
+            CopyKind::Directory => (None, path::join(&self.path, &located_dirs.relative_path)),
+            CopyKind::Archive { file, subdir, .. } => {
+                (Some(file), path::join(subdir, &located_dirs.relative_path))
             }
         }
     }
 
-    fn dir_kind(&self, below: &str, links: &mut Vec<NotRead>) -> DirKind {
+    fn dir_kind(&self, relative_path: &str, links: &mut Vec<NotRead>) -> DirKind {
         match &self.kind {
-            CopyKind::Directory => dir_kind_on_disk(&self.path, below, links),
-            CopyKind::Archive { directories, .. } => {
-                directories.get(below).copied().unwrap_or(DirKind::Missing)
-            }
+            CopyKind::Directory => dir_kind_on_disk(&self.path, relative_path, links),
+            CopyKind::Archive { directories, .. } => directories
+                .get(relative_path)
+                .copied()
+                .unwrap_or(DirKind::Missing),
         }
     }
 
     /// Reads the requested files of the directories. An archive is read in one pass.
     pub(super) fn read(
         &self,
-        placed: &[LocatedDir],
+        located_dirs: &[LocatedDir],
         budget: &mut Budget,
         want: &mut WantIn,
     ) -> Vec<FoundDirectory> {
         let readings = match &self.kind {
-            CopyKind::Directory => self.read_directories(placed, budget, want),
-            CopyKind::Archive { file, within, .. } => {
-                read_archive(file, within, placed, budget, want)
+            CopyKind::Directory => self.read_directories(located_dirs, budget, want),
+            CopyKind::Archive { file, subdir, .. } => {
+                read_archive(file, subdir, located_dirs, budget, want)
             }
         };
-        let results = placed.iter().zip(readings).map(|(directory, reading)| {
-            let place = path::join(&self.path, &directory.below)
-                .trim_end_matches('/')
-                .to_owned();
-            let missing = DiskError::NotFound {
-                operation: Operation::List,
-                path: place.clone(),
-            };
-            FoundDirectory {
-                dir: directory.dir.clone(),
-                place,
-                reading: match directory.dir_kind {
-                    DirKind::Missing => Err(missing),
-                    DirKind::Directory | DirKind::LogDirectory => reading,
-                },
-            }
-        });
+        let results = located_dirs
+            .iter()
+            .zip(readings)
+            .map(|(directory, reading)| {
+                let place = path::join(&self.path, &directory.relative_path)
+                    .trim_end_matches('/')
+                    .to_owned();
+                let missing = DiskError::NotFound {
+                    operation: Operation::List,
+                    path: place.clone(),
+                };
+                FoundDirectory {
+                    dir: directory.dir.clone(),
+                    place,
+                    reading: match directory.dir_kind {
+                        DirKind::Missing => Err(missing),
+                        DirKind::Directory | DirKind::LogDirectory => reading,
+                    },
+                }
+            });
         results.collect()
     }
 
     fn read_directories(
         &self,
-        placed: &[LocatedDir],
+        located_dirs: &[LocatedDir],
         budget: &mut Budget,
         want: &mut WantIn,
     ) -> Vec<Result<Reading, DiskError>> {
@@ -277,35 +292,35 @@ impl HostCopy {
             if directory.dir_kind == DirKind::Missing {
                 return Ok(Reading::default());
             }
-            let place = path::join(&self.path, &directory.below);
-            read_tree(&mut disk, &place, budget, &mut |found| match (
-                want(&directory.dir, found),
-                found.via,
+            let place = path::join(&self.path, &directory.relative_path);
+            read_tree(&mut disk, &place, budget, &mut |entry| match (
+                want(&directory.dir, entry),
+                entry.via,
             ) {
                 (Want::Nothing, _) => Want::Nothing,
                 (_, Via::Link) => Want::Refused(SYMLINK_REFUSAL),
-                (wanted, Via::Name) => wanted,
+                (policy, Via::Name) => policy,
             })
         };
-        placed.iter().map(read).collect()
+        located_dirs.iter().map(read).collect()
     }
 }
 
 fn read_archive(
     file: &Path,
-    within: &str,
-    placed: &[LocatedDir],
+    subdir: &str,
+    located_dirs: &[LocatedDir],
     budget: &mut Budget,
     want: &mut WantIn,
 ) -> Vec<Result<Reading, DiskError>> {
-    let mut wanted = |path: &str, kind: EntryKind| {
-        containing_directory(path, within, placed).map_or(Want::Nothing, |(at, path)| {
+    let mut policy = |path: &str, kind: EntryKind| {
+        containing_directory(path, subdir, located_dirs).map_or(Want::Nothing, |(at, path)| {
             let via = Via::Name;
-            want(&placed[at].dir, &Candidate { path, kind, via })
+            want(&located_dirs[at].dir, &Candidate { path, kind, via })
         })
     };
-    let read = archive::open(file, budget, &mut |found| wanted(found.path, found.kind));
-    let mut readings = vec![Reading::default(); placed.len()];
+    let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
+    let mut readings = vec![Reading::default(); located_dirs.len()];
     let reading = match read {
         Ok(read) => read.map(|(_, reading)| reading).unwrap_or_default(),
         Err(error) => {
@@ -315,26 +330,26 @@ fn read_archive(
         }
     };
     for directory in reading.directories() {
-        if let Some((at, path)) = containing_directory(directory, within, placed) {
+        if let Some((at, path)) = containing_directory(directory, subdir, located_dirs) {
             readings[at].add_directory(path);
         }
     }
     let (files, not_read) = reading.parts();
     for file in files {
-        if let Some((at, path)) = containing_directory(&file.path, within, placed) {
+        if let Some((at, path)) = containing_directory(&file.path, subdir, located_dirs) {
             let path = path.to_owned();
             readings[at].add(ReadFile { path, ..file });
         }
     }
     for unread in not_read {
-        let Ok(path) = path::below(&unread.path) else {
+        let Ok(path) = path::relative_path(&unread.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
             readings[0].leave_out(unread.path, unread.why);
             continue;
         };
-        let as_file = wanted(&path, EntryKind::File { size: 0 });
+        let as_file = policy(&path, EntryKind::File { size: 0 });
         if let (Want::Whole | Want::File, Some((at, path))) =
-            (as_file, containing_directory(&path, within, placed))
+            (as_file, containing_directory(&path, subdir, located_dirs))
         {
             readings[at].leave_out(path, unread.why);
         }
@@ -346,13 +361,13 @@ fn read_archive(
 /// inner one gets the member.
 fn containing_directory<'a>(
     member: &'a str,
-    within: &str,
-    placed: &[LocatedDir],
+    subdir: &str,
+    located_dirs: &[LocatedDir],
 ) -> Option<(usize, &'a str)> {
-    let path = archive::inside(member, within)?;
-    let candidates = placed.iter().enumerate();
+    let path = archive::inside(member, subdir)?;
+    let candidates = located_dirs.iter().enumerate();
     let candidates = candidates
-        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.below)?)));
+        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.relative_path)?)));
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 
@@ -385,20 +400,20 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
 }
 
 /// The kind of a directory on this machine. Links on the path are not followed.
-fn dir_kind_on_disk(root: &str, below: &str, links: &mut Vec<NotRead>) -> DirKind {
+fn dir_kind_on_disk(root: &str, relative_path: &str, links: &mut Vec<NotRead>) -> DirKind {
     let mut path = PathBuf::from(root);
-    for name in below.split('/').filter(|name| !name.is_empty()) {
+    for name in relative_path.split('/').filter(|name| !name.is_empty()) {
         path.push(name);
-        let Ok(found) = fs::symlink_metadata(&path) else {
+        let Ok(entry) = fs::symlink_metadata(&path) else {
             return DirKind::Missing;
         };
-        if found.is_symlink() {
+        if entry.is_symlink() {
             links.push(NotRead {
                 path: path.display().to_string(),
                 why: SYMLINK_REFUSAL.to_owned(),
             });
         }
-        if !found.is_dir() {
+        if !entry.is_dir() {
             return DirKind::Missing;
         }
     }

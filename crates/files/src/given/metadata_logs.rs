@@ -49,7 +49,7 @@ pub(super) fn find_all(root: &Path) -> MetadataLogs {
     logs
 }
 
-/// The paths and sizes of the files that a rehearsal loads from the metadata log in `dir`.
+/// The paths and sizes of the files that the simulator loads from the metadata log in `dir`.
 pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
     let log = path::join(dir, METADATA_LOG_DIR_NAME);
     let entries = StdDisk::new().list(&log).unwrap_or_default().into_iter();
@@ -58,7 +58,7 @@ pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
         .collect()
 }
 
-/// An entry of a metadata log with its size, if a rehearsal loads its content.
+/// The path and size of a metadata log entry. `None` unless the simulator loads the entry's content.
 pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
     match kind {
         EntryKind::File { size }

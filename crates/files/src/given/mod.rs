@@ -1,13 +1,13 @@
-//! The nodes of a command: their configurations, the places of their directories, and their clocks.
+//! Reads the nodes that the user passes to a command: their configurations, their log directories and their initial clock time.
 //!
-//! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
-//! and `setting` (the properties in them), `validation`, `directories`, `collected`, `host_copy` and `metadata_logs` (where the data
-//! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data),
-//! [`node_files`] (the content of the directories). `collect` writes what `collected` reads, with `collect_format` and `redaction`.
+//! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `node_properties` and
+//! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy` and `metadata_logs` (where the data
+//! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data), [`node_files`] (the
+//! content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and `redaction`.
 
 pub(crate) mod collect;
+mod collect_archive;
 pub(crate) mod collect_format;
-mod collected;
 mod conflicts;
 mod container;
 mod directories;
@@ -15,9 +15,9 @@ mod entry_point;
 mod entry_point_exit;
 mod formats;
 mod host_copy;
-mod lines;
 mod metadata_logs;
 pub mod node_files;
+mod node_properties;
 mod node_source;
 mod not_checked;
 mod redaction;
@@ -43,7 +43,7 @@ pub use self::container::image::Image;
 use self::directories::Directories;
 pub use self::entry_point_exit::EntryPointExit;
 use self::node_files::NodeFile;
-use self::node_source::{NodeSource, Presence};
+use self::node_source::{NodeSource, Participation};
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
 pub use self::subject::Subject;
@@ -84,7 +84,7 @@ fn unformatted_id(text: &str) -> Result<i32, &'static str> {
         .map_err(|_| "this is not a node id; --new-cluster formats all nodes in memory")
 }
 
-/// Kafka accepts any text, but an id with other characters is more likely a path or the next option.
+/// Parses `--cluster-id`. Kafka accepts any text, but a value that does not look like base64 is probably a path or an option.
 fn cluster_id(text: &str) -> Result<String, &'static str> {
     let in_id = |ch: char| ch.is_ascii_alphanumeric() || "-_=+".contains(ch);
     let is_option = text.starts_with("--") && text.len() != BASE64_UUID_LEN;
@@ -94,7 +94,7 @@ fn cluster_id(text: &str) -> Result<String, &'static str> {
     Ok(text.to_owned())
 }
 
-/// `ID=DIR|TAR`
+/// A `--data` argument: a node id, and the directory or archive with a copy of that node's data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DataLocation {
     pub node: NodeId,
@@ -121,6 +121,7 @@ impl FromStr for DataLocation {
 
 /// A calendar time in ms since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Timestamp"]
 pub struct Moment(pub i64);
 
 impl FromStr for Moment {
@@ -164,26 +165,29 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<Subject>, CommandError> {
-        let (sources, mut known) = self.sources(archives)?;
+        let (sources, mut known_ids) = self.sources(archives)?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
         let (mut nodes, mut size_budget) = (Vec::new(), Budget::default());
-        for warning in validation::typos(&sources) {
+        for warning in validation::typo_warnings(&sources) {
             writeln!(console.err, "warning: {warning}")?;
         }
         for mut source in sources {
             let config = validation::validate(&mut source, releases)?;
             let copy = self.data.iter().find(|data| data.node == config.node_id);
             let directories = if self.new_cluster {
-                Directories::none(&config)
+                Directories::unformatted(&config)
             } else {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
-            check_fully_read(&[(config.node_id, &directories.too_large(&mut size_budget))])?;
+            check_fully_read(&[(
+                config.node_id,
+                &directories.oversized_files(&mut size_budget),
+            )])?;
             nodes.push((source, config, directories));
         }
-        known.extend(nodes.iter().map(|(_, config, _)| config.node_id));
-        self.check_named(&known)?;
-        leave_out_incomplete(&mut nodes);
+        known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));
+        self.check_node_options(&known_ids)?;
+        drop_incomplete_nodes(&mut nodes);
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
             let sources = nodes
@@ -219,26 +223,34 @@ impl NodesArgs {
     /// The nodes that take part, and the ids of the services that have no container.
     fn sources(&self, archives: &[String]) -> Result<(Vec<NodeSource>, Vec<NodeId>), Diagnosis> {
         check_count(self.config.len() + archives.len())?;
-        let collected = archives.iter().map(|file| NodeSource::of_archive(file));
-        let mut all = collected.collect::<Result<Vec<_>, _>>()?;
+        let sources = archives.iter().map(|file| NodeSource::from_archive(file));
+        let mut all = sources.collect::<Result<Vec<_>, _>>()?;
         for path in &self.config {
             all.extend(formats::read(path, self.image)?);
             check_count(
                 all.iter()
-                    .filter(|source| source.presence == Presence::Runs)
+                    .filter(|source| source.participation == Participation::Always)
                     .count(),
             )?;
         }
-        let id = |source: &NodeSource| source.lines.get("node.id")?.trim().parse().ok().map(NodeId);
+        let id = |source: &NodeSource| {
+            source
+                .properties
+                .get("node.id")?
+                .trim()
+                .parse()
+                .ok()
+                .map(NodeId)
+        };
         let stopped = all
             .iter()
-            .filter(|source| source.presence == Presence::NoContainer);
+            .filter(|source| source.participation == Participation::NoContainer);
         let stopped = stopped.filter_map(id).collect();
         // A broker that another file describes is not read twice.
         let running: Vec<_> = all
             .iter()
             .filter(|source| {
-                source.presence == Presence::Runs && source.compose_service().is_none()
+                source.participation == Participation::Always && source.compose_service().is_none()
             })
             .map(id)
             .collect();
@@ -249,7 +261,9 @@ impl NodesArgs {
             !running.contains(&id(broker)) && (self.new_cluster || id(broker).is_some_and(is_named))
         });
         check_count(sources.len())?;
-        let has_archive = sources.iter().any(|source| source.collected.is_some());
+        let has_archive = sources
+            .iter()
+            .any(|source| source.collect_archive.is_some());
         for source in &mut sources {
             source.compares_with_archive = has_archive;
             source.cluster_id.clone_from(&self.cluster_id);
@@ -258,14 +272,14 @@ impl NodesArgs {
     }
 
     /// Refuses options for unknown nodes, and more than one `--data` for a node.
-    fn check_named(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
+    fn check_node_options(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
         let with_data = self.data.iter().map(|data| data.node);
-        let mut named = self
+        let mut requested = self
             .unformatted
             .iter()
             .map(|id| NodeId(*id))
             .chain(with_data);
-        if let Some(unknown) = named.find(|id| !nodes.contains(id)) {
+        if let Some(unknown) = requested.find(|id| !nodes.contains(id)) {
             return Err(no_such_node(nodes, unknown));
         }
         for (at, data) in self.data.iter().enumerate() {
@@ -284,18 +298,19 @@ impl NodesArgs {
     }
 }
 
-fn check_count(given: usize) -> Result<(), Diagnosis> {
-    if given > MAX_NODES {
+fn check_count(count: usize) -> Result<(), Diagnosis> {
+    if count > MAX_NODES {
         return Err(Diagnosis::new(format!(
-            "{given} configurations, and at most {MAX_NODES} nodes are rehearsed"
+            "{count} configurations, and at most {MAX_NODES} nodes are rehearsed"
         )));
     }
     Ok(())
 }
 
 /// Drops the nodes whose archives lack an essential file, so that their logs are treated as unknown.
-fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
-    let unread = |directories: &Directories| directories.collected()?.unread().into_iter().next();
+fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
+    let unread =
+        |directories: &Directories| directories.collect_archive()?.unread().into_iter().next();
     // Without any other node, the unread files are an error.
     let Some(complete) = nodes
         .iter()
@@ -316,7 +331,7 @@ fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Direc
     nodes.retain(|(.., directories)| unread(directories).is_none());
 }
 
-/// An unreadable file is not a missing file, so the command cannot continue.
+/// Fails if any file could not be read. Treating such a file as missing would give a wrong result.
 fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
     let (mut nodes, mut not_read) = (Vec::new(), Vec::new());
     for (node, entries) in unread_by_node {
@@ -339,14 +354,14 @@ fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagn
     .advice("rehearse on a copy that can be read; docs/limits.md lists the limits"))
 }
 
-/// A missing directory means a mistyped path, unless the user says that the node is unformatted.
+/// Rejects missing directories unless the node is listed in `--unformatted`, and rejects formatted nodes that are listed.
 fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosis> {
     for subject in subjects {
         let missing = &subject.loaded.missing;
         let (id, path) = (subject.id(), subject.config_path.as_str());
         let is_unformatted = unformatted.contains(&subject.node().0);
         if !missing.is_empty() && !is_unformatted && !subject.is_collected() {
-            let places = missing.iter().map(|dir| NotRead {
+            let reasons = missing.iter().map(|dir| NotRead {
                 path: dir.clone(),
                 why: subject.missing_reason(dir),
             });
@@ -354,7 +369,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
                 "a directory of node {id} does not exist, so nothing is rehearsed"
             ))
             .at(path)
-            .found_each(&places.collect::<Vec<_>>())
+            .found_each(&reasons.collect::<Vec<_>>())
             .advice(format!(
                 "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}; --new-cluster needs no directories"
             )));
@@ -386,10 +401,10 @@ fn check_formatted(subject: &Subject) -> Result<(), Diagnosis> {
 }
 
 /// The error for a node without a configuration.
-pub fn no_such_node(nodes: &[NodeId], named: NodeId) -> Diagnosis {
-    let known: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    Diagnosis::new(format!("no configuration is given for node {named}"))
-        .expected(format!("one of the nodes {}", known.join(", ")))
-        .found(named.to_string())
+pub fn no_such_node(nodes: &[NodeId], requested: NodeId) -> Diagnosis {
+    let known_ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
+    Diagnosis::new(format!("no configuration is given for node {requested}"))
+        .expected(format!("one of the nodes {}", known_ids.join(", ")))
+        .found(requested.to_string())
         .advice("name its server.properties with -c")
 }

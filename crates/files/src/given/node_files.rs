@@ -1,4 +1,4 @@
-//! The files on a node's disk.
+//! Lists and reads the files and the metadata log on a node's simulated disk.
 
 use bytes::Bytes;
 use config::{ServerConfig, meta_properties};
@@ -67,7 +67,7 @@ pub struct ListedFile {
 }
 
 impl ListedFile {
-    /// Reading a copy in memory cannot fail. A node that could not be copied completely is not rehearsed.
+    /// Reads the file's content; `None` on a disk error.
     fn read(&self, disk: &mut impl Disk) -> Option<NodeFile> {
         Some(NodeFile {
             name: self.name.clone(),
@@ -85,27 +85,27 @@ impl ListedFile {
 /// Like [`files`], but without the contents: reading an input segment to which a run has appended would copy it.
 pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<ListedFile> {
     let base = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
-    let mut found = Vec::new();
+    let mut listing = Vec::new();
     for directory in config.all_directories() {
-        collect(disk, &directory, base, &mut found);
+        collect(disk, &directory, base, &mut listing);
     }
-    found.sort();
+    listing.sort();
     // One log directory can be inside another.
-    found.dedup();
-    found
+    listing.dedup();
+    listing
 }
 
-fn collect(disk: &mut impl Disk, directory: &str, base: &str, found: &mut Vec<ListedFile>) {
+fn collect(disk: &mut impl Disk, directory: &str, base: &str, listing: &mut Vec<ListedFile>) {
     let is_metadata_log = path::file_name(directory) == METADATA_LOG_DIR_NAME;
     for entry in disk.list(directory).unwrap_or_default() {
         let path = path::join(directory, &entry.name);
         match entry.kind {
-            EntryKind::Directory => collect(disk, &path, base, found),
+            EntryKind::Directory => collect(disk, &path, base, listing),
             EntryKind::File { size }
                 if is_metadata_log || entry.name != partition_metadata::FILE_NAME =>
             {
                 let name = path.strip_prefix(base).unwrap_or(&path).to_owned();
-                found.push(ListedFile { name, size, path });
+                listing.push(ListedFile { name, size, path });
             }
             EntryKind::File { .. } | EntryKind::Special(_) => {}
         }
@@ -120,19 +120,19 @@ pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
     )
 }
 
-/// The batches from index `from` on, or the last of them if they are too many to print.
+/// The batches to print, starting at index `from`. If they have too many records, only the newest batches are returned.
 pub fn shown_batches(log: &LogBatches, from: usize) -> Vec<&Batch> {
     let mut records = 0;
     let backwards = (from..log.len()).rev().filter_map(|index| log.get(index));
-    let mut shown: Vec<&Batch> = backwards
+    let mut batches: Vec<&Batch> = backwards
         .take_while(|batch| {
             let is_last = records == 0;
             records += i64::from(batch.count().max(1));
             is_last || records <= MAX_SHOWN_RECORDS
         })
         .collect();
-    shown.reverse();
-    shown
+    batches.reverse();
+    batches
 }
 
 /// All readable batches of the metadata log, in order.

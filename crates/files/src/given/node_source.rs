@@ -6,44 +6,44 @@ use std::sync::Arc;
 use releases::is_known_key;
 use terminal::Diagnosis;
 
-use super::collected::Collected;
+use super::collect_archive::CollectArchive;
 use super::container::image::Image;
 use super::container::mounts::Mount;
-use super::container::service::{Service, Start};
+use super::container::service::{Service, Startup};
 use super::container::{bitnami, properties};
-use super::lines::Lines;
+use super::node_properties::NodeProperties;
 use super::not_checked::NotChecked;
 use super::setting::Setting;
 use crate::config_file::read_named;
-use crate::misplaced_secret::{has_secret, shown_name};
+use crate::misplaced_secret::{has_secret, masked_name};
 
 /// Properties that no release has validated yet, and where they came from.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NodeSource {
     /// The file that the user named.
     pub(super) file: String,
-    pub(super) lines: Lines,
+    pub(super) properties: NodeProperties,
     pub(super) container: Option<Container>,
-    /// The archive from which the lines come.
-    pub(super) collected: Option<Arc<Collected>>,
-    /// Whether its passwords are compared with the checksums in an archive.
+    /// The `collect` archive from which the properties were read, if any.
+    pub(super) collect_archive: Option<Arc<CollectArchive>>,
+    /// Whether JAAS passwords must be replaced by checksums, to be comparable with those of nodes from `collect` archives.
     pub(super) compares_with_archive: bool,
     pub(super) notes: Vec<String>,
     pub(super) not_checked: Vec<NotChecked>,
     /// Why a config provider would fail if the node ran on this machine.
     pub(super) local_failure: Option<Diagnosis>,
-    pub(super) presence: Presence,
+    pub(super) participation: Participation,
     /// The id with which a start script formats. It also replaces the variable of an image.
     pub(super) cluster_id: Option<String>,
     /// The argument of `--initial-controllers`, if the node is formatted as a part of a new cluster.
     pub(super) initial_controllers: Option<String>,
 }
 
-/// Whether a node defined in a file takes part in the rehearsal.
+/// Whether a node defined in a file takes part in the simulation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Presence {
+pub(super) enum Participation {
     #[default]
-    Runs,
+    Always,
     /// A broker-only service. Its directories are often not copied, so an option must name it.
     OnRequest,
     NoContainer,
@@ -72,20 +72,20 @@ impl NodeSource {
         Some(self.container.as_ref()?.cluster_id()?.1)
     }
 
-    pub(super) fn of_archive(file: &str) -> Result<Self, Diagnosis> {
-        let collected = Collected::open(file)?;
+    pub(super) fn from_archive(file: &str) -> Result<Self, Diagnosis> {
+        let collect_archive = CollectArchive::open(file)?;
         Ok(NodeSource {
             file: file.to_owned(),
-            lines: collected.lines(),
-            collected: Some(Arc::new(collected)),
+            properties: collect_archive.properties(),
+            collect_archive: Some(Arc::new(collect_archive)),
             ..NodeSource::default()
         })
     }
 
     /// Whether a line of the node's properties file ends with a backslash.
     pub(super) fn has_continuations(&self, file: &str) -> bool {
-        match &self.collected {
-            Some(collected) => collected.has_continuations(),
+        match &self.collect_archive {
+            Some(collect_archive) => collect_archive.has_continuations(),
             None => read_named(file)
                 .unwrap_or_default()
                 .windows(2)
@@ -93,10 +93,10 @@ impl NodeSource {
         }
     }
 
-    pub(super) fn of_properties(file: &str) -> Result<Self, Diagnosis> {
-        let lines = Lines::read(file)?;
-        let mut notes = lines.notes.clone();
-        let variables = lines
+    pub(super) fn from_properties(file: &str) -> Result<Self, Diagnosis> {
+        let properties = NodeProperties::read(file)?;
+        let mut notes = properties.notes.clone();
+        let variables = properties
             .settings()
             .filter(|(key, _)| key.starts_with("KAFKA_") || *key == "export");
         let ignored = |(_, setting)| {
@@ -106,33 +106,33 @@ impl NodeSource {
         Ok(NodeSource {
             file: file.to_owned(),
             notes,
-            lines,
+            properties,
             ..NodeSource::default()
         })
     }
 
-    /// Applies the rules of the `chosen` image, or else of the one that the service names or suggests.
-    pub(super) fn of_service(
+    /// Applies the rules of the `image_override` image, or else of the one that the service names or suggests.
+    pub(super) fn from_service(
         mut service: Service,
-        chosen: Option<Image>,
+        image_override: Option<Image>,
     ) -> Result<Self, Diagnosis> {
-        let known = chosen.or_else(|| Image::of_reference(service.image.as_ref()?));
-        let image = known.unwrap_or_else(|| Image::of_environment(&service.environment));
+        let known_image = image_override.or_else(|| Image::from_reference(service.image.as_ref()?));
+        let image = known_image.unwrap_or_else(|| Image::from_environment(&service.environment));
         // If the image name is an unresolved variable, assume the image that the environment suggests.
         let is_variable = service
             .image
             .as_ref()
             .is_some_and(|name| name.starts_with("${"));
-        let is_unknown = image == Image::Other || known.is_none() && service.name.is_some();
-        let start = service.start(image);
+        let is_unknown = image == Image::Other || known_image.is_none() && service.name.is_some();
+        let start = service.startup(image);
         let runs_entry_point =
-            start != Start::Custom && (!is_unknown || is_variable && image != Image::Other);
+            start != Startup::Custom && (!is_unknown || is_variable && image != Image::Other);
         if service.name.is_some() && (runs_entry_point || !is_unknown) {
             add_image(&mut service, image);
         }
         let environment = &service.environment;
-        let lines = properties::of_service(&service, image)?;
-        let mut notes = vec![match (known, image.name()) {
+        let properties = properties::for_service(&service, image)?;
+        let mut notes = vec![match (known_image, image.name()) {
             (Some(Image::Other), _) => {
                 "the variables are read without the defaults of any image".to_owned()
             }
@@ -141,8 +141,8 @@ impl NodeSource {
                 "the variables are read with the rules of the image {name}; --image chooses another"
             ),
         }];
-        notes.extend(environment.notes.iter().chain(&lines.notes).cloned());
-        let misplaced = lines.settings().filter(|(key, setting)| {
+        notes.extend(environment.notes.iter().chain(&properties.notes).cloned());
+        let misplaced = properties.settings().filter(|(key, setting)| {
             key.starts_with("cfg.") && setting.name.starts_with(bitnami::PREFIX)
         });
         notes.extend(
@@ -150,7 +150,7 @@ impl NodeSource {
         );
 
         let mut not_checked = Vec::new();
-        if let Some(name) = service.name.clone().filter(|_| start != Start::Image) {
+        if let Some(name) = service.name.clone().filter(|_| start != Startup::Image) {
             not_checked.push(NotChecked::CustomCommand { service: name });
         }
         if is_unknown {
@@ -166,7 +166,7 @@ impl NodeSource {
                 .map(|names| NotChecked::UnsetVariables { names }),
         );
         not_checked.extend(
-            non_empty(unused_variables(&service, image, &lines))
+            non_empty(unused_variables(&service, image, &properties))
                 .map(|names| NotChecked::ImageVariables { names }),
         );
         not_checked.extend(
@@ -174,7 +174,7 @@ impl NodeSource {
         );
         Ok(NodeSource {
             file: service.file.clone(),
-            lines,
+            properties,
             container: Some(Container {
                 service,
                 image,
@@ -205,7 +205,7 @@ impl NodeSource {
     /// Whether an unknown command or image runs before Kafka, and no option says whether it formats the directories.
     pub(super) fn may_format(&self) -> bool {
         self.container.as_ref().is_some_and(|container| {
-            let words = container.service.words();
+            let words = container.service.command_words();
             let runs_kafka_directly = words
                 .first()
                 .is_some_and(|word| word.contains("kafka-server-start"));
@@ -264,12 +264,16 @@ impl NodeSource {
     }
 
     pub(super) fn host_path(&self, path: &str) -> String {
-        let mounted = self.service().and_then(|service| service.on_host(path));
+        let mounted = self.service().and_then(|service| service.host_path(path));
         mounted.unwrap_or_else(|| path.to_owned())
     }
 
     pub(super) fn setting(&self, key: &str) -> Setting {
-        match (self.lines.setting(key), &self.lines.file, &self.container) {
+        match (
+            self.properties.setting(key),
+            &self.properties.file,
+            &self.container,
+        ) {
             (Some(setting), ..) => setting.clone(),
             (None, None, Some(container)) => {
                 container.service.setting(&container.image.variable(key))
@@ -279,7 +283,7 @@ impl NodeSource {
     }
 }
 
-/// Adds what the image declares, and reports the inputs of its scripts that cannot be read here.
+/// Adds the volumes that the image declares, and reports the script inputs that kraftsim cannot read.
 fn add_image(service: &mut Service, image: Image) {
     for target in image.volumes() {
         service
@@ -305,23 +309,26 @@ fn add_image(service: &mut Service, image: Image) {
         let names = service.environment.variables.keys();
         let commands =
             names.filter(|name| name.starts_with("KAFKA_") && name.ends_with("_COMMAND"));
-        service.unread.extend(commands.map(|name| shown_name(name)));
+        service
+            .unread
+            .extend(commands.map(|name| masked_name(name)));
     }
 }
 
 /// The variables that set no property of any release, Kafka's first.
-fn unused_variables(service: &Service, image: Image, lines: &Lines) -> Vec<String> {
-    let used = lines.settings().filter(|(key, _)| is_known_key(key));
+fn unused_variables(service: &Service, image: Image, properties: &NodeProperties) -> Vec<String> {
+    let used = properties.settings().filter(|(key, _)| is_known_key(key));
     let mut used: BTreeSet<&str> = used.map(|(_, setting)| setting.name.as_str()).collect();
     used.extend(image.cluster_id_variables());
     let names = service.environment.variables.keys();
     let has_secret = has_secret(names.clone().map(String::as_str));
-    let is_usual = |name: &str| name.contains('_') && !name.contains(char::is_lowercase);
+    let is_conventional_name =
+        |name: &str| name.contains('_') && !name.contains(char::is_lowercase);
     let mut names: Vec<String> = names
         .filter(|name| !used.contains(name.as_str()))
-        .map(|name| shown_name(name))
+        .map(|name| masked_name(name))
         .map(|name| {
-            if has_secret && !is_usual(&name) {
+            if has_secret && !is_conventional_name(&name) {
                 "***".to_owned()
             } else {
                 name

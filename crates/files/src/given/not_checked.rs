@@ -1,13 +1,14 @@
-//! Parts of the input that a rehearsal could not use.
+//! Describes the parts of the user's input that the simulation could not verify.
 
 use std::fmt;
 
-/// Longer lists end with a count, so that the verdict fits on a screen.
+/// The maximum number of names printed per list. Further names are only counted.
 const MAX_NAMES: usize = 8;
 
-/// Something in the given files that the result does not cover. It holds names, never values, which may be secrets.
+/// A part of the input that the result does not cover. Variants omit property values that may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
+#[deprecated = "RENAME UncheckedInput"]
 pub enum NotChecked {
     /// Properties whose values come from a config provider that is not available here.
     ProviderValues { keys: Vec<String> },
@@ -76,7 +77,7 @@ impl NotChecked {
         }
     }
 
-    /// Whether it can determine whether a node starts, is reachable or finds its files. The simulation assumes that it does no harm.
+    /// Whether the result assumes that this part does not prevent a node from starting, being reached or finding its files.
     pub fn is_assumption(&self) -> bool {
         match self {
             NotChecked::UnsetVariables { .. }

@@ -6,25 +6,25 @@ use std::fmt::Write as _;
 use releases::{may_be_secret, may_name};
 use scenario::{mask_urls, nearest_key};
 
-use crate::misplaced_secret::{has_secret, shown_name};
+use crate::misplaced_secret::{has_secret, masked_name};
 
 const REDACTED: &str = "redacted";
-/// The preflight checks skip a value that contains a reference, and report it as unchecked.
-const UNRESOLVED: &str = "${redacted}";
+/// Replaces a secret that contains an unresolved reference. The preflight checks report such a value as unchecked.
+const UNRESOLVED: &str = "${redact}";
 const CHECKSUM_PREFIX: &str = "redacted-checksum-";
 const JAAS_CONFIG: &str = "sasl.jaas.config";
-/// Kafka's default for the SCRAM keys that the metadata log holds.
+/// The PBKDF2 iteration count, which equals Kafka's default for SCRAM credentials.
 const CHECKSUM_ITERATIONS: u32 = 4096;
 
-/// The properties that may leave the host.
-pub(super) fn redacted(mut lines: BTreeMap<String, String>) -> BTreeMap<String, String> {
-    let has_secret = has_secret(lines.keys().map(String::as_str));
+/// Returns the properties with all secrets removed or masked.
+pub(super) fn redact(mut properties: BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let has_secret = has_secret(properties.keys().map(String::as_str));
     // An unknown key can be the second line of a password, unless it is a misspelt property.
-    lines.retain(|key, _| {
-        shown_name(key) == *key && (may_name(key, has_secret) || nearest_key(key).is_some())
+    properties.retain(|key, _| {
+        masked_name(key) == *key && (may_name(key, has_secret) || nearest_key(key).is_some())
             || releases::is_known_key(key)
     });
-    for (key, value) in &mut lines {
+    for (key, value) in &mut properties {
         let limits_provider =
             key.ends_with(".param.allowed.paths") || key.ends_with(".param.allowlist.pattern");
         if !may_be_secret(key) || limits_provider {
@@ -33,13 +33,13 @@ pub(super) fn redacted(mut lines: BTreeMap<String, String>) -> BTreeMap<String, 
             *value = placeholder(value).to_owned();
         }
     }
-    redact_jaas_entries(&mut lines);
-    lines
+    redact_jaas_entries(&mut properties);
+    properties
 }
 
-/// Makes the JAAS entries comparable with those of an archive. A second call changes nothing.
-pub(super) fn redact_jaas_entries(lines: &mut BTreeMap<String, String>) {
-    for (key, value) in lines
+/// Replaces the secrets in JAAS entries with checksums or placeholders. The operation is idempotent.
+pub(super) fn redact_jaas_entries(properties: &mut BTreeMap<String, String>) {
+    for (key, value) in properties
         .iter_mut()
         .filter(|(key, _)| key.ends_with(JAAS_CONFIG))
     {
@@ -85,12 +85,12 @@ fn jaas_entry(mut text: &str, is_plain: bool) -> Option<String> {
             Some(user) if is_plain && !value.contains("${") => checksum(user, value),
             _ => placeholder(value).to_owned(),
         };
-        write!(entry, " {}={}", quoted(name), quoted(&value)).ok()?;
+        write!(entry, " {}={}", quote_token(name), quote_token(&value)).ok()?;
     }
     Some(entry + text)
 }
 
-fn quoted(token: &str) -> String {
+fn quote_token(token: &str) -> String {
     let quote = if token.contains('"') { '\'' } else { '"' };
     format!("{quote}{token}{quote}")
 }
@@ -110,7 +110,7 @@ fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
     Some(token)
 }
 
-/// Nodes with different PLAIN passwords cannot connect. 16 bits show such a difference, and do not identify a password.
+/// A 16-bit checksum of a PLAIN password: enough to detect a mismatch between nodes, but too short to identify the password.
 fn checksum(user: &str, password: &str) -> String {
     if password
         .strip_prefix(CHECKSUM_PREFIX)

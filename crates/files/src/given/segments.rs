@@ -1,4 +1,4 @@
-//! The offsets that the segments of each partition folder hold.
+//! Determines the offset range of each partition folder from its segment files.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -12,7 +12,7 @@ use world::FoundDirectory;
 use super::container::mounts::Mount;
 use super::directories::Directories;
 use crate::archive;
-use crate::segment_end::{self, End, Unread};
+use crate::segment_end::{self, SegmentEnd, Unread};
 use crate::topic_data::is_partition_file_name;
 
 /// The summaries of a node's partition folders, by path.
@@ -24,27 +24,29 @@ pub(super) struct Summaries {
 
 impl Summaries {
     /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
-    fn of(
+    fn new(
         folders: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
         has_segments: bool,
     ) -> Self {
-        let mut all = Summaries::default();
+        let mut summaries = Summaries::default();
         for (folder, summary) in folders {
             let folder = path::clean(&folder);
             match summary {
-                Ok(offsets) => all.known.extend(has_segments.then_some((folder, offsets))),
-                Err(reason) => all.unread.extend([(folder, reason)]),
+                Ok(offsets) => summaries
+                    .known
+                    .extend(has_segments.then_some((folder, offsets))),
+                Err(reason) => summaries.unread.extend([(folder, reason)]),
             }
         }
-        all
+        summaries
     }
 }
 
 /// The topic files seen during a directory walk, by log directory and partition folder.
 #[derive(Default)]
-pub(super) struct SeenSegments(BTreeMap<(String, String), PartitionFiles>);
+pub(super) struct SegmentCollector(BTreeMap<(String, String), PartitionFiles>);
 
-/// The files of one partition folder. Whole directories and `collect` both get their summaries from it.
+/// The files of one partition folder, from which the folder's offset summary is computed.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub(super) struct PartitionFiles {
@@ -52,7 +54,7 @@ pub(super) struct PartitionFiles {
     /// Whether the folder, its topic id or its leader epochs could not be read.
     pub(super) has_unread_file: bool,
     /// By base offset. The end offsets are filled in after the walk.
-    segments: BTreeMap<i64, Result<End, Unread>>,
+    segments: BTreeMap<i64, Result<SegmentEnd, Unread>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_index_or_snapshot: bool,
     /// The offset of the last producer snapshot.
@@ -64,13 +66,13 @@ pub(super) struct PartitionFiles {
     has_swap_file: bool,
 }
 
-impl SeenSegments {
-    pub(super) fn add(&mut self, dir: &str, found: &Candidate) {
-        let folder = path::parent(found.path);
-        if found.kind != EntryKind::Directory
-            && let Some(seen) = self.folder(dir, folder)
+impl SegmentCollector {
+    pub(super) fn add(&mut self, dir: &str, entry: &Candidate) {
+        let folder = path::parent(entry.path);
+        if entry.kind != EntryKind::Directory
+            && let Some(files) = self.folder(dir, folder)
         {
-            seen.add(found.name(), matches!(found.kind, EntryKind::File { .. }));
+            files.add(entry.name(), matches!(entry.kind, EntryKind::File { .. }));
         }
     }
 
@@ -81,13 +83,13 @@ impl SeenSegments {
         };
         for unread in reading.clone().parts().1 {
             let folder = unread.path.split('/').next().unwrap_or_default();
-            if let Some(seen) = self.folder(&directory.dir, folder) {
-                seen.has_unread_file = true;
+            if let Some(files) = self.folder(&directory.dir, folder) {
+                files.has_unread_file = true;
             }
         }
     }
 
-    /// A partition folder may have been renamed, so any name counts.
+    /// The entry for a partition folder; `None` for nested folders and metadata logs. Renamed folders count as partitions too.
     fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
@@ -100,24 +102,26 @@ impl SeenSegments {
 
     /// Reads the ends of the segments.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
-        if let Directories::Collected(collected, _) = directories {
-            let folders = collected.logs().map(|(folder, log)| (folder, log.into()));
-            return Summaries::of(folders, collected.has_segments());
+        if let Directories::Archive(collect_archive, _) = directories {
+            let folders = collect_archive
+                .logs()
+                .map(|(folder, log)| (folder, log.into()));
+            return Summaries::new(folders, collect_archive.has_segments());
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
-        for ((dir, folder), seen) in &mut self.0 {
-            let Some((packed, place)) = location(directories, dir) else {
+        for ((dir, folder), files) in &mut self.0 {
+            let Some((archive_path, dir_path)) = location(directories, dir) else {
                 continue;
             };
-            let place = path::join(&place, folder);
-            if packed.is_none() {
-                seen.read_ends(Path::new(&place));
+            let dir_path = path::join(&dir_path, folder);
+            if archive_path.is_none() {
+                files.read_ends(Path::new(&dir_path));
                 continue;
             }
-            for (base, end) in &mut seen.segments {
-                archive = packed;
+            for (base, end) in &mut files.segments {
+                archive = archive_path;
                 members.insert(
-                    path::clean(&format!("{place}/{base:020}.log")),
+                    path::clean(&format!("{dir_path}/{base:020}.log")),
                     (*base, Cell::from_mut(end)),
                 );
             }
@@ -128,15 +132,15 @@ impl SeenSegments {
                 |name| members.contains_key(name),
                 |name, size, content| {
                     let (base, end) = members[name];
-                    end.set(segment_end::of_stream(content, size, base));
+                    end.set(segment_end::scan_stream(content, size, base));
                 },
             );
         }
         let folders = self
             .0
             .iter()
-            .filter_map(|((dir, folder), seen)| Some((path::join(dir, folder), seen.summary()?)));
-        Summaries::of(folders, self.0.values().any(PartitionFiles::has_segments))
+            .filter_map(|((dir, folder), files)| Some((path::join(dir, folder), files.summary()?)));
+        Summaries::new(folders, self.0.values().any(PartitionFiles::has_segments))
     }
 }
 
@@ -148,7 +152,7 @@ impl PartitionFiles {
         }
         self.has_files = true;
         self.has_swap_file |= name.ends_with(".log.swap");
-        // A broker cannot open a dangling link either.
+        // A broker cannot open a special file or a dangling link, so treat the entry like a misnamed file.
         if !is_regular {
             return self.misnamed.push(name.to_owned());
         }
@@ -174,17 +178,17 @@ impl PartitionFiles {
         }
     }
 
-    /// Whether it has a segment, or a file that accompanies one.
+    /// Whether the folder has a segment, an index or a producer snapshot.
     pub(super) fn has_segments(&self) -> bool {
         !self.segments.is_empty() || self.has_index_or_snapshot
     }
 
     /// Reads the ends of the segments from a folder on this machine.
-    pub(super) fn read_ends(&mut self, place: &Path) {
+    pub(super) fn read_ends(&mut self, dir_path: &Path) {
         let mut next_base = 0;
         for (base, end) in self.segments.iter_mut().rev() {
-            let segment = place.join(format!("{base:020}.log"));
-            *end = segment_end::of_file(&segment, *base);
+            let segment = dir_path.join(format!("{base:020}.log"));
+            *end = segment_end::scan_file(&segment, *base);
             if let Ok(end) = end
                 && end.offset < next_base
             {
@@ -211,7 +215,7 @@ impl PartitionFiles {
         let last = self
             .segments
             .values()
-            .try_fold(End::default(), |_, end| *end)?;
+            .try_fold(SegmentEnd::default(), |_, end| *end)?;
         if last.has_wrong_index {
             return Err(Unread::WrongIndex);
         }
@@ -245,7 +249,7 @@ impl PartitionFiles {
             .max(self.segments.is_empty().then_some(1))
             .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);
-        // A segment that lacks records has a gap or a torn end instead.
+        // Report trailing bytes only for segments without missing records; the others are covered by `gaps` and `torn_end`.
         let padded = self.segments.iter().filter_map(|(base, end)| {
             let next = self
                 .segments
@@ -266,12 +270,12 @@ impl PartitionFiles {
 
 fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a Path>, String)> {
     match directories {
-        Directories::Collected(..) => None,
-        Directories::Copied(copy, placed) => {
-            Some(copy.location(placed.iter().find(|directory| directory.dir == dir)?))
+        Directories::Archive(..) => None,
+        Directories::Copied(copy, located_dirs) => {
+            Some(copy.location(located_dirs.iter().find(|directory| directory.dir == dir)?))
         }
-        Directories::InPlace(places) => match places.iter().find(|(own, _)| own == dir)? {
-            (_, Mount::Bind(place)) => Some((None, place.clone())),
+        Directories::Local(mounts) => match mounts.iter().find(|(path, _)| path == dir)? {
+            (_, Mount::Bind(dir_path)) => Some((None, dir_path.clone())),
             _ => None,
         },
     }

@@ -1,4 +1,4 @@
-//! A property as the user's file spells it.
+//! The source location of a property in the user's files.
 
 use std::fmt;
 
@@ -27,7 +27,7 @@ impl Setting {
         }
     }
 
-    /// `NAME=value`
+    /// Formats an assignment to this setting as `NAME=value`.
     pub fn assignment(&self, value: &str) -> String {
         format!("{}={value}", self.name)
     }
@@ -38,6 +38,7 @@ impl Setting {
     }
 
     /// The file, with the line number if there is one.
+    #[deprecated = "RENAME location"]
     pub fn place(&self) -> String {
         match self.line {
             Some(line) => format!("{}:{line}", self.file),

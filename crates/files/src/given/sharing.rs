@@ -1,4 +1,4 @@
-//! Keeps the files that several nodes have in common only once.
+//! Saves memory by deduplicating the files that are identical on several nodes.
 
 use world::SimDisk;
 
@@ -8,7 +8,7 @@ use super::subject::Subject;
 pub(super) fn share_files(subjects: &mut [Subject]) {
     SimDisk::share_files(subjects.iter_mut().map(|subject| &mut subject.loaded.disk));
     for subject in subjects {
-        // The list of found files would keep the duplicates in memory.
+        // Point the node's initial file list at the shared buffers too, so that the duplicates are freed.
         let (mut disk, server) = (subject.loaded.disk.clone(), subject.loaded.config.server());
         let initial_files = &mut subject.found;
         for file in files(&mut disk, server, &subject.config_path) {

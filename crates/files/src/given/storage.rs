@@ -28,7 +28,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         .iter()
         .find_map(from_image)
         .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
-    let mut draws = SeededDraws::new(Rng::from_seed(u64::MAX), 0);
+    let mut random = SeededDraws::new(Rng::from_seed(u64::MAX), 0);
     let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
         let unadvertised = config.release.rules().config.unadvertised_controller;
         let listener = config
@@ -44,7 +44,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         Some(format!(
             "{id}@{host}:{}:{}",
             listener.port,
-            draws.directory_id("")
+            random.directory_id("")
         ))
     };
     let controllers = nodes
@@ -93,8 +93,8 @@ pub(super) fn format(
         Some((dir.as_str(), meta.ok().and_then(|meta| meta.cluster_id)))
     });
     let stored: Vec<(&str, Option<String>)> = stored.collect();
-    let mut draws = SeededDraws::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
-    let id = cluster_id(source, &stored)?.unwrap_or_else(|| draws.directory_id("").to_string());
+    let mut random = SeededDraws::new(Rng::from_seed(config.node_id.0 as u64), clock_ms);
+    let id = cluster_id(source, &stored)?.unwrap_or_else(|| random.directory_id("").to_string());
     let ignores_formatted = matches!(image, None | Some(Image::Bitnami));
     if stored.len() == dirs.len() || !stored.is_empty() && !ignores_formatted {
         return Ok(());
@@ -107,9 +107,9 @@ pub(super) fn format(
     }
     let release = config.release;
     let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
-    let plan = plan(&release.rules(), config, &request, &mut copy, &mut draws)
+    let plan = plan(&release.rules(), config, &request, &mut copy, &mut random)
         .map_err(|error| format_error(&error))?;
-    plan.write(disk, &mut draws)
+    plan.write(disk, &mut random)
         .map_err(|error| format_error(&error))?;
     disk.settle();
     if source.initial_controllers.is_some() {
@@ -184,24 +184,24 @@ fn cluster_id(
             .notes
             .push(format!("--cluster-id replaces {setting}"));
     }
-    let given = source.cluster_id.clone().map(|id| (None, id)).or(from_file);
+    let configured = source.cluster_id.clone().map(|id| (None, id)).or(from_file);
     let default = image.and_then(Image::default_cluster_id).map(str::to_owned);
-    match (given, ids.clone().next()) {
-        (Some((setting, given)), _) if !given.contains("${") => {
-            match ids.find(|(_, stored)| *stored != given) {
-                Some((_, stored)) => Err(Box::new(Cause::OtherClusterId {
+    match (configured, ids.clone().next()) {
+        (Some((setting, configured)), _) if !configured.contains("${") => {
+            match ids.find(|(_, stored)| *stored != configured) {
+                Some((_, stored)) => Err(Box::new(Cause::ClusterIdMismatch {
                     setting,
-                    given,
+                    configured,
                     stored,
                 })),
-                None => Ok(Some(given)),
+                None => Ok(Some(configured)),
             }
         }
         // The id is often passed separately, so its absence proves nothing.
-        (given, Some((_, stored))) => {
+        (configured, Some((_, stored))) => {
             let variable = image.and_then(|image| image.cluster_id_variables().first());
             if let Some(variable) =
-                variable.filter(|_| given.is_some() || default.as_ref() != Some(&stored))
+                variable.filter(|_| configured.is_some() || default.as_ref() != Some(&stored))
             {
                 let stored = stored.clone();
                 source
@@ -210,6 +210,6 @@ fn cluster_id(
             }
             Ok(Some(stored))
         }
-        (given, None) => Ok(given.map(|(_, id)| id).or(default)),
+        (configured, None) => Ok(configured.map(|(_, id)| id).or(default)),
     }
 }

@@ -10,22 +10,23 @@ use releases::Rules;
 use terminal::Diagnosis;
 use world::{LoadedNode, load};
 
+use super::collect_archive::CollectArchive;
 use super::collect_format::Collection;
-use super::collected::Collected;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::entry_point_exit::EntryPointExit;
 use super::node_files::{NodeFile, files};
-use super::node_source::{NodeSource, Presence};
+use super::node_source::{NodeSource, Participation};
 use super::not_checked::NotChecked;
-use super::segments::SeenSegments;
+use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
 use crate::segment_end::Unread;
 
 /// A node with the configuration and files that the user gave.
+#[deprecated = "RENAME InputNode"]
 pub struct Subject {
     pub config_path: String,
     pub loaded: LoadedNode,
@@ -35,6 +36,7 @@ pub struct Subject {
     pub unread_folders: BTreeMap<String, Unread>,
     /// Set if its directories come from an archive of `collect`.
     pub collection: Option<Collection>,
+    /// The node's initial files, before any entry point or start script has run.
     pub found: Vec<NodeFile>,
     /// Whether one of its directories holds a symbolic link.
     pub has_links: bool,
@@ -60,13 +62,13 @@ impl Subject {
         clock_ms: i64,
     ) -> Self {
         let dirs = config.all_directories();
-        let (mut seen, mut has_links) = (SeenSegments::default(), false);
+        let (mut segment_collector, mut has_links) = (SegmentCollector::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut paths, mut has_lock_file) = (Vec::new(), false);
         let mut metadata_indexes = Vec::new();
         let mut loaded = load(config, |_, want| {
             let contents = directories.read(budget, &mut |dir, entry| {
-                seen.add(dir, entry);
+                segment_collector.add(dir, entry);
                 if is_broker && crate::topic_data::is_unmodelled(entry) {
                     paths.push(disk::path::join(dir, entry.path));
                 }
@@ -79,7 +81,7 @@ impl Subject {
                 want(dir, entry)
             });
             for directory in &contents {
-                seen.add_unread(directory);
+                segment_collector.add_unread(directory);
             }
             contents
         });
@@ -92,8 +94,8 @@ impl Subject {
         for stem in metadata_indexes {
             add_empty_file(format!("{stem}.index"));
         }
-        let summaries = seen.summaries(directories);
-        // A procedure can move only what is on the simulated disk.
+        let summaries = segment_collector.summaries(directories);
+        // Create placeholders for misnamed files, so that a recovery procedure can move them on the simulated disk.
         for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {
                 add_empty_file(disk::path::join(folder, name));
@@ -107,7 +109,9 @@ impl Subject {
             loaded,
             segments: summaries.known,
             unread_folders: summaries.unread,
-            collection: directories.collected().map(Collected::collection),
+            collection: directories
+                .collect_archive()
+                .map(CollectArchive::collection),
             found: initial_files,
             has_links,
             has_lock_file,
@@ -129,9 +133,9 @@ impl Subject {
         self.source.has_continuations(&setting.file)
     }
 
-    /// Whether its configuration comes from an archive, so that a missing directory is no typo in an argument.
+    /// Whether both the configuration and the directories come from a `collect` archive.
     pub(super) fn is_collected(&self) -> bool {
-        self.source.collected.is_some() && self.collection.is_some()
+        self.source.collect_archive.is_some() && self.collection.is_some()
     }
 
     /// The variable from which the node's image takes the cluster id.
@@ -151,7 +155,10 @@ impl Subject {
             ["sh", "bash", "sleep", "infinity", "tail", "null"].contains(&program)
                 || word.starts_with(|first: char| first == '-' || first.is_ascii_digit())
         };
-        let words = self.source.service().map_or(Vec::new(), Service::words);
+        let words = self
+            .source
+            .service()
+            .map_or(Vec::new(), Service::command_words);
         !words.is_empty() && words.iter().all(is_idle)
     }
 
@@ -190,11 +197,11 @@ impl Subject {
     ) -> Result<ServerConfig, Diagnosis> {
         let mut sources = formats::read(file, image)?;
         let id = self.id();
-        let own = sources
+        let index = sources
             .iter()
-            .position(|source| source.lines.get("node.id") == Some(&id));
-        let mut source = sources.swap_remove(own.unwrap_or(0));
-        if source.presence == Presence::NoContainer {
+            .position(|source| source.properties.get("node.id") == Some(&id));
+        let mut source = sources.swap_remove(index.unwrap_or(0));
+        if source.participation == Participation::NoContainer {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
             return Err(error.at(file).advice("rehearse it on its own with -c"));
         }
@@ -204,14 +211,14 @@ impl Subject {
         if config.node_id != self.node() {
             return Ok(config);
         }
-        // Only the checks of the entry point apply here. A later step formats nothing.
+        // Run the entry point on a clone of the disk: its checks apply, but a configuration change must not format anything.
         let notes = std::mem::take(&mut source.notes);
         if let Some(exit) = entry_point::run(&mut source, &config, &mut self.loaded.disk.clone(), 0)
         {
             let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
             return Err(error.at(file).advice(exit.advice()));
         }
-        self.notes.extend(validation::typos([&source]));
+        self.notes.extend(validation::typo_warnings([&source]));
         self.notes.extend(notes);
         self.not_checked.append(&mut source.not_checked);
         let is_service = source.compose_service().is_some();

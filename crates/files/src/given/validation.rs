@@ -1,4 +1,4 @@
-//! Turns what the user wrote into a configuration that a release accepts.
+//! Resolves and validates a node's properties, and warns about properties that Kafka ignores.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,10 +15,10 @@ use super::container::mounts::Mount;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
-use crate::misplaced_secret::{check_joined_lines, shown_name};
+use crate::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
-const ESSENTIAL: [&str; 9] = [
+const ESSENTIAL_KEYS: [&str; 9] = [
     "node.id",
     "broker.id",
     "process.roles",
@@ -43,7 +43,7 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         match self.storage_of(path) {
-            Mount::Bind(file) if self.collected.is_none() => read_named(&file),
+            Mount::Bind(file) if self.collect_archive.is_none() => read_named(&file),
             _ => None,
         }
     }
@@ -55,16 +55,16 @@ impl Sources for &NodeSource {
         let inherited = || {
             RealSources
                 .variable(name)
-                .filter(|_| self.compose_service().is_none() && self.collected.is_none())
+                .filter(|_| self.compose_service().is_none() && self.collect_archive.is_none())
         };
         in_container.or_else(inherited)
     }
 }
 
 /// The error for a node or a service with `zookeeper.connect`, and without roles.
-pub(super) fn zookeeper_mode(subject: &str) -> Diagnosis {
+pub(super) fn zookeeper_mode_error(node_name: &str) -> Diagnosis {
     Diagnosis::new(format!(
-        "{subject} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"
+        "{node_name} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"
     ))
     .advice("to keep its data, migrate to KRaft on Kafka 3.9; for a new cluster, set process.roles, node.id and the controller quorum")
 }
@@ -72,12 +72,12 @@ pub(super) fn zookeeper_mode(subject: &str) -> Diagnosis {
 fn check_not_zookeeper(source: &NodeSource) -> Result<(), Diagnosis> {
     let is_set = |key| {
         source
-            .lines
+            .properties
             .get(key)
             .is_some_and(|value| !value.trim().is_empty())
     };
     if is_set("zookeeper.connect") && !is_set("process.roles") {
-        let error = zookeeper_mode("this node").at(location(source, "zookeeper.connect"));
+        let error = zookeeper_mode_error("this node").at(location(source, "zookeeper.connect"));
         return Err(with_notes(source, error));
     }
     Ok(())
@@ -91,13 +91,13 @@ pub(super) fn validate(
     let variables = source.service().into_iter();
     let variables = variables.flat_map(|service| &service.environment.variables);
     let variables = variables.map(|(name, variable)| (name.as_str(), variable.value.as_str()));
-    check_joined_lines(source.lines.iter().chain(variables))
+    check_joined_lines(source.properties.iter().chain(variables))
         .map_err(|error| error.at(source.file.clone()))?;
     check_not_zookeeper(source)?;
-    let resolved = resolve_available(source.lines.iter(), &mut &*source);
-    let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
+    let resolved = resolve_available(source.properties.iter(), &mut &*source);
+    let (mut values, mut keys) = resolved.map_err(|error| config_diagnosis(source, &error))?;
     if source.compares_with_archive {
-        super::redaction::redact_jaas_entries(&mut lines);
+        super::redaction::redact_jaas_entries(&mut values);
     }
     let is_unknown = |key: &str| {
         let has_unset = source
@@ -106,32 +106,32 @@ pub(super) fn validate(
         keys.iter().any(|known| known == key)
             || has_unset
                 && source
-                    .lines
+                    .properties
                     .get(key)
                     .is_some_and(|value| value.contains("${"))
     };
     if is_unknown("advertised.listeners") {
-        replace_unknown_broker_hosts(&mut lines);
+        replace_unknown_broker_hosts(&mut values);
     }
     // Drop unresolved references that fail to parse as a number or boolean: a real server would see the resolved value.
     for rules in releases {
-        while let Err(ConfigError::Value { key, .. }) = ServerConfig::parse(rules, lines.clone()) {
+        while let Err(ConfigError::Value { key, .. }) = ServerConfig::parse(rules, values.clone()) {
             if !is_unknown(&key)
-                || ESSENTIAL.contains(&key.as_str())
-                || lines.remove(&key).is_none()
+                || ESSENTIAL_KEYS.contains(&key.as_str())
+                || values.remove(&key).is_none()
             {
                 break;
             }
         }
     }
-    let config = parse_for_any(releases, &lines).map_err(|error| {
-        let is_unresolved = |key: &&str| is_unknown(key) && lines.get(*key).is_some_and(|value| value.contains("${"));
-        match ESSENTIAL.into_iter().find(is_unresolved) {
+    let config = parse_for_any(releases, &values).map_err(|error| {
+        let is_unresolved = |key: &&str| is_unknown(key) && values.get(*key).is_some_and(|value| value.contains("${"));
+        match ESSENTIAL_KEYS.into_iter().find(is_unresolved) {
             Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))
                 .at(location(source, key))
-                .found(lines[key].as_str())
+                .found(values[key].as_str())
                 .advice("set the variable in the environment of kraftsim, or write the value into a copy of the file"),
-            None => unusable(source, &error),
+            None => config_diagnosis(source, &error),
         }
     })?;
     if config.process_roles.is_empty() {
@@ -140,15 +140,15 @@ pub(super) fn validate(
             Diagnosis::new("this node has no KRaft role, and ZooKeeper mode is not modelled")
                 .at(location(source, key))
                 .expected(format!("{key} with controller or broker"))
-                .found(source.lines.get(key).unwrap_or("nothing"))
+                .found(source.properties.get(key).unwrap_or("nothing"))
                 .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
-    if !keys.is_empty() && source.container.is_none() && source.collected.is_none() {
+    if !keys.is_empty() && source.container.is_none() && source.collect_archive.is_none() {
         source.local_failure = local_failure(source);
     }
     // `config::preflight` lists the references that remain in the configuration.
-    keys.retain(|key| lines.get(key).is_none_or(|value| !value.contains("${")));
+    keys.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
     if !keys.is_empty() {
         source.not_checked.push(NotChecked::ProviderValues { keys });
     }
@@ -177,23 +177,23 @@ impl Sources for LocalSources {
     }
 }
 
-/// Kafka does not start without the file of a file provider.
+/// The startup error if a file config provider refers to a file that is missing on this machine.
 fn local_failure(source: &NodeSource) -> Option<Diagnosis> {
     let mut sources = LocalSources::default();
-    let error = resolve(source.lines.iter(), &mut sources).err()?;
+    let error = resolve(source.properties.iter(), &mut sources).err()?;
     let advice = "if the node runs on another machine, name its directories with --data";
     sources
         .lacks_file
-        .then(|| unusable(source, &error).advice(advice))
+        .then(|| config_diagnosis(source, &error).advice(advice))
 }
 
-/// The address that a broker advertises to clients often comes from its host, and no controller uses it.
-fn replace_unknown_broker_hosts(lines: &mut BTreeMap<String, String>) {
-    let controllers = lines
+/// Replaces unresolved hosts in advertised broker listeners with a placeholder. Controllers do not use these addresses.
+fn replace_unknown_broker_hosts(values: &mut BTreeMap<String, String>) {
+    let controllers = values
         .get("controller.listener.names")
         .cloned()
         .unwrap_or_default();
-    let replaced = |listener: &str| {
+    let replace_host = |listener: &str| {
         let (name, address) = listener.split_once("://")?;
         let (host, port) = address.rsplit_once(':')?;
         let is_controller = controllers
@@ -202,54 +202,54 @@ fn replace_unknown_broker_hosts(lines: &mut BTreeMap<String, String>) {
         (host.contains("${") && !port.contains('}') && !is_controller)
             .then(|| format!("{name}://unresolved.invalid:{port}"))
     };
-    if let Some(value) = lines.get_mut("advertised.listeners") {
+    if let Some(value) = values.get_mut("advertised.listeners") {
         let listeners = value
             .split(',')
-            .map(|listener| replaced(listener).unwrap_or_else(|| listener.to_owned()));
+            .map(|listener| replace_host(listener).unwrap_or_else(|| listener.to_owned()));
         *value = listeners.collect::<Vec<_>>().join(",");
     }
 }
 
-/// In the simulation, a listener on all interfaces is reachable under any name. In Compose, only the names of its service reach it.
+/// Reports a voter host that is not a name of the node's Compose service. The simulated network would accept any name.
 fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotChecked> {
     // A single voter is contacted only by its own broker.
-    let is_alone = config.quorum_voters.len() == 1;
+    let is_single_voter = config.quorum_voters.len() == 1;
     let service = source
         .service()
-        .filter(|_| !is_alone || config.has_role(ProcessRole::Broker))?;
+        .filter(|_| !is_single_voter || config.has_role(ProcessRole::Broker))?;
     let host = config.quorum_voter(config.node_id)?.host.clone();
-    let is_known = service.is_named(&host) || is_alone && is_loopback(&host);
+    let is_known = service.is_named(&host) || is_single_voter && is_loopback(&host);
     let service = service.name.clone()?;
     (!is_known).then_some(NotChecked::HostName { host, service })
 }
 
 /// Warnings about properties of clients, and about unknown ones that are similar to existing ones. Kafka and the rehearsal ignore
-/// them. Each warning appears once, with all its places.
-pub(super) fn typos<'a>(sources: impl IntoIterator<Item = &'a NodeSource>) -> Vec<String> {
+/// them. Each warning appears once, with all its locations.
+pub(super) fn typo_warnings<'a>(sources: impl IntoIterator<Item = &'a NodeSource>) -> Vec<String> {
     let mut warnings: Vec<(Vec<String>, String)> = Vec::new();
     for (location, text) in sources.into_iter().flat_map(ignored_properties) {
         match warnings.iter_mut().find(|(_, known)| *known == text) {
-            Some((places, _)) if places.contains(&location) => {}
-            Some((places, _)) => places.push(location),
+            Some((locations, _)) if locations.contains(&location) => {}
+            Some((locations, _)) => locations.push(location),
             None => warnings.push((vec![location], text)),
         }
     }
     warnings
         .iter()
-        .map(|(places, text)| format!("{}: {text}", places.join(", ")))
+        .map(|(locations, text)| format!("{}: {text}", locations.join(", ")))
         .collect()
 }
 
-/// The place and the text of each warning about one node.
+/// The location and the text of each warning about one node.
 fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, String)> {
     let mut unknown: Vec<_> = source
-        .lines
+        .properties
         .settings()
         .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_vendor_key(key))
         .collect();
     unknown.sort_by_key(|(_, setting)| setting.line);
     unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
-        let name = shown_name(&setting.name);
+        let name = masked_name(&setting.name);
         if CLIENT_PROPERTIES.split(' ').any(|known| known == key) {
             return Some((setting.place(), format!("a server ignores `{name}`: {key} is a client property")));
         }
@@ -272,14 +272,14 @@ fn is_vendor_key(key: &str) -> bool {
 }
 
 /// The error for a configuration that cannot be used, with the offending line, if it is known.
-fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
-    let what = error.to_string();
+fn config_diagnosis(source: &NodeSource, error: &ConfigError) -> Diagnosis {
+    let message = error.to_string();
     let first_set = |keys: &[&'static str]| {
         keys.iter()
             .copied()
-            .find(|key| source.lines.get(key).is_some())
+            .find(|key| source.properties.get(key).is_some())
     };
-    let blamed = match error {
+    let offending_key = match error {
         ConfigError::Missing { key } | ConfigError::Listener { key, .. } => Some(*key),
         ConfigError::Value { key, .. } => Some(key.as_str()),
         ConfigError::DuplicateRole { .. } => Some("process.roles"),
@@ -292,20 +292,20 @@ fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
         ]),
         // The other errors carry only text. Take the longest key in the text, so that `advertised.listeners` wins over `listeners`.
         _ => source
-            .lines
+            .properties
             .iter()
             .map(|(key, _)| key)
-            .filter(|key| what.contains(key))
+            .filter(|key| message.contains(key))
             .max_by_key(|key| key.len()),
     };
-    let location = blamed.map_or_else(|| source.file.clone(), |key| location(source, key));
+    let location = offending_key.map_or_else(|| source.file.clone(), |key| location(source, key));
     with_notes(
         source,
-        Diagnosis::new(format!("the configuration cannot be used: {what}")).at(location),
+        Diagnosis::new(format!("the configuration cannot be used: {message}")).at(location),
     )
 }
 
-/// How the file was read often explains why a property is missing.
+/// Adds the notes on how the file was read to an error. The notes often explain why a property is missing.
 fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
     let not_checked = source.not_checked.iter().map(ToString::to_string);
     source

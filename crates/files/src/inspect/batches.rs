@@ -88,7 +88,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     }
     let mut next = base.unwrap_or(0);
     let mut epoch = -1;
-    let mut refused = false;
+    let mut has_offset_error = false;
     for BatchAt {
         position, batch, ..
     } in &batches
@@ -96,9 +96,9 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         if base.is_none() && *position == 0 {
             next = batch.base_offset();
         }
-        if let Err(wrong) = check_offsets(&path, *position, (base.unwrap_or(next), next), batch) {
-            refused = true;
-            report.damage.push(wrong);
+        if let Err(error) = check_offsets(&path, *position, (base.unwrap_or(next), next), batch) {
+            has_offset_error = true;
+            report.damage.push(error);
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
             let expected = format!("a last offset delta of {}", batch.count() - 1);
             let found = batch.last_offset_delta().to_string();
@@ -115,7 +115,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         }
         (next, epoch) = (next.max(batch.next_offset()), batch.leader_epoch());
     }
-    if refused {
+    if has_offset_error {
         let note = "its offsets are out of order: a server does not start with this file";
         report.note(note);
     }

@@ -1,4 +1,4 @@
-//! Compares two sources.
+//! Compares two inspected directories, archives or files, for `inspect --diff`.
 
 use std::collections::BTreeMap;
 
@@ -160,17 +160,17 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
 }
 
 /// The comparison uses the real values. Two different secrets therefore differ, even if both are printed as redacted.
-fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, found: &mut FileDiff) {
+fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff: &mut FileDiff) {
     if let (Content::Batches(a), Content::Batches(b)) = (&left.content, &right.content) {
         for at in 0..a.len().max(b.len()) {
             let (a, b) = (a.get(at), b.get(at));
-            if found.more > 0 {
+            if diff.more > 0 {
                 let bytes = |entry: Option<&BatchAt>| Some(entry?.batch.bytes().clone());
-                found.more += usize::from(bytes(a) != bytes(b));
+                diff.more += usize::from(bytes(a) != bytes(b));
                 continue;
             }
             let as_json = |secrets| [a, b].map(|batch| Some(batch_at(batch?, secrets)));
-            diff_json(&format!("batches[{at}]"), as_json, secrets, found);
+            diff_json(&format!("batches[{at}]"), as_json, secrets, diff);
         }
     } else {
         let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
@@ -178,10 +178,10 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
             None => Value::from_iter([("size", file.size)]),
         };
         let as_json = |secrets| [left, right].map(|file| Some(value(file, secrets)));
-        diff_json("", as_json, secrets, found);
+        diff_json("", as_json, secrets, diff);
     }
     let as_json = |_| [left, right].map(|file| Some(damages(file)));
-    diff_json("damage", as_json, secrets, found);
+    diff_json("damage", as_json, secrets, diff);
 }
 
 /// The left and the right value; `None` if that side lacks the field.
@@ -195,15 +195,15 @@ fn diff_json(
     at: &str,
     as_json: impl Fn(Secrets) -> [Option<Value>; 2],
     secrets: Secrets,
-    found: &mut FileDiff,
+    diff: &mut FileDiff,
 ) {
-    let (unredacted, shown) = (as_json(Secrets::Shown), as_json(secrets));
-    let [pair, shown] = [&unredacted, &shown].map(|[a, b]| [a.as_ref(), b.as_ref()]);
-    diff_values(at, pair, shown, found);
+    let (unredacted, printable) = (as_json(Secrets::Shown), as_json(secrets));
+    let [pair, printable] = [&unredacted, &printable].map(|[a, b]| [a.as_ref(), b.as_ref()]);
+    diff_values(at, pair, printable, diff);
 }
 
-/// Compares `pair` recursively, but reports the values of `shown`, which may be redacted.
-fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
+/// Compares `pair` recursively, but reports the values of `printable`, which may be redacted.
+fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
     match pair {
         [a, b] if a == b => {}
         [Some(Value::Object(a)), Some(Value::Object(b))] => {
@@ -215,24 +215,25 @@ fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
                 } else {
                     format!("{at}.{name}")
                 };
-                diff_values(&at, children(pair, name), children(shown, name), found);
+                diff_values(&at, children(pair, name), children(printable, name), diff);
             }
         }
         [Some(Value::Array(a)), Some(Value::Array(b))] => {
             for index in 0..a.len().max(b.len()) {
                 let at = format!("{at}[{index}]");
-                diff_values(&at, children(pair, index), children(shown, index), found);
+                diff_values(&at, children(pair, index), children(printable, index), diff);
             }
         }
-        _ => found.add_difference(Difference {
+        _ => diff.add_difference(Difference {
             at: at.to_owned(),
-            left: shown[0].cloned(),
-            right: shown[1].cloned(),
+            left: printable[0].cloned(),
+            right: printable[1].cloned(),
         }),
     }
 }
 
 /// Whether both sides were read completely.
+#[deprecated = "RENAME are_complete"]
 pub fn is_whole(left: &InspectReport, right: &InspectReport) -> bool {
     left.is_whole() && right.is_whole()
 }
@@ -274,7 +275,7 @@ pub fn print(
         }
     }
     for file in files {
-        let (tone, what) = match file.status {
+        let (tone, label) = match file.status {
             Status::Same => (Tone::Faint, "same"),
             Status::SameRecords => (
                 Tone::Faint,
@@ -293,7 +294,7 @@ pub fn print(
             ),
         };
         let name = console.paint(Tone::Strong, &visible(&file.path));
-        writeln!(console.out, "{name}: {}", console.paint(tone, what))?;
+        writeln!(console.out, "{name}: {}", console.paint(tone, label))?;
         for difference in file.differences.iter().take(MAX_PRINTED) {
             writeln!(console.out, "  {}", visible(&difference.at))?;
             for (sign, value) in [("-", &difference.left), ("+", &difference.right)] {

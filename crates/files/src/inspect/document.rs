@@ -1,4 +1,4 @@
-//! A report as JSON.
+//! Serializes the report of `inspect` as JSON.
 
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
@@ -116,6 +116,7 @@ impl Serialize for Document<'_> {
 }
 
 /// The entries that were not read, with the reasons. The path is empty if the source itself ends too early.
+#[deprecated = "RENAME skipped_entries_json"]
 pub fn not_read(report: &InspectReport) -> Value {
     let entries = report.source.not_read.iter();
     let entries = entries.map(|entry| NotReadJson {
@@ -139,7 +140,7 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("size", &file.size)?;
         match &file.content {
             Content::Batches(batches) => {
-                let batches = Each(batches.as_slice(), |found| reported_batch(found, *secrets));
+                let batches = Each(batches.as_slice(), |entry| reported_batch(entry, *secrets));
                 map.serialize_entry("batches", &batches)?;
             }
             other => {
@@ -155,6 +156,7 @@ impl Serialize for FileDocument<'_> {
 }
 
 /// The damage of a file.
+#[deprecated = "RENAME damage_json"]
 pub fn damages(file: &FileReport) -> Value {
     file.damage.iter().map(damage).collect()
 }
@@ -195,27 +197,28 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
             }),
         ),
         Content::MetaProperties(meta) => ("meta_properties", meta_properties(meta)),
-        Content::Properties(found) => ("properties", properties(found, secrets)),
+        Content::Properties(file) => ("properties", properties(file, secrets)),
         Content::Text(text) => ("text", text.as_str().into()),
     })
 }
 
 /// A batch of a file.
-pub fn batch_at(found: &BatchAt, secrets: Secrets) -> Value {
+#[deprecated = "RENAME batch_json"]
+pub fn batch_at(entry: &BatchAt, secrets: Secrets) -> Value {
     to_json(BatchJson {
-        position: found.position,
-        header: json::header(&found.batch),
-        timestamp_ms: found.batch.base_timestamp(),
-        crc: found.batch.stored_checksum(),
-        checksum_holds: found.checksum_holds,
-        records: json::records(&found.batch, secrets),
+        position: entry.position,
+        header: json::header(&entry.batch),
+        timestamp_ms: entry.batch.base_timestamp(),
+        crc: entry.batch.stored_checksum(),
+        checksum_holds: entry.checksum_holds,
+        records: json::records(&entry.batch, secrets),
     })
 }
 
-/// A batch with `checksum_valid`, the standard name of `checksum_holds`. Diffs use [`batch_at`], so that they list the field once.
-fn reported_batch(found: &BatchAt, secrets: Secrets) -> Value {
-    let mut value = batch_at(found, secrets);
-    value["checksum_valid"] = found.checksum_holds.into();
+/// Like [`batch_at`], with `checksum_valid` as an alias of the key `checksum_holds`. Diffs omit the alias.
+fn reported_batch(entry: &BatchAt, secrets: Secrets) -> Value {
+    let mut value = batch_at(entry, secrets);
+    value["checksum_valid"] = entry.checksum_holds.into();
     value
 }
 
@@ -247,18 +250,18 @@ fn meta_properties(meta: &MetaProperties) -> Value {
     })
 }
 
-fn properties(found: &Properties, secrets: Secrets) -> Value {
-    let mut unnamed = 0;
-    let has_secret = has_secret(found.iter().map(|(key, _)| key));
-    let entries = found.iter().map(|(key, value)| {
+fn properties(file: &Properties, secrets: Secrets) -> Value {
+    let mut redacted_keys = 0;
+    let has_secret = has_secret(file.iter().map(|(key, _)| key));
+    let entries = file.iter().map(|(key, value)| {
         if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
             return (key.to_owned(), value.into());
         }
         let key = if may_name(key, has_secret) {
             key.to_owned()
         } else {
-            unnamed += 1;
-            format!("(redacted {unnamed})")
+            redacted_keys += 1;
+            format!("(redacted {redacted_keys})")
         };
         (key, "(redacted)".into())
     });
@@ -276,12 +279,12 @@ mod tests {
         for checksum_holds in [true, false] {
             let mut builder = BatchBuilder::data(0, 1, 0);
             builder.append_value(b"value");
-            let found = BatchAt {
+            let entry = BatchAt {
                 position: 0,
                 batch: builder.finish(),
                 checksum_holds,
             };
-            let value = reported_batch(&found, Secrets::Shown);
+            let value = reported_batch(&entry, Secrets::Shown);
             assert_eq!(value["checksum_valid"], checksum_holds);
             assert_eq!(value["checksum_holds"], checksum_holds);
         }

@@ -27,6 +27,7 @@ pub enum Content {
 
 /// A batch with its position.
 #[derive(Clone, Debug)]
+#[deprecated = "RENAME PositionedBatch"]
 pub struct BatchAt {
     /// Position of its first byte.
     pub position: u64,

@@ -13,7 +13,7 @@ pub enum Lock {
     LeftBehind,
 }
 
-/// Asks the system for the holder of a lock file. It does not try to get the lock, because this could make a starting
+/// Looks a lock file up in `/proc/locks`. It does not try to acquire the lock, because that could make a starting
 /// server fail.
 pub fn lock_state(path: &Path) -> Lock {
     let held = std::fs::metadata(path).is_ok_and(|metadata| {
@@ -28,10 +28,10 @@ pub fn lock_state(path: &Path) -> Lock {
 fn is_held(locks: &str, device: u64, inode: u64) -> bool {
     let major = (device >> 8) & 0xfff;
     let minor = (device & 0xff) | ((device >> 12) & 0xfff00);
-    let wanted = format!("{major:02x}:{minor:02x}:{inode}");
+    let file_id = format!("{major:02x}:{minor:02x}:{inode}");
     locks
         .lines()
-        .any(|line| line.split_ascii_whitespace().any(|word| word == wanted))
+        .any(|line| line.split_ascii_whitespace().any(|word| word == file_id))
 }
 
 #[cfg(test)]

@@ -32,11 +32,13 @@ pub struct InspectReport {
 
 impl InspectReport {
     /// Whether the whole source was read.
+    #[deprecated = "RENAME is_complete"]
     pub fn is_whole(&self) -> bool {
         self.source.not_read.is_empty()
     }
 
     /// Number of damaged files.
+    #[deprecated = "RENAME damaged_count"]
     pub fn damaged(&self) -> usize {
         let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
         damaged.count()

@@ -27,7 +27,7 @@ pub fn read(file: &SourceFile) -> FileReport {
         notes: file.change.iter().cloned().collect(),
     };
     if let Some(content) = &file.content {
-        fill(&mut report, content);
+        parse_content(&mut report, content);
     }
     match file_name(&report.path).rsplit('.').next() {
         Some("deleted") => {
@@ -42,7 +42,7 @@ pub fn read(file: &SourceFile) -> FileReport {
     report
 }
 
-fn fill(report: &mut FileReport, content: &Bytes) {
+fn parse_content(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let read = match report.kind {
         FileKind::Segment => return batches::segment(report, content),

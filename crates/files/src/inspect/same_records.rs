@@ -30,11 +30,11 @@ fn records(file: &FileReport) -> Option<(Vec<ControlRecord>, Vec<Option<Bytes>>)
         return None;
     };
     let (mut control, mut metadata) = (Vec::new(), Vec::new());
-    for at in batches {
-        if at.batch.is_control() {
-            control.extend(at.batch.control_records().ok()?);
+    for entry in batches {
+        if entry.batch.is_control() {
+            control.extend(entry.batch.control_records().ok()?);
         } else {
-            let values = at.batch.records().map(|record| Ok(record?.value));
+            let values = entry.batch.records().map(|record| Ok(record?.value));
             metadata.extend(values.collect::<Result<Vec<_>, RecordError>>().ok()?);
         }
     }

@@ -1,4 +1,4 @@
-//! Finds and reads the files of a source.
+//! Reads the input of `inspect`, called the source: a directory, an archive or a single file.
 
 use std::io;
 use std::path::Path;
@@ -91,18 +91,20 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
 fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
     // The next pass reports what cannot be listed.
-    let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |found| {
-        entries += usize::from(!topics.skips(found) && !is_partition_name(found.name()));
-        match (found.kind, found.via) {
+    let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |entry| {
+        entries += usize::from(!topics.skips(entry) && !is_partition_name(entry.name()));
+        match (entry.kind, entry.via) {
             (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => Want::Whole,
             _ => Want::Nothing,
         }
     });
     if entries > MAX_INSPECTED_ENTRIES {
-        let what = format!(
+        let message = format!(
             "there are more than {MAX_INSPECTED_ENTRIES} files and directories besides those of topics, which is the limit"
         );
-        return Err(Diagnosis::new(what).at(root).advice("name a log directory"));
+        return Err(Diagnosis::new(message)
+            .at(root)
+            .advice("name a log directory"));
     }
     topics.fix_wrong_guesses();
     Ok(())
@@ -116,13 +118,13 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
     };
     let metadata = std::fs::metadata(path).map_err(|error| unreadable(error.to_string()))?;
     if metadata.is_dir() {
-        return directory(path, budget, topics).map_err(|error| unreadable(error.to_string()));
+        return read_directory(path, budget, topics).map_err(|error| unreadable(error.to_string()));
     }
     // Text in a file named like a segment is reported as damage, not rejected as a server log.
     if !is_segment_name(path::file_name(path)) {
-        server_log::refuse(Path::new(path))?;
+        server_log::reject_if_server_log(Path::new(path))?;
     }
-    let mut want = |found: &Candidate| want("", found, topics, &mut Vec::new());
+    let mut want = |entry: &Candidate| want("", entry, topics, &mut Vec::new());
     let archive = archive::open(Path::new(path), budget, &mut want);
     match archive.map_err(|error| unreadable(error.to_string()))? {
         Some((packing, reading)) => Ok(new_source(path, SourceKind::Archive(packing), reading)),
@@ -150,15 +152,15 @@ fn read_single_file(path: &str) -> io::Result<Source> {
     })
 }
 
-fn directory(
+fn read_directory(
     root: &str,
     budget: &mut Budget,
     topics: &mut TopicFolders,
 ) -> Result<Source, disk::DiskError> {
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
     let mut in_use = Vec::new();
-    let reading = read_tree(&mut disk, root, budget, &mut |found| {
-        want(root, found, topics, &mut in_use)
+    let reading = read_tree(&mut disk, root, budget, &mut |entry| {
+        want(root, entry, topics, &mut in_use)
     })?;
     let source = new_source(root, SourceKind::Directory, reading);
     Ok(Source { in_use, ..source })
@@ -209,17 +211,17 @@ fn source_file(mut file: ReadFile) -> SourceFile {
 /// What to read from a directory or an archive: the files of a controller, and the directories that may contain them.
 fn want(
     root: &str,
-    found: &Candidate,
+    entry: &Candidate,
     topics: &mut TopicFolders,
     in_use: &mut Vec<String>,
 ) -> Want {
-    if topics.skips(found) {
+    if topics.skips(entry) {
         return Want::Nothing;
     }
-    let name = found.name();
-    match (found.kind, FileKind::of_name(name)) {
+    let name = entry.name();
+    match (entry.kind, FileKind::of_name(name)) {
         // A controller follows a link to its metadata log, and so does this function. Other links may lead anywhere.
-        (EntryKind::Directory, FileKind::Unknown) => match found.via {
+        (EntryKind::Directory, FileKind::Unknown) => match entry.via {
             Via::Link if name != METADATA_LOG_DIR_NAME => {
                 Want::Refused("a symbolic link to a directory, which is not followed")
             }
@@ -228,7 +230,7 @@ fn want(
         (EntryKind::File { .. }, FileKind::Unknown) => Want::Name,
         (EntryKind::File { .. }, FileKind::Lock) => {
             if !root.is_empty() {
-                in_use.push(describe_lock(&path::join(root, path::parent(found.path))));
+                in_use.push(describe_lock(&path::join(root, path::parent(entry.path))));
             }
             Want::Openable
         }

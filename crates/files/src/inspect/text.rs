@@ -19,6 +19,7 @@ const MIN_FOLDED: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME Verbosity"]
 pub enum Depth {
     /// One line for the file, and its damage.
     Brief,
@@ -92,8 +93,8 @@ fn print_file(
         }
     }
     for damage in &file.damage {
-        let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
-        let line = format!("damage at byte {at}: expected {expected}, found {found}");
+        let (at, expected, entry) = (damage.position, &damage.expected, &damage.found);
+        let line = format!("damage at byte {at}: expected {expected}, found {entry}");
         let line = console.paint(Tone::Bad, &visible(&line));
         writeln!(console.out, "  {line}")?;
     }
@@ -117,9 +118,9 @@ fn summary(file: &FileReport) -> String {
         return String::new();
     };
     // If the last offset does not match the number of records, this is damage, and the offset is not printed.
-    let ends = batches.iter().map(|found| {
-        let records = i64::from(found.batch.count()).max(1);
-        found.batch.base_offset().saturating_add(records - 1)
+    let ends = batches.iter().map(|entry| {
+        let records = i64::from(entry.batch.count()).max(1);
+        entry.batch.base_offset().saturating_add(records - 1)
     });
     match (batches.first(), batches.last(), ends.max()) {
         (Some(first), Some(last), Some(end)) => format!(
@@ -180,17 +181,17 @@ fn no_op_run(batches: &[BatchAt]) -> usize {
 }
 
 fn print_batch(
-    found: &BatchAt,
+    entry: &BatchAt,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let (position, batch) = (found.position, &found.batch);
+    let (position, batch) = (entry.position, &entry.batch);
     let kind = if batch.is_control() {
         "control"
     } else {
         "data"
     };
-    let (tone, checksum) = if found.checksum_holds {
+    let (tone, checksum) = if entry.checksum_holds {
         (Tone::Faint, "")
     } else {
         (Tone::Bad, ", checksum wrong")
@@ -234,10 +235,10 @@ fn print_fields(
         Some((_, Value::Array(entries))) => {
             for entry in entries {
                 let fields = entry.as_object().into_iter().flatten();
-                let words: Vec<String> = fields
+                let pairs: Vec<String> = fields
                     .map(|(name, value)| format!("{} {}", visible(name), unquoted(value)))
                     .collect();
-                writeln!(console.out, "  {}", words.join(", "))?;
+                writeln!(console.out, "  {}", pairs.join(", "))?;
             }
         }
         Some((_, value)) => {

@@ -17,20 +17,20 @@ pub(super) struct TopicFolders {
     log_directories: BTreeSet<String>,
     /// Folders with a `quorum-state`: renamed copies of the metadata log.
     quorum_folders: BTreeSet<String>,
-    exceptions: BTreeSet<String>,
+    non_topic_folders: BTreeSet<String>,
 }
 
 impl TopicFolders {
-    pub(super) fn skips(&mut self, found: &Candidate) -> bool {
-        let folder = path::parent(found.path);
-        if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&found.name()) {
+    pub(super) fn skips(&mut self, entry: &Candidate) -> bool {
+        let folder = path::parent(entry.path);
+        if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&entry.name()) {
             self.log_directories.insert(folder.to_owned());
-        } else if found.name() == "quorum-state" {
+        } else if entry.name() == "quorum-state" {
             self.quorum_folders.insert(folder.to_owned());
         }
-        let skips = found.kind != EntryKind::Directory
-            && is_topic_file(found.path)
-            && !self.exceptions.contains(folder);
+        let skips = entry.kind != EntryKind::Directory
+            && is_topic_file(entry.path)
+            && !self.non_topic_folders.contains(folder);
         if skips {
             self.skipped.insert(folder.to_owned());
         }
@@ -43,12 +43,12 @@ impl TopicFolders {
             self.log_directories.contains(path::parent(folder))
                 && !self.quorum_folders.contains(folder)
         };
-        let (right, wrong): (BTreeSet<_>, _) = std::mem::take(&mut self.skipped)
+        let (topic_folders, misclassified): (BTreeSet<_>, _) = std::mem::take(&mut self.skipped)
             .into_iter()
             .partition(is_topic);
-        self.skipped = right;
-        self.exceptions.extend(wrong.iter().cloned());
-        !wrong.is_empty()
+        self.skipped = topic_folders;
+        self.non_topic_folders.extend(misclassified.iter().cloned());
+        !misclassified.is_empty()
     }
 
     pub(super) fn count(&self) -> usize {

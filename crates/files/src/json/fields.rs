@@ -1,4 +1,4 @@
-//! Any record as a JSON object.
+//! Converts any record to a JSON object by visiting its fields.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrets {
     Shown,
-    /// They are replaced by `(redacted)`.
+    /// Secret values are replaced by `(redacted)`.
     Redacted,
 }
 

@@ -32,6 +32,7 @@ pub enum EncodeError {
 
 /// The type of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME ExpectedType"]
 pub enum Expected {
     WholeNumber,
     /// A number that fits into the width of the field.
@@ -98,8 +99,8 @@ fn write_struct(
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
     let mut tagged: Vec<(u32, Vec<u8>)> = Vec::new();
-    let known = schema.fields.iter().filter(|field| field.is_in(version));
-    for field in known {
+    let fields = schema.fields.iter().filter(|field| field.is_in(version));
+    for field in fields {
         match (data.get(field.name), field.tag) {
             (Some(value), None) => write_value(field, &field.kind, value, version, out)?,
             (Some(value), Some(tag)) => {

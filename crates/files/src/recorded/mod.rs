@@ -32,8 +32,9 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
         }
         let mut bytes = Vec::new();
         for template in given(batch) {
-            let filled = filled_in(template, &document["volatile"]);
-            let frame = record(&filled).map_err(|error| format!("offset {offset}: {error}"))?;
+            let resolved_json = filled_in(template, &document["volatile"]);
+            let frame =
+                record(&resolved_json).map_err(|error| format!("offset {offset}: {error}"))?;
             let length = u32::try_from(frame.len()).map_err(|error| error.to_string())?;
             bytes.extend(length.to_be_bytes());
             bytes.extend(frame);
@@ -49,6 +50,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
 }
 
 /// The records of a batch that a controller does not write itself.
+#[deprecated = "RENAME external_records"]
 pub fn given(batch: &Value) -> impl Iterator<Item = &Value> {
     let records = batch["records"].as_array().into_iter().flatten();
     records.filter(|record| record["type"] != SELF_WRITTEN_TYPE)
@@ -85,11 +87,12 @@ impl<'a> Selection<'a> {
 const FAR_FUTURE_MS: i64 = 4_102_444_800_000;
 
 /// Replaces the placeholders in a value by the ids and ports of the recording.
+#[deprecated = "RENAME resolve_placeholders"]
 pub fn filled_in(value: &Value, volatile: &Value) -> Value {
     match value {
         Value::String(text) if text == "<time>" => FAR_FUTURE_MS.into(),
         Value::String(text) => match &volatile["ports"][text] {
-            Value::Null => Value::String(with_ids(text, &volatile["ids"])),
+            Value::Null => Value::String(replace_ids(text, &volatile["ids"])),
             port => port.clone(),
         },
         Value::Array(items) => items.iter().map(|item| filled_in(item, volatile)).collect(),
@@ -101,12 +104,12 @@ pub fn filled_in(value: &Value, volatile: &Value) -> Value {
     }
 }
 
-fn with_ids(text: &str, ids: &Value) -> String {
+fn replace_ids(text: &str, ids: &Value) -> String {
     if !text.contains('<') {
         return text.to_owned();
     }
-    let known = ids.as_object().into_iter().flatten();
-    known.fold(text.to_owned(), |text, (name, id)| {
+    let placeholders = ids.as_object().into_iter().flatten();
+    placeholders.fold(text.to_owned(), |text, (name, id)| {
         text.replace(name, id.as_str().unwrap_or_default())
     })
 }

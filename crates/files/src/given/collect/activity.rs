@@ -20,7 +20,7 @@ pub(super) struct Activity {
 }
 
 impl Activity {
-    pub(super) fn of(dirs: &[String]) -> Self {
+    pub(super) fn sample(dirs: &[String]) -> Self {
         let locks = || dirs.iter().map(|dir| Path::new(dir).join(".lock"));
         let logs = dirs
             .iter()
@@ -39,7 +39,7 @@ impl Activity {
     /// not.
     pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
         let has_run = || {
-            let now = Activity::of(dirs);
+            let now = Activity::sample(dirs);
             self.is_locked || now.is_locked || now.last_write != self.last_write
         };
         if let Some(last_write) = self.last_write.filter(|_| self.has_lock_file && !has_run()) {
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_write_shows_a_server_whose_lock_is_invisible() {
+    fn a_log_write_counts_as_activity_without_a_visible_lock() {
         let temp = tempfile::tempdir().unwrap();
         let (dirs, log) = (
             [temp.path().display().to_string()],
@@ -66,7 +66,7 @@ mod tests {
             .unwrap()
             .set_modified(SystemTime::UNIX_EPOCH)
             .unwrap();
-        let before = Activity::of(&dirs);
+        let before = Activity::sample(&dirs);
         assert!(!before.has_run_since(&dirs));
         fs::write(log.join("0.log"), "batch").unwrap();
         assert!(before.has_run_since(&dirs));

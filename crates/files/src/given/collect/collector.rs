@@ -33,10 +33,10 @@ use crate::system_draws::SystemDraws;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
 const FOLDERS_PER_PAGE: usize = 512;
-/// Enough to overlap the waits for a disk, and few enough not to slow a broker down.
+/// The number of threads that scan partition folders. It is kept small so that the scan does not slow down a running broker.
 const THREADS: usize = 4;
 
-/// A node on this machine that is about to be collected.
+/// Collects the configuration and the log directories of a local node into an archive.
 #[derive(Debug)]
 pub struct Collector {
     node: NodeId,
@@ -44,7 +44,7 @@ pub struct Collector {
     dirs: Vec<String>,
 }
 
-/// What an archive holds.
+/// A summary of a written archive.
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Report {
@@ -54,7 +54,7 @@ pub struct Report {
     pub replicas: usize,
     /// The configured directories that do not exist.
     pub missing: Vec<String>,
-    /// The files and folders that are recorded as unknown.
+    /// The files and folders that could not be read.
     pub unknown: Vec<NotRead>,
 }
 
@@ -63,7 +63,7 @@ impl Collector {
     pub fn new(file: &str) -> Result<Self, Diagnosis> {
         let source = formats::read(file, None)?.pop();
         let Some(mut source) =
-            source.filter(|source| source.container.is_none() && source.collected.is_none())
+            source.filter(|source| source.container.is_none() && source.collect_archive.is_none())
         else {
             return Err(Diagnosis::new("collect needs the properties file with which the server starts")
                 .at(file)
@@ -82,7 +82,7 @@ impl Collector {
                     .advice("run collect as the user and with the environment of the server"),
             );
         }
-        let (lines, _) = resolve_available(source.lines.iter(), &mut &source)
+        let (properties, _) = resolve_available(source.properties.iter(), &mut &source)
             .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
         let property = |(key, value): (String, String)| Property {
             line: source.setting(&key).line,
@@ -93,7 +93,7 @@ impl Collector {
             file: std::path::absolute(file)
                 .map_or_else(|_| file.to_owned(), |file| file.display().to_string()),
             has_continuations: source.has_continuations(file),
-            properties: redaction::redacted(lines)
+            properties: redaction::redact(properties)
                 .into_iter()
                 .map(property)
                 .collect(),
@@ -116,9 +116,9 @@ impl Collector {
         out: &mut dyn Write,
         progress: &mut dyn FnMut(usize, usize),
     ) -> io::Result<Report> {
-        let activity = Activity::of(&self.dirs);
+        let activity = Activity::sample(&self.dirs);
         let mut writer = Writer::new(out, &self.dirs)?;
-        let mut seen = vec![BTreeSet::new(); self.dirs.len()];
+        let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
         let mut done = 0;
         // The second round reads the folders that were created or moved during the first.
         for round in 0..=usize::from(activity.has_lock_file) {
@@ -126,17 +126,18 @@ impl Collector {
             for (index, dir) in self.dirs.iter().enumerate() {
                 let mut entries = writer.list(index);
                 if round == 0 {
-                    writer.copy(index, OpenFiles::of_directory(dir, &entries))?;
+                    writer.copy(index, OpenFiles::in_directory(dir, &entries))?;
                 }
                 entries.retain(|entry| {
-                    entry.kind == EntryKind::Directory && seen[index].insert(entry.name.clone())
+                    entry.kind == EntryKind::Directory
+                        && seen_folders[index].insert(entry.name.clone())
                 });
                 pending.push(writer.partition_folders(index, entries));
             }
             let total = done + pending.iter().map(Vec::len).sum::<usize>();
             for (index, names) in pending.iter().enumerate() {
                 for page in names.chunks(FOLDERS_PER_PAGE) {
-                    writer.page(index, scan_all(&self.dirs[index], page, &activity))?;
+                    writer.write_page(index, scan_all(&self.dirs[index], page, &activity))?;
                     done += page.len();
                     progress(done, total);
                 }
@@ -144,7 +145,7 @@ impl Collector {
         }
         for (index, dir) in self.dirs.iter().enumerate() {
             for log in writer.directories[index].metadata_logs.clone() {
-                writer.copy(index, OpenFiles::of_metadata_log(dir, &log))?;
+                writer.copy(index, OpenFiles::in_metadata_log(dir, &log))?;
             }
         }
         let collection = Collection {
@@ -240,7 +241,7 @@ impl<'a> Writer<'a> {
         others
     }
 
-    fn page(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
+    fn write_page(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
         let (directory, mut folders) = (&mut self.directories[index], Vec::new());
         for scan in scans {
             directory.has_links |= scan.has_links;
@@ -264,7 +265,7 @@ impl<'a> Writer<'a> {
     fn copy(&mut self, index: usize, mut files: OpenFiles) -> io::Result<()> {
         for (path, open) in files.copied {
             let size = open.metadata.len();
-            let mut content = Padded {
+            let mut content = ZeroPaddingReader {
                 input: open.file,
                 failure: None,
             };
@@ -322,12 +323,12 @@ impl<'a> Writer<'a> {
 }
 
 /// Pads with zeros after a read error, because the member's header already states its size.
-struct Padded<R> {
+struct ZeroPaddingReader<R> {
     input: R,
     failure: Option<String>,
 }
 
-impl<R: Read> Read for Padded<R> {
+impl<R: Read> Read for ZeroPaddingReader<R> {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         if self.failure.is_none() {
             self.failure = self
@@ -360,7 +361,7 @@ mod tests {
             );
             std::fs::write(&file, "node.id=1").unwrap();
             let mut writer = Writer::new(&mut out, &dirs).unwrap();
-            let files = OpenFiles::of_directory(&dirs[0], &writer.list(0));
+            let files = OpenFiles::in_directory(&dirs[0], &writer.list(0));
             std::fs::write(&file, new_content).unwrap();
             std::fs::remove_file(&file).unwrap();
             writer.copy(0, files).unwrap();

@@ -11,11 +11,11 @@ use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::Unread;
 
-/// The number of attempts to read something before it counts as unknown.
+/// The number of attempts to read a changing folder before it is reported as unreadable.
 pub(super) const ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
 
-/// A folder, and what it shows about its log directory.
+/// The summary of a folder, and whether the folder contains symbolic links or segment files.
 #[derive(Default, PartialEq, Eq)]
 pub(super) struct Scan {
     pub(super) folder: Folder,
@@ -37,7 +37,7 @@ struct Listing {
 /// rolled or deleted and no epoch began meanwhile.
 pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
     let path = Path::new(dir).join(name);
-    scan_with(&path, name, may_change, || Listing::of(&path))
+    scan_with(&path, name, may_change, || Listing::read(&path))
 }
 
 fn scan_with(
@@ -49,13 +49,13 @@ fn scan_with(
     let mut previous = Scan::default();
     for _ in 0..ATTEMPTS {
         let Ok(listing) = list() else { break };
-        let mut seen = PartitionFiles::default();
+        let mut partition_files = PartitionFiles::default();
         for (name, is_regular) in &listing.names {
-            seen.add(name, *is_regular);
+            partition_files.add(name, *is_regular);
         }
-        seen.has_unread_file = listing.has_unread_file;
-        seen.read_ends(path);
-        let summary = seen.summary();
+        partition_files.has_unread_file = listing.has_unread_file;
+        partition_files.read_ends(path);
+        let summary = partition_files.summary();
         // A batch that is being appended looks torn, so damage must be seen twice.
         let is_intact = summary
             .iter()
@@ -68,7 +68,7 @@ fn scan_with(
                 log: summary.map(Log::from),
             },
             has_links: listing.has_links,
-            has_segments: seen.has_segments(),
+            has_segments: partition_files.has_segments(),
         };
         if is_stable && (is_intact || scan == previous) {
             return scan;
@@ -81,7 +81,7 @@ fn scan_with(
 }
 
 impl Listing {
-    fn of(path: &Path) -> io::Result<Self> {
+    fn read(path: &Path) -> io::Result<Self> {
         let mut listing = Listing::default();
         for entry in fs::read_dir(path)? {
             let entry = entry?;
@@ -96,7 +96,11 @@ impl Listing {
                 .unwrap_or_else(|name| name.to_string_lossy().into_owned());
             if kind.is_file() && SMALL_FILES.contains(&name.as_str()) {
                 match regular::read(&entry.path(), MAX_CONFIG_BYTES) {
-                    Ok(content) => drop(listing.files.insert(name.clone(), text(&content))),
+                    Ok(content) => drop(
+                        listing
+                            .files
+                            .insert(name.clone(), text_up_to_zeros(&content)),
+                    ),
                     Err(_) => listing.has_unread_file = true,
                 }
             }
@@ -108,8 +112,8 @@ impl Listing {
     }
 }
 
-/// A damaged file can hold blocks of a segment, so the text ends after its first run of zero bytes, which still shows the damage.
-fn text(content: &[u8]) -> String {
+/// Decodes a file up to the end of its first run of zero bytes. The rest of a damaged file could contain user messages.
+fn text_up_to_zeros(content: &[u8]) -> String {
     let mut runs = content.chunk_by(|byte, next| *byte != 0 || *next == 0);
     String::from_utf8_lossy(runs.next().unwrap_or_default()).into_owned()
 }
@@ -120,7 +124,7 @@ mod tests {
 
     #[test]
     fn text_keeps_zero_bytes_but_nothing_after_them() {
-        assert_eq!(text(b"0\n\0\0\0secret\0"), "0\n\0\0\0");
+        assert_eq!(text_up_to_zeros(b"0\n\0\0\0secret\0"), "0\n\0\0\0");
     }
 
     /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
@@ -135,11 +139,13 @@ mod tests {
     }
 
     /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
-    fn scanned(change: impl Fn(&Path, usize)) -> Result<(i64, i64, Option<i64>), Unread> {
+    fn scan_while_changing(
+        change: impl Fn(&Path, usize),
+    ) -> Result<(i64, i64, Option<i64>), Unread> {
         let (temp, mut listings) = (tempfile::tempdir().unwrap(), 0);
         write_segment(temp.path(), 0, 200);
         let scan = scan_with(temp.path(), "orders-0", true, || {
-            let listing = Listing::of(temp.path())?;
+            let listing = Listing::read(temp.path())?;
             listings += 1;
             change(temp.path(), listings);
             Ok(listing)
@@ -155,16 +161,16 @@ mod tests {
 
     #[test]
     fn an_append_in_progress_is_not_a_torn_batch() {
-        let completed = scanned(|path, listing| {
+        let completed = scan_while_changing(|path, listing| {
             write_segment(path, 0, if listing == 1 { 250 } else { 300 });
         });
         assert_eq!(completed, Ok((0, 3, None)));
         assert_eq!(
-            scanned(|path, _| write_segment(path, 0, 250)),
+            scan_while_changing(|path, _| write_segment(path, 0, 250)),
             Ok((0, 2, Some(3)))
         );
         assert_eq!(
-            scanned(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
+            scan_while_changing(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
             Err(Unread::Unreadable)
         );
     }
@@ -172,10 +178,10 @@ mod tests {
     #[test]
     fn a_rolled_or_deleted_segment_is_read_again() {
         assert_eq!(
-            scanned(|path, _| write_segment(path, 2, 100)),
+            scan_while_changing(|path, _| write_segment(path, 2, 100)),
             Ok((0, 3, None))
         );
-        let after_retention = scanned(|path, listing| {
+        let after_retention = scan_while_changing(|path, listing| {
             if listing == 1 {
                 write_segment(path, 2, 100);
                 fs::remove_file(path.join(format!("{:020}.log", 0))).unwrap();
@@ -193,6 +199,9 @@ mod tests {
                 fs::write(path.join(SMALL_FILES[0]), listing.to_string()).unwrap();
             },
         ];
-        assert_eq!(changes.map(scanned), [Err(Unread::Unreadable); 3]);
+        assert_eq!(
+            changes.map(scan_while_changing),
+            [Err(Unread::Unreadable); 3]
+        );
     }
 }

@@ -12,18 +12,22 @@ use crate::limits::MAX_CONFIG_BYTES;
 
 /// The node's directories beside one of `dirs`, and its other disks with paths like `/disk2/kafka` for `/disk1/kafka`.
 pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
-    let known: Vec<Properties> = dirs
+    let configured_meta: Vec<Properties> = dirs
         .iter()
         .filter_map(|dir| read_meta_properties(dir))
         .collect();
-    let shares = |other: &Properties, key| known.iter().any(|own| own.get(key) == other.get(key));
+    let has_same_value = |other: &Properties, key| {
+        configured_meta
+            .iter()
+            .any(|meta| meta.get(key) == other.get(key))
+    };
     let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
-    // With swapped disks on one machine, a neighbour is the directory of another server.
-    if !known.iter().all(has_node_id) {
+    // If a configured directory has another node id, disks were swapped, and nearby directories may belong to another server.
+    if !configured_meta.iter().all(has_node_id) {
         return Vec::new();
     }
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
-    let mut found = Vec::new();
+    let mut neighbours = Vec::new();
     for dir in dirs.iter().map(|dir| path::clean(dir)) {
         let (parent, name) = (path::parent(&dir), path::file_name(&dir));
         let siblings = children(parent).into_iter().map(|sibling| (sibling, true));
@@ -31,22 +35,23 @@ pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
             .into_iter()
             .map(|disk| (path::join(&disk, name), false));
         for (candidate, is_sibling) in siblings.chain(disks) {
-            let is_own = read_meta_properties(&candidate).is_some_and(|other| {
+            let belongs_to_node = read_meta_properties(&candidate).is_some_and(|other| {
                 // A backup has the directory id of its original.
                 has_node_id(&other)
-                    && !shares(&other, "directory.id")
-                    && (shares(&other, "cluster.id") || is_sibling && known.is_empty())
+                    && !has_same_value(&other, "directory.id")
+                    && (has_same_value(&other, "cluster.id")
+                        || is_sibling && configured_meta.is_empty())
             });
-            if is_own
-                && let Ok(real) = fs::canonicalize(&candidate)
-                && !seen.contains(&real)
+            if belongs_to_node
+                && let Ok(canonical_path) = fs::canonicalize(&candidate)
+                && !seen.contains(&canonical_path)
             {
-                seen.push(real);
-                found.push(candidate);
+                seen.push(canonical_path);
+                neighbours.push(candidate);
             }
         }
     }
-    found
+    neighbours
 }
 
 fn read_meta_properties(dir: &str) -> Option<Properties> {

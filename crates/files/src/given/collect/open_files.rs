@@ -18,14 +18,16 @@ const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 #[derive(Default)]
 pub(super) struct OpenFiles {
     pub(super) copied: Vec<(String, Regular)>,
+    /// The sizes of the files whose content is not copied.
     pub(super) listed: BTreeMap<String, u64>,
+    /// The error message for each file that could not be opened.
     pub(super) unread: BTreeMap<String, String>,
     pub(super) has_links: bool,
 }
 
 impl OpenFiles {
     /// The files among the `entries` of a log directory. Only Kafka's own are copied, because others can hold anything.
-    pub(super) fn of_directory(dir: &str, entries: &[Entry]) -> Self {
+    pub(super) fn in_directory(dir: &str, entries: &[Entry]) -> Self {
         let mut files = OpenFiles::default();
         for entry in entries {
             files.has_links |= entry.via == Via::Link;
@@ -49,25 +51,25 @@ impl OpenFiles {
         files
     }
 
-    /// The files that a metadata log had at one moment.
-    pub(super) fn of_metadata_log(dir: &str, folder: &str) -> Self {
-        Self::of_listings(dir, folder, || {
+    /// Opens the files of a metadata log, and retries if the directory listing changes meanwhile.
+    pub(super) fn in_metadata_log(dir: &str, folder: &str) -> Self {
+        Self::from_listings(dir, folder, || {
             StdDisk::new().list(&path::join(dir, folder))
         })
     }
 
-    fn of_listings(
+    fn from_listings(
         dir: &str,
         folder: &str,
         mut list: impl FnMut() -> disk::Result<Vec<Entry>>,
     ) -> Self {
         let names = |entries: Vec<Entry>| entries.into_iter().map(|entry| entry.name);
-        let mut why = "its files kept changing".to_owned();
+        let mut reason = "its files kept changing".to_owned();
         for attempt in 1..=ATTEMPTS {
             let entries = match list() {
                 Ok(entries) => entries,
                 Err(error) => {
-                    why = error.to_string();
+                    reason = error.to_string();
                     break;
                 }
             };
@@ -91,7 +93,7 @@ impl OpenFiles {
             }
         }
         OpenFiles {
-            unread: [(folder.to_owned(), why)].into(),
+            unread: [(folder.to_owned(), reason)].into(),
             ..OpenFiles::default()
         }
     }
@@ -153,14 +155,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_metadata_log_is_opened_between_two_changes_or_is_unknown() {
+    fn opening_a_changing_metadata_log_retries_and_then_gives_up() {
         for (changes, copied, unread) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
             let temp = tempfile::tempdir().unwrap();
             let (dir, mut base) = (temp.path().to_str().unwrap(), 0);
             let segment = |base: i32| format!("{dir}/log/{base}.log");
             fs::create_dir(format!("{dir}/log")).unwrap();
             fs::write(segment(0), "").unwrap();
-            let files = OpenFiles::of_listings(dir, "log", || {
+            let files = OpenFiles::from_listings(dir, "log", || {
                 let entries = StdDisk::new().list(&format!("{dir}/log"));
                 if base < changes {
                     fs::rename(segment(base), segment(base + 1)).unwrap();

@@ -1,13 +1,13 @@
 //! How Bitnami's image generates properties (`bitnami/containers`: `bitnami/kafka/4.1/…/scripts/{libkafka,kafka-env}.sh`).
 
 use super::variables::Environment;
-use crate::given::lines::Lines;
+use crate::given::node_properties::NodeProperties;
 
 pub(crate) const PREFIX: &str = "KAFKA_CFG_";
 pub(crate) const DATA_DIR: &str = "/bitnami/kafka/data";
 
 /// Properties that can also be set without `CFG_`. That spelling takes precedence.
-const ALIASED: &str = "advertised.listeners auto.create.topics.enable broker.id controller.quorum.voters \
+const ALIASED_PROPERTIES: &str = "advertised.listeners auto.create.topics.enable broker.id controller.quorum.voters \
     default.replication.factor delete.topic.enable inter.broker.listener.name listener.security.protocol.map listeners \
     log.dirs log.flush.interval.messages log.flush.interval.ms log.message.format.version log.retention.bytes \
     log.retention.hours log.segment.bytes message.max.bytes node.id num.io.threads num.network.threads num.partitions \
@@ -34,7 +34,7 @@ pub(super) fn property_name(variable: &str) -> Option<String> {
         "max.message.bytes" => "message.max.bytes",
         key => key,
     };
-    ALIASED
+    ALIASED_PROPERTIES
         .split(' ')
         .any(|aliased| aliased == key)
         .then(|| key.to_owned())
@@ -42,23 +42,23 @@ pub(super) fn property_name(variable: &str) -> Option<String> {
 
 /// Adds the log directory, a quorum, and the security settings of the controller listeners. Credentials and key stores exist
 /// only in the container, so they are references without a value.
-pub(super) fn add_defaults(environment: &Environment, lines: &mut Lines) {
-    lines.default_to("log.dirs", DATA_DIR);
-    if lines.get("controller.quorum.voters").is_none() {
-        lines.default_to("controller.quorum.bootstrap.servers", "localhost:9093");
+pub(super) fn add_defaults(environment: &Environment, properties: &mut NodeProperties) {
+    properties.default_to("log.dirs", DATA_DIR);
+    if properties.get("controller.quorum.voters").is_none() {
+        properties.default_to("controller.quorum.bootstrap.servers", "localhost:9093");
     }
     let [protocols, controllers, mechanism] = [
         "listener.security.protocol.map",
         "controller.listener.names",
         "sasl.mechanism.controller.protocol",
     ]
-    .map(|key| lines.get(key).unwrap_or_default().to_owned());
+    .map(|key| properties.get(key).unwrap_or_default().to_owned());
     for (listener, protocol) in protocols
         .split(',')
         .filter_map(|pair| pair.trim().split_once(':'))
     {
         if protocol.starts_with("SASL") {
-            lines.default_to(
+            properties.default_to(
                 "sasl.enabled.mechanisms",
                 "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512",
             );
@@ -68,23 +68,23 @@ pub(super) fn add_defaults(environment: &Environment, lines: &mut Lines) {
         }
         let prefix = format!("listener.name.{}", listener.to_lowercase());
         if protocol.ends_with("SSL") {
-            lines.default_to(
+            properties.default_to(
                 "ssl.client.auth",
                 environment
                     .get("KAFKA_TLS_CLIENT_AUTH")
                     .unwrap_or("required"),
             );
-            lines.default_to("ssl.keystore.location", "${image}");
-            if let Some(own) = environment.get(&format!(
+            properties.default_to("ssl.keystore.location", "${image}");
+            if let Some(client_auth) = environment.get(&format!(
                 "KAFKA_TLS_{}_CLIENT_AUTH",
                 listener.to_uppercase()
             )) {
-                lines.default_to(&format!("{prefix}.ssl.client.auth"), own);
+                properties.default_to(&format!("{prefix}.ssl.client.auth"), client_auth);
             }
         }
         if protocol.starts_with("SASL") && !mechanism.is_empty() {
-            lines.default_to(&format!("{prefix}.sasl.enabled.mechanisms"), &mechanism);
-            lines.default_to(
+            properties.default_to(&format!("{prefix}.sasl.enabled.mechanisms"), &mechanism);
+            properties.default_to(
                 &format!("{prefix}.{}.sasl.jaas.config", mechanism.to_lowercase()),
                 "${image}",
             );

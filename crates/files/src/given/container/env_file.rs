@@ -14,10 +14,10 @@ const BLANKS: [char; 2] = [' ', '\t'];
 /// Whether a line assigns one of Kafka's variables.
 pub(crate) fn sets_kafka_variable(line: &str) -> bool {
     let line = line.trim_start();
-    exported(line).unwrap_or(line).starts_with("KAFKA_")
+    strip_export(line).unwrap_or(line).starts_with("KAFKA_")
 }
 
-fn exported(line: &str) -> Option<&str> {
+fn strip_export(line: &str) -> Option<&str> {
     let mut keywords = ["export", "declare -x", "typeset -x"].into_iter();
     let rest = keywords.find_map(|keyword| line.strip_prefix(keyword)?.strip_prefix(BLANKS))?;
     Some(rest.trim_start_matches(BLANKS))
@@ -63,7 +63,7 @@ struct Parser<'a> {
     into: &'a mut Environment,
     line: usize,
     is_script: bool,
-    /// A shell expands all words of an `export` before it assigns the first.
+    /// The assignments of the current statement. A shell expands all words of an `export` before it assigns any of them.
     pending: Vec<(String, String)>,
     /// The first line that `docker run --env-file` would read differently.
     differs_in_docker: Option<usize>,
@@ -77,7 +77,7 @@ enum Extent {
 }
 
 impl Parser<'_> {
-    /// The line is left out of the error, because it may hold a secret.
+    /// An error at the current line. The line's text is omitted, because it may contain a secret.
     fn error(&self, why: &str) -> Diagnosis {
         Diagnosis::new(format!("the environment file cannot be read: {why}"))
             .at(format!("{}:{}", self.file, self.line))
@@ -104,7 +104,7 @@ impl Parser<'_> {
             }
             return Ok(next);
         }
-        let mut rest = match exported(text) {
+        let mut rest = match strip_export(text) {
             Some(list) => {
                 self.is_script = true;
                 list
@@ -141,10 +141,10 @@ impl Parser<'_> {
         let (value, rest) = self
             .value(raw, extent, &mut unset)
             .map_err(|why| self.error(&why))?;
-        let written = &raw[..raw.len() - rest.len()];
+        let raw_value = &raw[..raw.len() - rest.len()];
         self.into
             .unset
-            .extend(printable_names(unset, Some(name), written, name));
+            .extend(printable_names(unset, Some(name), raw_value, name));
         let is_literal = raw
             .trim_start_matches(BLANKS)
             .strip_prefix(&value)
@@ -155,7 +155,7 @@ impl Parser<'_> {
         if extent == Extent::Line {
             self.into.assign(name, value, self.file, self.line)?;
         } else {
-            self.into.count(value.len(), self.file, self.line)?;
+            self.into.charge_bytes(value.len(), self.file, self.line)?;
             self.pending.push((name.to_owned(), value));
         }
         Ok(rest)
@@ -196,7 +196,7 @@ impl Parser<'_> {
         let comment = |line: &str| {
             [" #", "\t#"]
                 .into_iter()
-                .filter_map(|mark| line.find(mark))
+                .filter_map(|marker| line.find(marker))
                 .min()
         };
         let mut start = 0;
@@ -255,7 +255,7 @@ mod tests {
 
     use super::*;
 
-    fn parsed(text: &str) -> Result<Environment, Diagnosis> {
+    fn parse(text: &str) -> Result<Environment, Diagnosis> {
         let mut environment = Environment::default();
         let outer = |name: &str| (name == "OUTER").then(|| "o".to_owned());
         read("f", text, &outer, &mut environment).map(|()| environment)
@@ -279,9 +279,9 @@ mod tests {
                 .args(["-c", &script])
                 .output()
                 .unwrap();
-            let ours = parsed(text).unwrap();
+            let environment = parse(text).unwrap();
             assert_eq!(
-                ours.get("X"),
+                environment.get("X"),
                 std::str::from_utf8(&shell.stdout).ok(),
                 "{text}"
             );
@@ -291,7 +291,7 @@ mod tests {
     #[test]
     fn docker_needs_no_quotes() {
         let text = "A=M required user=\"a\";\r\n\r\nOUTER\r\nKAFKA_B='1'\r\nNOT_SET";
-        let read = parsed(text).unwrap();
+        let read = parse(text).unwrap();
         assert_eq!(read.get("A"), Some("M required user=\"a\";"));
         assert_eq!(read.get("OUTER"), Some("o"));
         assert!(read.unset.contains("NOT_SET"));
@@ -309,12 +309,12 @@ mod tests {
             "=1",
             "export X=`id`",
         ] {
-            let error = parsed(&format!("A='1\n'\n{line}\n")).unwrap_err();
+            let error = parse(&format!("A='1\n'\n{line}\n")).unwrap_err();
             assert!(error.to_string().contains("f:3"), "{line}: {error}");
         }
         let doubling = format!("A=1\n{}", "A=$A$A\n".repeat(64));
         assert!(
-            parsed(&doubling)
+            parse(&doubling)
                 .unwrap_err()
                 .to_string()
                 .contains("the limit")
@@ -324,7 +324,7 @@ mod tests {
     proptest! {
         #[test]
         fn any_text_is_read_or_refused_with_its_line(text in "(export |A|=|[ \n\"'$#;:{}()\\\\\u{e4}-]){0,24}") {
-            if let Err(error) = parsed(&text) {
+            if let Err(error) = parse(&text) {
                 prop_assert!(error.to_string().contains("f:"));
             }
         }

@@ -30,7 +30,7 @@ impl Image {
     }
 
     /// Recognises a reference with any registry, tag and digest.
-    pub(crate) fn of_reference(reference: &str) -> Option<Image> {
+    pub(crate) fn from_reference(reference: &str) -> Option<Image> {
         let mut names = reference.rsplit('/');
         let repository = names.next()?.split([':', '@']).next()?;
         match (names.next().unwrap_or_default(), repository) {
@@ -43,7 +43,7 @@ impl Image {
     }
 
     /// The image for which the variables were most likely written.
-    pub(crate) fn of_environment(environment: &Environment) -> Image {
+    pub(crate) fn from_environment(environment: &Environment) -> Image {
         let has_prefix = |prefix: &str| {
             environment
                 .variables
@@ -82,7 +82,7 @@ impl Image {
         }
     }
 
-    /// The scripts that its entry point and its default command run.
+    /// The scripts that the image's entry point and default command run.
     pub(crate) fn scripts(self) -> &'static [&'static str] {
         match self {
             Image::Apache => &["/etc/kafka/docker/run"],
@@ -95,7 +95,7 @@ impl Image {
         }
     }
 
-    /// The `VOLUME`s of its Dockerfile. Each one shadows that path in any mount of a parent directory.
+    /// The `VOLUME`s in the image's Dockerfile. Each one shadows its path in any mount of a parent directory.
     pub(crate) fn volumes(self) -> &'static [&'static str] {
         match self {
             Image::Apache => &[
@@ -110,7 +110,7 @@ impl Image {
         }
     }
 
-    /// The properties file that its scripts read, if it is mounted.
+    /// The properties file that the image's scripts read if the user mounts one.
     pub(crate) fn mounted_file(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/mnt/shared/config/server.properties"),
@@ -119,7 +119,7 @@ impl Image {
         }
     }
 
-    /// The properties file that its scripts write.
+    /// The properties file that the image's scripts generate.
     pub(crate) fn written_file(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/opt/kafka/config/server.properties"),
@@ -129,7 +129,7 @@ impl Image {
         }
     }
 
-    /// The cluster id that its scripts use if no variable sets one.
+    /// The cluster id that the image's scripts use if no variable sets one.
     pub(crate) fn default_cluster_id(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("5L6g3nShT-eMCtK--X86sw"),

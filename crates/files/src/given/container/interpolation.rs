@@ -10,7 +10,7 @@ use crate::misplaced_secret::may_hold_secret;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Dialect {
     Shell,
-    /// It runs no commands, and refuses all other operators (`compose-spec/compose-go`: `template/template.go`).
+    /// Compose has no command substitution, and only the operators `-`, `+` and `?` (`compose-spec/compose-go`: `template/template.go`).
     Compose,
 }
 
@@ -50,7 +50,7 @@ impl Interpolation<'_> {
                 Dialect::Shell => closing_bracket(inner, '{', '}')?,
                 Dialect::Compose => closing_brace_in_compose(inner)?,
             };
-            into.push_str(&self.braced(&inner[..end])?);
+            into.push_str(&self.expand_braced(&inner[..end])?);
             return Ok(&inner[end + 1..]);
         }
         if let Some(inner) = text.strip_prefix('(')
@@ -70,19 +70,19 @@ impl Interpolation<'_> {
             // `pa$word` is more often a password than a reference, and must not be printed.
             let may_be_secret =
                 name.contains(char::is_lowercase) || into.ends_with(char::is_alphanumeric);
-            let shown = if may_be_secret {
+            let printable_name = if may_be_secret {
                 "a name after a bare $"
             } else {
                 name
             };
-            self.unset.insert(shown.to_owned());
+            self.unset.insert(printable_name.to_owned());
             format!("${{{name}}}")
         });
         into.push_str(&value);
         Ok(rest)
     }
 
-    fn braced(&mut self, inner: &str) -> Result<String, String> {
+    fn expand_braced(&mut self, inner: &str) -> Result<String, String> {
         let (name, rest) = split_name(inner);
         let value = (self.lookup)(name);
         let (value, operation) = match rest.strip_prefix(':') {
@@ -108,12 +108,12 @@ impl Interpolation<'_> {
     }
 }
 
-/// The printable form of the unset names in `text`, which is assigned to `variable` at `place`.
+/// The printable form of the unset names in `text`, which is assigned to `variable` at `location`.
 pub(super) fn printable_names(
     unset: BTreeSet<String>,
     variable: Option<&str>,
     text: &str,
-    place: &str,
+    location: &str,
 ) -> Vec<String> {
     let is_secret = || variable.is_some_and(may_hold_secret) || scenario::mask_urls(text) != text;
     if unset.is_empty() || !is_secret() {
@@ -121,13 +121,13 @@ pub(super) fn printable_names(
     }
     unset
         .into_iter()
-        .map(|name| name_in_secret(name, text, place))
+        .map(|name| name_in_secret(name, text, location))
         .collect()
 }
 
 /// The printable form of an unset name in `text`, which may be a secret. Unless the whole text is one `${NAME}`, the
 /// name can be a part of a password that contains `$`.
-fn name_in_secret(name: String, text: &str, place: &str) -> String {
+fn name_in_secret(name: String, text: &str, location: &str) -> String {
     let inner = text.trim().trim_matches('"').strip_prefix("${");
     let is_whole = inner.is_some_and(|inner| {
         closing_bracket(inner, '{', '}') == Ok(inner.len().saturating_sub(1))
@@ -137,7 +137,7 @@ fn name_in_secret(name: String, text: &str, place: &str) -> String {
     if is_whole || name.contains(' ') {
         name
     } else {
-        format!("a name after a $ in {place}")
+        format!("a name after a $ in {location}")
     }
 }
 
@@ -185,7 +185,7 @@ fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
     if name.is_empty() || !has_operator && !rest.starts_with('}') {
         return Err(invalid());
     }
-    let (mut depth, mut opened, mut last) = (1, 1, None);
+    let (mut depth, mut open_braces, mut last) = (1, 1, None);
     let mut bytes = text
         .bytes()
         .enumerate()
@@ -194,15 +194,15 @@ fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
         if byte == b'}' {
             (depth, last) = (depth - 1, Some(at));
         } else if byte == b'{' {
-            (depth, opened) = (depth + 1, opened + 1);
+            (depth, open_braces) = (depth + 1, open_braces + 1);
             match bytes.next() {
                 Some((at, b'}')) => last = Some(at),
-                Some((_, b'{')) => opened += 1,
+                Some((_, b'{')) => open_braces += 1,
                 _ => {}
             }
         }
         // The skipped characters could hide any depth from the count above.
-        check_depth(opened)?;
+        check_depth(open_braces)?;
     }
     last.ok_or_else(invalid)
 }

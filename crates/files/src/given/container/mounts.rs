@@ -1,4 +1,4 @@
-//! Where the paths of a container are on its host.
+//! Maps the paths of a container to bind mounts and volumes.
 
 use std::collections::BTreeMap;
 

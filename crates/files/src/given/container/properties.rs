@@ -14,8 +14,8 @@ use terminal::Diagnosis;
 use super::bitnami;
 use super::image::Image;
 use super::interpolation::{Dialect, Interpolation};
-use super::service::{Service, Start};
-use crate::given::lines::Lines;
+use super::service::{Service, Startup};
+use crate::given::node_properties::NodeProperties;
 use crate::given::setting::Setting;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
@@ -48,13 +48,13 @@ const CONFLUENT_LOCAL: [(&str, &str); 4] = [
 ];
 
 /// The properties with which Kafka starts.
-pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
-    let mut lines = match custom_properties_file(service) {
-        Some(file) => Lines::read(&file)?,
+pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
+    let mut properties = match custom_properties_file(service) {
+        Some(file) => NodeProperties::read(&file)?,
         None => generated_by_image(service, image)?,
     };
     for pair in service
-        .words()
+        .command_words()
         .windows(2)
         .filter(|pair| pair[0] == "--override")
     {
@@ -68,88 +68,93 @@ pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagn
             let value = shell
                 .expand(value.trim_matches(['"', '\'']))
                 .map_err(|why| Diagnosis::new(why).at(&service.file))?;
-            lines.set(
+            properties.set(
                 key,
                 &value,
                 Some(service.setting(&format!("--override {key}"))),
             );
         }
     }
-    Ok(lines)
+    Ok(properties)
 }
 
 /// The mounted file that a custom command passes to Kafka.
 fn custom_properties_file(service: &Service) -> Option<String> {
-    let words = service.words();
+    let words = service.command_words();
     let start = words
         .windows(2)
         .find(|pair| pair[0].contains("kafka-server-start"))?;
-    service.on_host(start[1])
+    service.host_path(start[1])
 }
 
-fn generated_by_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
-    let mut lines = Lines::default();
-    let mounted_lines = image
+fn generated_by_image(service: &Service, image: Image) -> Result<NodeProperties, Diagnosis> {
+    let mut properties = NodeProperties::default();
+    let mounted_properties = image
         .mounted_file()
         .map(|file| read_mounted(service, file))
         .transpose()?
         .flatten();
     match image {
         Image::Apache => {
-            lines = mounted_lines.unwrap_or_default();
-            add_variables(service, image, &mut lines);
-            add_listeners(service, &mut lines);
+            properties = mounted_properties.unwrap_or_default();
+            add_variables(service, image, &mut properties);
+            add_listeners(service, &mut properties);
             // Setting any property disables all defaults of the image.
-            if lines.iter().next().is_none() && service.start(image) != Start::Custom {
+            if properties.iter().next().is_none() && service.startup(image) != Startup::Custom {
                 match read_mounted(service, "/etc/kafka/docker/server.properties")? {
-                    Some(defaults) => lines = defaults,
-                    None => add_single_node(&APACHE, &mut lines),
+                    Some(defaults) => properties = defaults,
+                    None => add_single_node(&APACHE, &mut properties),
                 }
             }
         }
         Image::Confluent | Image::ConfluentLocal => {
-            add_variables(service, image, &mut lines);
+            add_variables(service, image, &mut properties);
             if image == Image::Confluent {
-                add_listeners(service, &mut lines);
-                lines.default_to("log.dirs", "/var/lib/kafka/data");
-            } else if lines.iter().next().is_some() || service.start(image) != Start::Custom {
-                add_single_node(&CONFLUENT_LOCAL, &mut lines);
+                add_listeners(service, &mut properties);
+                properties.default_to("log.dirs", "/var/lib/kafka/data");
+            } else if properties.iter().next().is_some()
+                || service.startup(image) != Startup::Custom
+            {
+                add_single_node(&CONFLUENT_LOCAL, &mut properties);
             }
         }
         Image::Bitnami => {
-            if let Some(file) = mounted_lines {
+            if let Some(file) = mounted_properties {
                 return Ok(file);
             }
-            add_variables(service, image, &mut lines);
-            bitnami::add_defaults(&service.environment, &mut lines);
+            add_variables(service, image, &mut properties);
+            bitnami::add_defaults(&service.environment, &mut properties);
         }
-        Image::Other => add_variables(service, image, &mut lines),
+        Image::Other => add_variables(service, image, &mut properties),
     }
-    Ok(lines)
+    Ok(properties)
 }
 
-/// An optional file of the image. If it, or its folder, is mounted from a place that is missing here, that is an error.
-fn read_mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
+/// Reads a properties file that is bind-mounted into the container; `None` if there is none. A missing mount source is an error.
+fn read_mounted(
+    service: &Service,
+    container_path: &str,
+) -> Result<Option<NodeProperties>, Diagnosis> {
     let is_needed = |file: &String| {
         let mounts = &service.mounts.0;
-        let lacks_folder =
-            mounts.contains_key(path::parent(inner)) && !Path::new(path::parent(file)).exists();
-        Path::new(file).exists() || mounts.contains_key(inner) || lacks_folder
+        let lacks_folder = mounts.contains_key(path::parent(container_path))
+            && !Path::new(path::parent(file)).exists();
+        Path::new(file).exists() || mounts.contains_key(container_path) || lacks_folder
     };
     service
-        .on_host(inner)
+        .host_path(container_path)
         .filter(is_needed)
-        .map(|file| Lines::read(&file))
+        .map(|file| NodeProperties::read(&file))
         .transpose()
 }
 
-fn add_single_node(image_defaults: &[(&str, &str)], lines: &mut Lines) {
+fn add_single_node(image_defaults: &[(&str, &str)], properties: &mut NodeProperties) {
     for (key, value) in SINGLE_NODE.iter().chain(image_defaults) {
-        lines.default_to(key, value);
+        properties.default_to(key, value);
     }
 }
 
-fn add_variables(service: &Service, image: Image, lines: &mut Lines) {
+fn add_variables(service: &Service, image: Image, properties: &mut NodeProperties) {
     let environment = &service.environment;
     let mut variables: Vec<_> = environment.variables.iter().collect();
     variables.sort_by_key(|(name, _)| !name.starts_with(bitnami::PREFIX));
@@ -163,31 +168,31 @@ fn add_variables(service: &Service, image: Image, lines: &mut Lines) {
             _ => environment::property_name(name),
         };
         if let Some(key) = key.filter(|key| !(unsets_advertised && key == "advertised.listeners")) {
-            add_variable(&key, &variable.value, service.setting(name), lines);
+            add_variable(&key, &variable.value, service.setting(name), properties);
         }
     }
 }
 
-/// The images write a value without escaping it, so Kafka interprets its backslashes and line breaks.
-fn add_variable(key: &str, value: &str, setting: Setting, lines: &mut Lines) {
-    let written = value
+/// Sets a property from a variable. The images do not escape values, so Kafka interprets backslashes and line breaks.
+fn add_variable(key: &str, value: &str, setting: Setting, properties: &mut NodeProperties) {
+    let parsed_line = value
         .contains(['\\', '\n'])
         .then(|| Properties::parse("", &format!("key={value}").into()).ok());
-    let written = written.flatten().unwrap_or_default();
-    if written.iter().count() > 1 {
-        lines.notes.push(format!(
+    let parsed_line = parsed_line.flatten().unwrap_or_default();
+    if parsed_line.iter().count() > 1 {
+        properties.notes.push(format!(
             "{setting} has several lines, and Kafka takes only the first as its value"
         ));
     }
-    lines.set(
+    properties.set(
         key,
-        written.get("key").unwrap_or(value.trim_start()),
+        parsed_line.get("key").unwrap_or(value.trim_start()),
         Some(setting),
     );
 }
 
 /// Without `KAFKA_LISTENERS`, a broker listens on all interfaces at its advertised ports.
-fn add_listeners(service: &Service, lines: &mut Lines) {
+fn add_listeners(service: &Service, properties: &mut NodeProperties) {
     let environment = &service.environment;
     if environment.get("KAFKA_LISTENERS").is_none()
         && environment.get("KAFKA_PROCESS_ROLES") != Some("controller")
@@ -200,6 +205,6 @@ fn add_listeners(service: &Service, lines: &mut Lines) {
         let listeners = advertised
             .split(',')
             .map(|listener| on_all_interfaces(listener).unwrap_or_else(|| listener.to_owned()));
-        lines.set("listeners", &listeners.collect::<Vec<_>>().join(","), None);
+        properties.set("listeners", &listeners.collect::<Vec<_>>().join(","), None);
     }
 }

@@ -27,13 +27,13 @@ pub(crate) struct Service {
     pub(crate) command: Vec<String>,
     /// The number of containers, if the file sets it.
     pub(crate) replicas: Option<u32>,
-    /// Whether it belongs only to inactive profiles.
+    /// Whether the service belongs only to inactive profiles.
     pub(crate) is_disabled: bool,
-    /// The names under which other containers reach it on each of its networks.
+    /// The host names of the service that are valid on all of its networks.
     pub(crate) host_names: Vec<String>,
     /// The names and aliases of all services of its project, including those that do not run Kafka.
     pub(crate) project_hosts: Arc<BTreeSet<String>>,
-    /// Its networks by their names in Docker, each with the aliases and addresses that it has only there.
+    /// The service's network-specific aliases and addresses, keyed by Docker network name.
     pub(crate) networks: BTreeMap<String, Vec<String>>,
     /// Whether keys such as `network_mode` and `extra_hosts` change how host names resolve.
     pub(crate) has_custom_network: bool,
@@ -45,7 +45,7 @@ pub(crate) struct Service {
 
 /// What a container runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Start {
+pub(crate) enum Startup {
     /// The unchanged scripts of the image.
     Image,
     /// Other commands, and then the unchanged scripts.
@@ -69,7 +69,7 @@ impl Service {
     }
 
     /// The words of `entrypoint` and `command`, including those of a script for `sh -c`.
-    pub(crate) fn words(&self) -> Vec<&str> {
+    pub(crate) fn command_words(&self) -> Vec<&str> {
         let arguments = self.entrypoint.iter().flatten().chain(&self.command);
         let words = arguments.flat_map(|argument| {
             argument.split(|ch: char| ch.is_whitespace() || ";&".contains(ch))
@@ -78,8 +78,8 @@ impl Service {
         words.filter(|word| !word.is_empty()).collect()
     }
 
-    pub(crate) fn start(&self, image: Image) -> Start {
-        let (words, scripts) = (self.words(), image.scripts());
+    pub(crate) fn startup(&self, image: Image) -> Startup {
+        let (words, scripts) = (self.command_words(), image.scripts());
         let is_script = |word: &str| {
             scripts
                 .iter()
@@ -97,54 +97,54 @@ impl Service {
             .filter(|word| is_script(word))
             .collect();
         if self.mounts.0.keys().any(|target| is_script(target)) {
-            Start::Custom
+            Startup::Custom
         } else if words.is_empty() && default_words.len() < 2 || words == default_words {
-            Start::Image
+            Startup::Image
         } else if !invoked_scripts.is_empty()
             && (invoked_scripts == scripts || invoked_scripts == default_words)
             && !words.iter().any(|word| word.contains("kafka-storage"))
         {
-            Start::Wrapped
+            Startup::Wrapped
         } else {
-            Start::Custom
+            Startup::Custom
         }
     }
 
     /// Resolves a container path against the working directory.
-    fn absolute(&self, guest_path: &str) -> String {
+    fn absolute(&self, container_path: &str) -> String {
         match &self.working_dir {
-            _ if guest_path.starts_with('/') => guest_path.to_owned(),
-            dir => path::join(dir.as_deref().unwrap_or("/"), guest_path),
+            _ if container_path.starts_with('/') => container_path.to_owned(),
+            dir => path::join(dir.as_deref().unwrap_or("/"), container_path),
         }
     }
 
     /// Where a path of the container is stored; `None` if no mount contains it.
-    pub(crate) fn locate(&self, guest_path: &str) -> Option<Mount> {
-        self.mounts.locate(&self.absolute(guest_path))
+    pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
+        self.mounts.locate(&self.absolute(container_path))
     }
 
     /// The path on the host, if it is bind-mounted.
-    pub(crate) fn on_host(&self, guest_path: &str) -> Option<String> {
-        match self.locate(guest_path)? {
+    pub(crate) fn host_path(&self, container_path: &str) -> Option<String> {
+        match self.locate(container_path)? {
             Mount::Bind(path) => Some(path),
             _ => None,
         }
     }
 
     /// The target of the read-only mount that contains a path, or `/` for a read-only container.
-    pub(crate) fn read_only_at(&self, guest_path: &str) -> Option<&str> {
-        match self.mounts.target(&self.absolute(guest_path)) {
+    pub(crate) fn read_only_at(&self, container_path: &str) -> Option<&str> {
+        match self.mounts.target(&self.absolute(container_path)) {
             Some(target) => self.read_only.get(target).map(String::as_str),
             None => self.is_read_only.then_some("/"),
         }
     }
 
-    /// Whether `host` is one of its names on any network.
+    /// Whether `host` is a name of the service on any network.
     pub(crate) fn is_named(&self, host: &str) -> bool {
         self.names().any(|name| name.eq_ignore_ascii_case(host))
     }
 
-    /// Its names on all networks.
+    /// The service's names on all networks.
     pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
         self.host_names
             .iter()

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use terminal::Diagnosis;
 
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::misplaced_secret::shown_name;
+use crate::misplaced_secret::masked_name;
 
 /// Looks a variable up outside the file that is being read.
 pub(crate) type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;
@@ -40,14 +40,19 @@ impl Environment {
         Some(self.variables.get(name)?.value.clone())
     }
 
-    /// Limits the total size, because references can double it with each line.
-    pub(crate) fn count(&mut self, bytes: usize, file: &str, line: usize) -> Result<(), Diagnosis> {
+    /// Counts `bytes` against the size limit. Without a limit, references could double the size with each line.
+    pub(crate) fn charge_bytes(
+        &mut self,
+        bytes: usize,
+        file: &str,
+        line: usize,
+    ) -> Result<(), Diagnosis> {
         self.assigned_bytes += bytes as u64;
         if self.assigned_bytes > MAX_CONFIG_BYTES {
-            let what = format!(
+            let message = format!(
                 "the variables have more than {MAX_CONFIG_BYTES} bytes, which is the limit"
             );
-            return Err(Diagnosis::new(what).at(format!("{file}:{line}")));
+            return Err(Diagnosis::new(message).at(format!("{file}:{line}")));
         }
         Ok(())
     }
@@ -66,7 +71,7 @@ impl Environment {
             && earlier.line != line
             && earlier.value != value
         {
-            let name = shown_name(name);
+            let name = masked_name(name);
             self.notes.push(format!(
                 "{file}:{line} replaces the {name} of line {}",
                 earlier.line
@@ -77,9 +82,9 @@ impl Environment {
 
     /// Records a variable that would be inherited from the caller, but is not set here.
     pub(crate) fn record_unset(&mut self, name: &str, file: &str, line: usize) {
-        // `env` prints a key in PEM format over several lines, which look like names.
+        // A name without `_` may be a line of a private key that `env` printed, so only its location is recorded.
         self.unset.insert(if name.contains('_') {
-            shown_name(name)
+            masked_name(name)
         } else {
             format!("{file}:{line}")
         });
@@ -92,7 +97,7 @@ impl Environment {
         file: &str,
         line: usize,
     ) -> Result<(), Diagnosis> {
-        self.count(name.len() + value.len(), file, line)?;
+        self.charge_bytes(name.len() + value.len(), file, line)?;
         let file = file.to_owned();
         self.variables
             .insert(name.to_owned(), Variable { value, file, line });

@@ -102,11 +102,11 @@ fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
     };
     let value = value.trim_start_matches(is_blank);
     let (raw_value, rest) = if let Some(inner) = value.strip_prefix('\'') {
-        let (inner, rest) = quoted(inner, '\'')?;
+        let (inner, rest) = split_quoted(inner, '\'')?;
         (RawValue::Literal(inner), rest)
     } else if let Some(inner) = value.strip_prefix('"') {
-        let (inner, rest) = quoted(inner, '"')?;
-        (RawValue::Template(unescaped(&inner)), rest)
+        let (inner, rest) = split_quoted(inner, '"')?;
+        (RawValue::Template(unescape(&inner)), rest)
     } else {
         let (line, rest) = value.split_once('\n').unwrap_or((value, ""));
         let line = line.split_once(" #").map_or(line, |(value, _)| value);
@@ -116,7 +116,7 @@ fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
 }
 
 /// The text up to the closing quote, and the text after it. Only an escaped quote loses its backslash.
-fn quoted(text: &str, quote: char) -> Result<(String, &str), &'static str> {
+fn split_quoted(text: &str, quote: char) -> Result<(String, &str), &'static str> {
     let (mut inner, mut chars) = (String::new(), text.chars());
     while let Some(ch) = chars.next() {
         match ch {
@@ -132,7 +132,7 @@ fn quoted(text: &str, quote: char) -> Result<(String, &str), &'static str> {
 }
 
 /// Replaces the escapes between double quotes. The result is still a template.
-fn unescaped(text: &str) -> String {
+fn unescape(text: &str) -> String {
     let (mut result, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once('\\') {
         result.push_str(before);

@@ -52,19 +52,19 @@ impl<'a> Expansion<'a> {
                         let value = |(name, node): (&Rc<str>, _)| {
                             (name.clone(), self.node(node, Some(name)))
                         };
-                        node.with(Value::Map(Rc::new(map.iter().map(value).collect())))
+                        node.with_value(Value::Map(Rc::new(map.iter().map(value).collect())))
                     }
                     ("environment" | "networks" | "depends_on", Value::List(_)) => {
                         self.as_map(node)
                     }
                     ("env_file" | "tmpfs", Value::Text(_)) => {
-                        node.with(Value::List([self.node(node, None)].into()))
+                        node.with_value(Value::List([self.node(node, None)].into()))
                     }
                     _ => self.node(node, None),
                 };
                 (key.into(), node)
             });
-        node.with(Value::Map(Rc::new(entries.collect())))
+        node.with_value(Value::Map(Rc::new(entries.collect())))
     }
 
     /// Expands the references in a node. `variable` is the environment variable that the node sets, if known; it decides whether
@@ -75,9 +75,9 @@ impl<'a> Expansion<'a> {
             let why =
                 format!("it expands to more than {MAX_CONFIG_BYTES} bytes, which is the limit");
             self.fail(node.error(&why));
-            return node.with(Value::Null);
+            return node.with_value(Value::Null);
         }
-        node.with(match &node.value {
+        node.with_value(match &node.value {
             // Compose drops such a value before it expands the rest.
             Value::List(_) | Value::Map(_) if node.tag == Tag::Reset => Value::Null,
             Value::Null => Value::Null,
@@ -106,16 +106,16 @@ impl<'a> Expansion<'a> {
             text.to_owned()
         });
         self.bytes += expanded.len().max(text.len()) as u64;
-        let mut node = node.with(Value::Text(expanded.into()));
+        let mut node = node.with_value(Value::Text(expanded.into()));
         let (variable, value) = match (variable, text.split_once('=')) {
             (None, Some((name, value))) if scenario::mask_urls(name) == name => (Some(name), value),
             _ => (variable, text),
         };
-        node.unset = printable_names(unset, variable, value, &node.place());
+        node.unset = printable_names(unset, variable, value, &node.location());
         node
     }
 
-    /// Converts a list of `NAME` and `NAME=value`.
+    /// Converts a list of `NAME` and `NAME=value` items to a map.
     fn as_map(&mut self, list: &Node) -> Node {
         let mut map = BTreeMap::new();
         for item in self.node(list, None).items() {
@@ -130,10 +130,10 @@ impl<'a> Expansion<'a> {
                     continue;
                 }
             };
-            let node = with_override_history(map.get(name), item.with(value));
+            let node = with_override_history(map.get(name), item.with_value(value));
             map.insert(name.into(), node);
         }
-        let mut node = list.with(Value::Map(Rc::new(map)));
+        let mut node = list.with_value(Value::Map(Rc::new(map)));
         node.is_list = true;
         node
     }

@@ -7,7 +7,7 @@ use super::yaml::{Node, Tag, Value};
 /// Maximum number of overridden values that are kept, so that a long list takes linear time. Longer histories are reported.
 pub(super) const MAX_HISTORY: usize = 64;
 
-/// Applies `overlay` to `base`. The tags of `overlay` stay, because they also apply to the files before this one.
+/// Applies `overlay` to `base`. The `!reset` and `!override` tags of `overlay` are kept, because they also apply to earlier files.
 pub(super) fn merge(base: Option<&Node>, overlay: Node) -> Node {
     match base.and_then(apply_tags) {
         Some(base) => merge_value(&base, overlay, ""),
@@ -56,8 +56,13 @@ fn compared_value(node: &Node) -> Option<&str> {
 pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
         let value = compared_value(inherited).map(Rc::from);
-        node.replaced = [&inherited.replaced[..], &[value], &node.replaced].concat();
-        node.replaced.truncate(MAX_HISTORY);
+        node.overridden_values = [
+            &inherited.overridden_values[..],
+            &[value],
+            &node.overridden_values,
+        ]
+        .concat();
+        node.overridden_values.truncate(MAX_HISTORY);
     }
     node
 }
@@ -66,8 +71,11 @@ pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) ->
 /// drops it as a duplicate.
 pub(super) fn is_restored(node: &Node) -> bool {
     let is_same = |value: &Option<Rc<str>>| value.as_deref() == compared_value(node);
-    let mut since_first = node.replaced.iter().skip_while(|value| !is_same(value));
-    node.replaced.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
+    let mut since_first = node
+        .overridden_values
+        .iter()
+        .skip_while(|value| !is_same(value));
+    node.overridden_values.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }
 
 /// A definition without tags, and without the parts that `!reset` removes.
@@ -89,7 +97,7 @@ fn apply_tags_below(outer: Tag, node: &Node) -> Option<Node> {
         }
         other => other.clone(),
     };
-    let mut node = node.with(value);
+    let mut node = node.with_value(value);
     node.tag = Tag::None;
     Some(node)
 }

@@ -21,10 +21,14 @@ use super::service::Service;
 use super::variables::Lookup;
 
 /// A service, as far as it could be read. An error matters only if the service turns out to run Kafka.
-pub(crate) type ReadService = (Service, Result<(), Diagnosis>);
+pub(crate) type ParsedService = (Service, Result<(), Diagnosis>);
 
 /// Reads all services. As in Compose, the variables of `outer` win over those of the `.env` beside the file.
-pub(crate) fn read(file: &str, text: &str, outer: &Lookup) -> Result<Vec<ReadService>, Diagnosis> {
+pub(crate) fn read(
+    file: &str,
+    text: &str,
+    outer: &Lookup,
+) -> Result<Vec<ParsedService>, Diagnosis> {
     let project = Project::open(file, text, outer)?;
     let names = project.services.iter();
     let mut services: Vec<_> = names.map(|name| reader::read(&project, name)).collect();
@@ -33,7 +37,7 @@ pub(crate) fn read(file: &str, text: &str, outer: &Lookup) -> Result<Vec<ReadSer
 }
 
 /// Reports host ports that several services publish, because only the first of their containers starts.
-fn report_shared_ports(services: &mut [ReadService]) {
+fn report_shared_ports(services: &mut [ParsedService]) {
     let mut owners = std::collections::BTreeMap::<String, Vec<String>>::new();
     for (service, _) in services
         .iter()

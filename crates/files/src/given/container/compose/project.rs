@@ -41,14 +41,14 @@ pub(super) struct Project<'a> {
     pub(super) services: Vec<String>,
     pub(super) dot_env: Environment,
     pub(super) notes: Vec<String>,
-    /// Files and top-level keys that could change every service.
+    /// The files and top-level keys that kraftsim does not interpret, although they could affect every service.
     pub(super) unread: Vec<String>,
     outer: &'a Lookup<'a>,
     /// Each document overrides those before it.
     documents: Vec<Node>,
     resources: BTreeMap<&'static str, Node>,
     /// The files that `extends` names.
-    extended: RefCell<BTreeMap<String, Vec<Node>>>,
+    extended_files: RefCell<BTreeMap<String, Vec<Node>>>,
 }
 
 pub(super) fn read_text(file: &str) -> Result<String, Diagnosis> {
@@ -61,7 +61,7 @@ pub(super) fn read_text(file: &str) -> Result<String, Diagnosis> {
     })
 }
 
-/// `dir` is the folder to which the paths in the file are relative.
+/// Parses the YAML documents of a file. Relative paths in the file are resolved against `dir`.
 fn parse(file: &str, dir: &str, text: &str) -> Result<Vec<Node>, Diagnosis> {
     let origin = Origin {
         file: file.to_owned(),
@@ -88,7 +88,7 @@ impl<'a> Project<'a> {
             outer,
             documents: parse(file, dir, text)?,
             resources: BTreeMap::new(),
-            extended: RefCell::default(),
+            extended_files: RefCell::default(),
         };
         let dot_env = path::join(dir, ".env");
         if Path::new(&dot_env).is_file() {
@@ -187,12 +187,12 @@ impl<'a> Project<'a> {
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
         for (key, node) in self.documents.iter().flat_map(Node::entries) {
-            if let Some(key) = RESOURCES.into_iter().find(|known| *known == key) {
+            if let Some(key) = RESOURCES.into_iter().find(|existing| *existing == key) {
                 let merged = merge(resources.get(key), expansion.node(node, None));
                 resources.insert(key, merged);
             } else if key == "services" {
                 for (name, _) in node.entries() {
-                    if !services.iter().any(|known| known == name) {
+                    if !services.iter().any(|existing| existing == name) {
                         services.push(name.to_owned());
                     }
                     if services.len() > MAX_SERVICES {
@@ -228,7 +228,7 @@ impl<'a> Project<'a> {
         let mut definition = None;
         for root in &self.documents {
             if let Some(node) = root.get("services").and_then(|all| all.entry(name)) {
-                let node = self.extended(root, node, &mut Vec::new(), expansion);
+                let node = self.resolve_extends(root, node, &mut Vec::new(), expansion);
                 definition = Some(merge(definition.as_ref(), node));
             }
         }
@@ -236,22 +236,25 @@ impl<'a> Project<'a> {
     }
 
     /// A service of the document `root`, merged into what it extends. `chain` lists the services that extend it.
-    fn extended(
+    fn resolve_extends(
         &self,
         root: &Node,
         node: &Node,
         chain: &mut Vec<(String, String)>,
         expansion: &mut Expansion,
     ) -> Node {
-        let own = expansion.service(node);
-        let Some(extends) = own.get("extends") else {
-            return own;
+        let service = expansion.service(node);
+        let Some(extends) = service.get("extends") else {
+            return service;
         };
         match self.base(root, extends, chain) {
-            Ok((root, base)) => merge(Some(&self.extended(&root, &base, chain, expansion)), own),
+            Ok((root, base)) => merge(
+                Some(&self.resolve_extends(&root, &base, chain, expansion)),
+                service,
+            ),
             Err(error) => {
                 expansion.fail(error);
-                own
+                service
             }
         }
     }
@@ -270,7 +273,7 @@ impl<'a> Project<'a> {
             .and_then(|node| Some(self.path(node, node.text()?)))
         {
             Some(file) => {
-                let mut files = self.extended.borrow_mut();
+                let mut files = self.extended_files.borrow_mut();
                 if !files.contains_key(&file) {
                     files.insert(file.clone(), self.extended_file(&file)?);
                 }
@@ -304,7 +307,7 @@ impl<'a> Project<'a> {
         Ok((root, base))
     }
 
-    /// Compose refuses an invalid reference even in a service that nothing extends.
+    /// Parses a file that `extends` names. As in Compose, an invalid variable reference anywhere in the file is an error.
     fn extended_file(&self, file: &str) -> Result<Vec<Node>, Diagnosis> {
         let origin = Origin {
             file: file.to_owned(),
@@ -321,11 +324,11 @@ impl<'a> Project<'a> {
     }
 
     /// Resolves a host path that appears in `node`.
-    pub(super) fn path(&self, node: &Node, named: &str) -> String {
-        let full_path = match (named.strip_prefix('~'), (self.outer)("HOME")) {
+    pub(super) fn path(&self, node: &Node, raw_path: &str) -> String {
+        let full_path = match (raw_path.strip_prefix('~'), (self.outer)("HOME")) {
             (Some(rest), Some(home)) => path::join(&home, rest),
-            _ if named.starts_with('/') => named.to_owned(),
-            _ => path::join(&node.origin.dir, named),
+            _ if raw_path.starts_with('/') => raw_path.to_owned(),
+            _ => path::join(&node.origin.dir, raw_path),
         };
         Some(path::without_dots(&full_path))
             .filter(|clean| !clean.is_empty())

@@ -1,4 +1,4 @@
-//! The keys of a service. Each is modelled, harmless or reported.
+//! Reads the keys of a Compose service. Each key is interpreted, ignored as irrelevant, or reported as unsupported.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,11 +17,11 @@ use crate::given::container::service::Service;
 use crate::given::container::variables::Environment;
 
 /// Keys that change neither the configuration nor the files of a node, nor whether it starts or is reachable.
-const HARMLESS: &str = "annotations attach cap_add cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_shares \
+const IGNORED_KEYS: &str = "annotations attach cap_add cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_shares \
     cpus cpuset develop expose group_add healthcheck init label_file labels logging mem_reservation mem_swappiness \
     oom_kill_disable oom_score_adj platform privileged pull_policy pull_refresh_after restart shm_size stdin_open \
     stop_grace_period tty";
-const HARMLESS_IN_DEPLOY: [&str; 5] = [
+const IGNORED_DEPLOY_KEYS: [&str; 5] = [
     "labels",
     "placement",
     "restart_policy",
@@ -68,7 +68,7 @@ impl Reader<'_> {
         self.expansion.fail(node.error(why));
     }
 
-    pub(super) fn report(&mut self, key: &str, node: &Node) {
+    pub(super) fn report_unsupported(&mut self, key: &str, node: &Node) {
         self.service.unread.push(node.describe_key(key));
     }
 
@@ -90,7 +90,7 @@ impl Reader<'_> {
         node.get(key).map(|value| self.text(value))
     }
 
-    /// Compose accepts the booleans of YAML 1.1 as strings.
+    /// Reads a boolean field; `None` if it is missing or invalid. Compose accepts the YAML 1.1 spellings.
     pub(super) fn flag(&mut self, node: &Node, key: &str) -> Option<bool> {
         let value = node.get(key)?;
         match self.text(value).to_lowercase().as_str() {
@@ -108,8 +108,8 @@ impl Reader<'_> {
             match key {
                 _ if matches!(node.value, Value::Null) && is_known(key) => {}
                 "image" => self.service.image = Some(self.text(node)),
-                "entrypoint" => self.service.entrypoint = Some(self.words(node)),
-                "command" => self.service.command = self.words(node),
+                "entrypoint" => self.service.entrypoint = Some(self.command_words(node)),
+                "command" => self.service.command = self.command_words(node),
                 "working_dir" => self.service.working_dir = Some(self.text(node)),
                 "hostname" | "container_name" => {
                     let name = self.text(node);
@@ -131,10 +131,10 @@ impl Reader<'_> {
                 "network_mode" if node.text() == Some("none") => {}
                 "network_mode" | "extra_hosts" | "links" | "external_links" | "dns" => {
                     self.service.has_custom_network = true;
-                    self.report(key, node);
+                    self.report_unsupported(key, node);
                 }
                 _ if is_known(key) => {}
-                _ => self.report(key, node),
+                _ => self.report_unsupported(key, node),
             }
         }
         self.networks(definition);
@@ -143,7 +143,7 @@ impl Reader<'_> {
         }
     }
 
-    fn words(&mut self, node: &Node) -> Vec<String> {
+    fn command_words(&mut self, node: &Node) -> Vec<String> {
         if let Value::List(items) = &node.value {
             return items.iter().map(|item| self.text(item)).collect();
         }
@@ -162,7 +162,7 @@ impl Reader<'_> {
                 self.service.replicas = Some(count);
             }
             Ok(_) => self.fail(node, "`scale` and `deploy.replicas` differ"),
-            Err(_) if !node.unset.is_empty() => self.report("replicas", node),
+            Err(_) if !node.unset.is_empty() => self.report_unsupported("replicas", node),
             Err(_) => self.fail(node, "a number of containers is expected here"),
         }
     }
@@ -172,13 +172,13 @@ impl Reader<'_> {
             match key {
                 "replicas" => self.replicas(node),
                 "mode" if node.text() == Some("replicated") => {}
-                _ if HARMLESS_IN_DEPLOY.contains(&key) || key.starts_with("x-") => {}
-                _ => self.report(&format!("deploy.{key}"), node),
+                _ if IGNORED_DEPLOY_KEYS.contains(&key) || key.starts_with("x-") => {}
+                _ => self.report_unsupported(&format!("deploy.{key}"), node),
             }
         }
     }
 
-    /// Without `COMPOSE_PROFILES`, the profile is probably chosen on the command line.
+    /// Disables a service outside the active profiles. Without `COMPOSE_PROFILES` these are unknown, so the key is reported.
     fn profiles(&mut self, node: &Node) {
         let profiles: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
         let has_profile =
@@ -192,7 +192,7 @@ impl Reader<'_> {
             Some(active) => {
                 self.service.is_disabled = !active.split(',').map(str::trim).any(has_profile);
             }
-            None => self.report("profiles", node),
+            None => self.report_unsupported("profiles", node),
         }
     }
 
@@ -233,7 +233,7 @@ impl Reader<'_> {
                 && matches!(condition, None | Some("service_started"))
         };
         if !node.entries().iter().all(is_plain) {
-            self.report("depends_on", node);
+            self.report_unsupported("depends_on", node);
         }
     }
 
@@ -242,7 +242,7 @@ impl Reader<'_> {
             .get("networks")
             .map(Node::entries)
             .unwrap_or_default();
-        let no_options = definition.with(Value::Null);
+        let no_options = definition.with_value(Value::Null);
         match definition.get("network_mode") {
             Some(mode) if !networks.is_empty() => {
                 self.fail(mode, "`network_mode` excludes `networks`");
@@ -258,12 +258,12 @@ impl Reader<'_> {
                         names.extend(node.items().iter().map(|name| self.text(name)));
                     }
                     "priority" | "gw_priority" | "interface_name" => {}
-                    _ => self.report(option, node),
+                    _ => self.report_unsupported(option, node),
                 }
             }
             let declared = self.project.resource("networks", key);
             if declared.is_none() && key != "default" {
-                self.report("networks", options);
+                self.report_unsupported("networks", options);
             }
             let name = self.resource_name(key, declared);
             self.service.networks.entry(name).or_default().extend(names);
@@ -298,7 +298,7 @@ impl Reader<'_> {
                 _ => Some(self.text(node)),
             };
             if is_restored(node) {
-                let part = format!("the value that {} restores", node.place());
+                let part = format!("the value that {} restores", node.location());
                 self.service.unread.push(part);
             }
             let environment = &mut self.service.environment;
@@ -338,9 +338,9 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// A file that is named twice keeps its first position, and gets its last options.
+    /// The `env_file` entries with their formats. A file that is listed twice keeps its first position and its last options.
     fn env_files(&mut self, definition: &Node) -> Vec<(String, Format)> {
-        let (mut named, mut positions) = (Vec::new(), BTreeMap::new());
+        let (mut entries, mut positions) = (Vec::new(), BTreeMap::new());
         for entry in definition.items_of("env_file") {
             let name = self.text(entry.get("path").unwrap_or(entry));
             let file = self.project.path(entry, &name);
@@ -350,14 +350,14 @@ impl Reader<'_> {
             } else {
                 path::join(&entry.origin.dir, &name)
             };
-            let at = *positions.entry(key).or_insert(named.len());
-            match named.get_mut(at) {
+            let at = *positions.entry(key).or_insert(entries.len());
+            match entries.get_mut(at) {
                 Some(known) => *known = (file, entry),
-                None => named.push((file, entry)),
+                None => entries.push((file, entry)),
             }
         }
         let mut files = Vec::new();
-        for (file, entry) in named {
+        for (file, entry) in entries {
             if self.flag(entry, "required") == Some(false) && !Path::new(&file).exists() {
                 self.service.unread.push(file);
                 continue;
@@ -382,5 +382,5 @@ fn is_known(key: &str) -> bool {
         "command",
         "entrypoint",
     ];
-    READ_SEPARATELY.contains(&key) || HARMLESS.split(' ').any(|known| known == key)
+    READ_SEPARATELY.contains(&key) || IGNORED_KEYS.split(' ').any(|known| known == key)
 }

@@ -33,7 +33,7 @@ pub(super) fn resolve(text: &str) -> Option<String> {
     Some(typed.unwrap_or_else(|| text.to_owned()))
 }
 
-/// Compose cannot convert these numbers to JSON, which it does to validate a file.
+/// Whether a scalar is infinity or NaN. Compose rejects both, because it converts the file to JSON for validation.
 pub(super) fn is_not_finite(text: &str) -> bool {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     matches!(unsigned, ".inf" | ".Inf" | ".INF") || matches!(text, ".nan" | ".NaN" | ".NAN")
@@ -51,7 +51,7 @@ fn integer(text: &str) -> Option<String> {
     fits.then(|| value.to_string())
 }
 
-/// Go uses an exponent outside of 0.0001 to 999999.
+/// Formats a float as Go does, with an exponent outside of 0.0001 to 999999. `None` if the text is not a float.
 fn float(text: &str) -> Option<String> {
     let value = text.parse::<f64>().ok();
     let value = value.filter(|value| value.is_finite() && FLOAT.is_match(text))?;

@@ -30,7 +30,7 @@ struct Case {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Agreement {
     Equal,
-    /// They differ only in a part that the reader reports as not checked.
+    /// The results differ only in a part that the reader reports as not checked.
     Reported,
     /// Compose requires a variable that is not set here. The reader reports it only if a service uses the value.
     RequiredVariable,
@@ -70,14 +70,14 @@ fn to_json(service: &Service) -> Value {
 }
 
 /// Whether two values are equal, except for strings that contain a reported, unresolved reference.
-fn is_equal_except_unset(ours: &Value, theirs: &Value) -> bool {
-    match (ours, theirs) {
+fn is_equal_except_unset(actual: &Value, expected: &Value) -> bool {
+    match (actual, expected) {
         (Value::String(text), _) if text.contains("${UNSET}") => true,
-        (Value::Object(ours), Value::Object(theirs)) => {
-            let is_equal = |(key, value)| is_equal_except_unset(value, &theirs[key]);
-            ours.keys().eq(theirs.keys()) && ours.iter().all(is_equal)
+        (Value::Object(actual), Value::Object(expected)) => {
+            let is_equal = |(key, value)| is_equal_except_unset(value, &expected[key]);
+            actual.keys().eq(expected.keys()) && actual.iter().all(is_equal)
         }
-        _ => ours == theirs,
+        _ => actual == expected,
     }
 }
 
@@ -91,46 +91,48 @@ fn compare(case: &Case) -> Result<Agreement, String> {
     }
     let file = format!("{root}/{}", case.main);
     let outer = |name: &str| case.variables.get(name).cloned();
-    let ours = super::read(&file, &case.files[&case.main], &outer).and_then(|all| {
+    let actual = super::read(&file, &case.files[&case.main], &outer).and_then(|all| {
         let services = all
             .into_iter()
             .map(|(service, result)| result.map(|()| service));
         services.collect::<Result<Vec<_>, _>>()
     });
-    let reports = |service: &Service, words| service.unread.iter().any(|part| part.contains(words));
+    let reports = |service: &Service, text| service.unread.iter().any(|part| part.contains(text));
     let has_two_mounts = |service: &Service| reports(service, "several mounts");
-    let (mut ours, theirs) = match (ours, &case.services) {
+    let (mut actual, expected) = match (actual, &case.services) {
         (Err(_), None) => return Ok(Agreement::BothRefuse),
         (Err(error), Some(_)) => return Err(format!("only we refuse: {error}")),
         (Ok(_), None) if case.error.contains("required variable") => {
             return Ok(Agreement::RequiredVariable);
         }
-        (Ok(ours), None) if case.error.contains("mounted") && ours.iter().any(has_two_mounts) => {
+        (Ok(actual), None)
+            if case.error.contains("mounted") && actual.iter().any(has_two_mounts) =>
+        {
             return Ok(Agreement::Reported);
         }
         (Ok(_), None) => return Err(format!("only Compose refuses: {}", case.error)),
-        (Ok(ours), Some(theirs)) => (ours, theirs),
+        (Ok(actual), Some(expected)) => (actual, expected),
     };
-    ours.retain(|service| !service.is_disabled);
-    let names: BTreeSet<_> = ours.iter().flat_map(|service| &service.name).collect();
-    if !names.iter().copied().eq(theirs.keys()) {
-        return Err(format!("services {names:?}, not {:?}", theirs.keys()));
+    actual.retain(|service| !service.is_disabled);
+    let names: BTreeSet<_> = actual.iter().flat_map(|service| &service.name).collect();
+    if !names.iter().copied().eq(expected.keys()) {
+        return Err(format!("services {names:?}, not {:?}", expected.keys()));
     }
     let mut agreement = Agreement::Equal;
-    for service in &ours {
+    for service in &actual {
         let name = service.name.as_ref().unwrap();
         let text = to_json(service).to_string().replace(root, ROOT);
-        for (key, ours) in serde_json::from_str::<BTreeMap<String, Value>>(&text).unwrap() {
-            let theirs = &theirs[name][&key];
-            if ours == *theirs {
+        for (key, actual) in serde_json::from_str::<BTreeMap<String, Value>>(&text).unwrap() {
+            let expected = &expected[name][&key];
+            if actual == *expected {
                 continue;
             }
             let has_unset = !service.environment.unset.is_empty();
-            let is_reported = has_unset && is_equal_except_unset(&ours, theirs)
+            let is_reported = has_unset && is_equal_except_unset(&actual, expected)
                 || key.ends_with("mounts") && has_two_mounts(service)
                 || key == "environment" && reports(service, "restores");
             if !is_reported {
-                return Err(format!("{key} of {name} is\n  {ours}, not\n  {theirs}"));
+                return Err(format!("{key} of {name} is\n  {actual}, not\n  {expected}"));
             }
             agreement = Agreement::Reported;
         }

@@ -56,7 +56,7 @@ impl Reader<'_> {
         let target = path::without_dots(raw_target);
         // A mount overrides another only if both use the same key and a normalized target. Otherwise Compose rejects them or
         // picks by file. It also drops a mount that repeats an overridden one.
-        let clean = format!("{key} {target}");
+        let normalized_key = format!("{key} {target}");
         let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
         let history = self.targets.entry(target.clone()).or_default();
         let is_restored = history.len() == MAX_HISTORY
@@ -64,7 +64,10 @@ impl Reader<'_> {
         history.truncate(MAX_HISTORY - 1);
         history.push(entry);
         if is_restored
-            || history.len() > 1 && history.iter().any(|(spelling, ..)| *spelling != clean)
+            || history.len() > 1
+                && history
+                    .iter()
+                    .any(|(spelling, ..)| *spelling != normalized_key)
         {
             let part = format!("which of several mounts is at {target}");
             self.service.unread.push(part);
@@ -98,47 +101,47 @@ impl Reader<'_> {
             ("volume", Some(name)) => self.named_volume(&name, node),
             ("volume", None) => Mount::Anonymous,
             _ => {
-                self.report("type", node);
+                self.report_unsupported("type", node);
                 Mount::Anonymous
             }
         };
         // Docker refuses a relative target.
         if !spec.target.starts_with('/') {
-            self.report("volumes", node);
+            self.report_unsupported("volumes", node);
         }
         self.mount("volumes", &spec.target, mount, spec.is_read_only);
     }
 
     fn named_volume(&mut self, key: &str, node: &Node) -> Mount {
-        let declared = self.project.resource("volumes", key);
-        if declared.is_none() {
+        let declaration = self.project.resource("volumes", key);
+        if declaration.is_none() {
             let part = format!(
                 "the volume {key} in {}, which is not declared",
-                node.place()
+                node.location()
             );
             self.service.unread.push(part);
         }
         let subpath = node
             .get("volume")
             .and_then(|options| self.field(options, "subpath"));
-        // Only Docker Engine interprets it, and only since version 26.
+        // Only Docker Engine 26 and later interpret `subpath`.
         if subpath.is_some() {
-            self.report("subpath", node);
+            self.report_unsupported("subpath", node);
         }
-        let below = |root: &str| {
+        let with_subpath = |root: &str| {
             path::without_dots(&path::join(root, subpath.as_deref().unwrap_or_default()))
         };
-        if let Some(options) = declared.and_then(|node| node.get("driver_opts")) {
+        if let Some(options) = declaration.and_then(|node| node.get("driver_opts")) {
             let flags = self.field(options, "o").unwrap_or_default();
             let is_bind = flags
                 .split(',')
                 .any(|flag| matches!(flag, "bind" | "rbind"));
             if flags.split(',').any(|flag| flag == "ro") {
-                self.report("driver_opts", options);
+                self.report_unsupported("driver_opts", options);
             }
             match self.field(options, "device") {
                 Some(device) if is_bind => {
-                    return Mount::Bind(below(&self.project.path(options, &device)));
+                    return Mount::Bind(with_subpath(&self.project.path(options, &device)));
                 }
                 _ if self.field(options, "type").as_deref() == Some("tmpfs") => {
                     return Mount::Tmpfs;
@@ -147,8 +150,8 @@ impl Reader<'_> {
             }
         }
         Mount::Volume {
-            name: self.resource_name(key, declared),
-            path: below("/"),
+            name: self.resource_name(key, declaration),
+            path: with_subpath("/"),
         }
     }
 
@@ -167,15 +170,15 @@ impl Reader<'_> {
             "secrets" if !target.starts_with('/') => format!("/run/secrets/{target}"),
             _ => format!("/{target}"),
         };
-        let declared = self.project.resource(kind, &name);
-        if let Some(file) = declared.and_then(|node| node.get("file")) {
-            let named = self.text(file);
-            let mount = Mount::Bind(self.project.path(file, &named));
+        let declaration = self.project.resource(kind, &name);
+        if let Some(file) = declaration.and_then(|node| node.get("file")) {
+            let raw_path = self.text(file);
+            let mount = Mount::Bind(self.project.path(file, &raw_path));
             return self.mount(kind, &target, mount, true);
         }
         // A secret in its usual folder can reach Kafka only through a config provider or as a key store.
-        if declared.is_none() || !target.starts_with("/run/secrets/") {
-            self.report(kind, node);
+        if declaration.is_none() || !target.starts_with("/run/secrets/") {
+            self.report_unsupported(kind, node);
         }
         let path = "/".to_owned();
         self.mount(kind, &target, Mount::Volume { name, path }, true);

@@ -11,7 +11,7 @@ use terminal::Diagnosis;
 
 use super::scalar;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
-use crate::misplaced_secret::shown_name;
+use crate::misplaced_secret::masked_name;
 
 /// The expansion of the tag prefix `!!`.
 const CORE_TAG: &str = "tag:yaml.org,2002:";
@@ -22,7 +22,7 @@ pub(super) struct Origin {
     pub(super) file: String,
     /// The folder to which its paths are relative.
     pub(super) dir: String,
-    /// Whether `extends` names it.
+    /// Whether the file was loaded through an `extends` key.
     pub(super) is_extended: bool,
 }
 
@@ -35,10 +35,10 @@ pub(super) struct Node {
     pub(super) tag: Tag,
     /// The unset variables that the expansion of the text found.
     pub(super) unset: Vec<String>,
-    /// Whether Compose stores this map of variables as a list, in which `!reset` finds no name.
+    /// Whether Compose stores this map of variables as a list. `!reset` has no effect on the entries of such a list.
     pub(super) is_list: bool,
     /// The values of a variable that this one overrides, beginning with the first.
-    pub(super) replaced: Vec<Option<Rc<str>>>,
+    pub(super) overridden_values: Vec<Option<Rc<str>>>,
     /// Number of levels below this node. Aliases can add levels that the text does not show.
     height: usize,
 }
@@ -61,19 +61,19 @@ pub(super) enum Value {
 
 impl Node {
     /// A node with another value and the same source location.
-    pub(super) fn with(&self, value: Value) -> Node {
+    pub(super) fn with_value(&self, value: Value) -> Node {
         Node {
             value,
             ..self.clone()
         }
     }
 
-    pub(super) fn place(&self) -> String {
+    pub(super) fn location(&self) -> String {
         format!("{}:{}", self.origin.file, self.line)
     }
 
     pub(super) fn error(&self, why: &str) -> Diagnosis {
-        Diagnosis::new(format!("the Compose file cannot be used: {why}")).at(self.place())
+        Diagnosis::new(format!("the Compose file cannot be used: {why}")).at(self.location())
     }
 
     /// Describes the key of this node for a report. A key that is not spelt like those of Compose may be a misplaced secret.
@@ -82,9 +82,9 @@ impl Node {
             .bytes()
             .all(|byte| byte.is_ascii_lowercase() || b"_.".contains(&byte))
         {
-            format!("`{}` in {}", shown_name(key), self.place())
+            format!("`{}` in {}", masked_name(key), self.location())
         } else {
-            format!("the key in {}", self.place())
+            format!("the key in {}", self.location())
         }
     }
 
@@ -142,7 +142,7 @@ pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagno
         events,
         line: 1,
         anchors: BTreeMap::new(),
-        merged: 0,
+        merged_entries: 0,
     };
     let mut documents = Vec::new();
     while let Some(root) = loader.node(0)? {
@@ -167,7 +167,7 @@ struct Loader<'a> {
     line: usize,
     anchors: BTreeMap<String, Node>,
     /// Entries that merge keys have copied.
-    merged: u64,
+    merged_entries: u64,
 }
 
 impl Loader<'_> {
@@ -275,7 +275,7 @@ impl Loader<'_> {
                 tag,
                 unset: Vec::new(),
                 is_list: false,
-                replaced: Vec::new(),
+                overridden_values: Vec::new(),
                 height,
             };
             self.anchors.extend(anchor.map(|name| (name, node.clone())));
@@ -298,7 +298,7 @@ impl Loader<'_> {
             } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
                 let why = format!(
                     "`{}` is already set in line {}",
-                    shown_name(&key),
+                    masked_name(&key),
                     first.line
                 );
                 return Err(self.error(line, &why));
@@ -309,18 +309,18 @@ impl Loader<'_> {
             let Value::Map(entries) = &merge.value else {
                 return Err(self.error(merge.line, "`<<` can merge only maps"));
             };
-            self.merged += entries.len() as u64 + 1;
-            if self.merged > MAX_CONFIG_BYTES {
+            self.merged_entries += entries.len() as u64 + 1;
+            if self.merged_entries > MAX_CONFIG_BYTES {
                 let why =
                     format!("it merges more than {MAX_CONFIG_BYTES} entries, which is the limit");
                 return Err(self.error(merge.line, &why));
             }
             for (key, node) in entries.iter() {
-                let own = map.entry(key.clone()).or_insert_with(|| node.clone());
+                let entry = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
-                if own.tag == Tag::Reset && node.tag != Tag::Reset && outer == Tag::None {
-                    own.clone_from(node);
-                    own.tag = Tag::Override;
+                if entry.tag == Tag::Reset && node.tag != Tag::Reset && outer == Tag::None {
+                    entry.clone_from(node);
+                    entry.tag = Tag::Override;
                 }
             }
         }
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn own_keys_and_earlier_merges_win() {
+    fn explicit_keys_and_earlier_merges_take_precedence() {
         let root =
             parse("a: &a {x: 1, y: 1}\nb: &b {y: 2, z: 02}\nc:\n  x: 3\n  <<: [*a, *b]\n").unwrap();
         let entries = root.get("c").unwrap().entries();
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn ambiguous_and_endless_documents_are_refused() {
+    fn invalid_recursive_and_deeply_nested_documents_are_rejected() {
         for (text, why) in [
             ("a: 1\na: 2", "already set in line 1"),
             ("a: &a [*a]", "refers to itself"),

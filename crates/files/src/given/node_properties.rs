@@ -8,31 +8,31 @@ use terminal::Diagnosis;
 use super::setting::Setting;
 use crate::config_file::{byte_order_mark_problem, read_properties};
 
-/// Properties by key. Those that an image adds have no [`Setting`].
+/// Property values by key. Defaults that a container image adds have no [`Setting`].
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Lines {
+pub(crate) struct NodeProperties {
     entries: BTreeMap<String, (String, Option<Setting>)>,
-    /// The properties file on which they are based.
+    /// The properties file that was read, if any.
     pub(crate) file: Option<String>,
     /// Notes about lines that Kafka may not read as intended.
     pub(crate) notes: Vec<String>,
 }
 
-impl Lines {
+impl NodeProperties {
     /// Reads a properties file as Kafka does.
-    pub(crate) fn read(file: &str) -> Result<Lines, Diagnosis> {
+    pub(crate) fn read(file: &str) -> Result<NodeProperties, Diagnosis> {
         let properties = read_properties(Path::new(file))?;
-        let mut lines = Lines {
+        let mut result = NodeProperties {
             file: Some(file.to_owned()),
-            ..Lines::default()
+            ..NodeProperties::default()
         };
-        lines.notes.extend(
+        result.notes.extend(
             byte_order_mark_problem(&properties).map(|problem| format!("{file}: {problem}")),
         );
         for (line, key, value) in properties.numbered() {
-            lines.set(key, value, Some(Setting::property(key, file, Some(line))));
+            result.set(key, value, Some(Setting::property(key, file, Some(line))));
         }
-        Ok(lines)
+        Ok(result)
     }
 
     pub(crate) fn get(&self, key: &str) -> Option<&str> {

@@ -11,7 +11,7 @@ use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
 use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
-use super::lines::Lines;
+use super::node_properties::NodeProperties;
 use super::setting::Setting;
 use crate::archive;
 
@@ -20,7 +20,7 @@ const MAX_TIME_MS: i64 = 253_402_300_799_999;
 
 /// A complete archive of a supported version.
 #[derive(Debug)]
-pub(super) struct Collected {
+pub(super) struct CollectArchive {
     manifest: Manifest,
     /// In the order of the manifest's directories.
     contents: Vec<Content>,
@@ -77,14 +77,14 @@ impl Members {
     }
 }
 
-impl Collected {
+impl CollectArchive {
     /// Whether a file begins like an archive of `collect`.
     pub(super) fn is_collect_archive(file: &str) -> bool {
         archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
     }
 
     pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
-        let damaged = |why: String| {
+        let damage_error = |why: String| {
             Diagnosis::new(format!("the archive is damaged or incomplete: {why}"))
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
@@ -97,18 +97,18 @@ impl Collected {
                 Want::Nothing
             }
         };
-        let opened = archive::open(Path::new(file), &mut Budget::default(), &mut want);
-        let opened = opened.map_err(|error| {
+        let result = archive::open(Path::new(file), &mut Budget::default(), &mut want);
+        let result = result.map_err(|error| {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
         let (_, reading) =
-            opened.ok_or_else(|| damaged("it does not begin like a .tar.gz".to_owned()))?;
+            result.ok_or_else(|| damage_error("it does not begin like a .tar.gz".to_owned()))?;
         let (files, not_read) = reading.parts();
         if let Some(damage) = not_read
             .iter()
             .find(|member| is_collected || member.path.is_empty())
         {
-            return Err(damaged(damage.to_string()));
+            return Err(damage_error(damage.to_string()));
         }
         if !is_collected {
             return Err(Diagnosis::new(
@@ -123,7 +123,9 @@ impl Collected {
                 .filter_map(|file| Some((file.path, file.content?)))
                 .collect(),
         );
-        let version: u64 = members.parse(format::VERSION_MEMBER).map_err(damaged)?;
+        let version: u64 = members
+            .parse(format::VERSION_MEMBER)
+            .map_err(damage_error)?;
         if version != format::VERSION {
             return Err(Diagnosis::new(format!(
                 "the archive has format version {version}, and this kraftsim reads version {}",
@@ -132,14 +134,16 @@ impl Collected {
             .at(file)
             .advice("use the kraftsim that collected it, or a newer one"));
         }
-        let manifest: Manifest = members.parse(format::MANIFEST_MEMBER).map_err(damaged)?;
+        let manifest: Manifest = members
+            .parse(format::MANIFEST_MEMBER)
+            .map_err(damage_error)?;
         if !(0..=MAX_TIME_MS).contains(&manifest.collection.time_ms) {
-            return Err(damaged("its time is out of range".to_owned()));
+            return Err(damage_error("its time is out of range".to_owned()));
         }
         let directories = manifest.directories.iter().enumerate();
         let contents = directories.map(|(index, directory)| members.content(index, directory));
-        let contents = contents.collect::<Result<_, _>>().map_err(damaged)?;
-        Ok(Collected { manifest, contents })
+        let contents = contents.collect::<Result<_, _>>().map_err(damage_error)?;
+        Ok(CollectArchive { manifest, contents })
     }
 
     pub(super) fn collection(&self) -> Collection {
@@ -156,17 +160,18 @@ impl Collected {
     }
 
     /// The configuration, with each property's file and line on the host.
-    pub(super) fn lines(&self) -> Lines {
-        let (configuration, mut lines) = (&self.manifest.configuration, Lines::default());
-        lines.file = Some(configuration.file.clone());
+    pub(super) fn properties(&self) -> NodeProperties {
+        let (configuration, mut properties) =
+            (&self.manifest.configuration, NodeProperties::default());
+        properties.file = Some(configuration.file.clone());
         for property in &configuration.properties {
             let setting = Setting::property(&property.key, &configuration.file, property.line);
-            lines.set(&property.key, &property.value, Some(setting));
+            properties.set(&property.key, &property.value, Some(setting));
         }
-        lines
+        properties
     }
 
-    fn existing(&self) -> impl Iterator<Item = (&Directory, &Content)> {
+    fn existing_directories(&self) -> impl Iterator<Item = (&Directory, &Content)> {
         self.manifest
             .directories
             .iter()
@@ -176,7 +181,7 @@ impl Collected {
 
     /// The `configured` directories, followed by the others in the archive.
     pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
-        for (directory, _) in self.existing() {
+        for (directory, _) in self.existing_directories() {
             if configured
                 .iter()
                 .all(|dir| path::clean(dir) != path::clean(&directory.path))
@@ -197,22 +202,24 @@ impl Collected {
 
     /// The summary of each partition folder, with its path.
     pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
-        self.existing().flat_map(|(directory, content)| {
-            content.folders.iter().filter_map(|folder| {
-                Some((
-                    path::join(&directory.path, &folder.name),
-                    folder.log.clone()?,
-                ))
+        self.existing_directories()
+            .flat_map(|(directory, content)| {
+                content.folders.iter().filter_map(|folder| {
+                    Some((
+                        path::join(&directory.path, &folder.name),
+                        folder.log.clone()?,
+                    ))
+                })
             })
-        })
     }
 
     pub(super) fn has_segments(&self) -> bool {
-        self.existing().any(|(directory, _)| directory.has_segments)
+        self.existing_directories()
+            .any(|(directory, _)| directory.has_segments)
     }
 
     /// The path of a directory from which both archives were taken.
-    pub(super) fn shared_with(&self, other: &Collected) -> Option<&String> {
+    pub(super) fn shared_with(&self, other: &CollectArchive) -> Option<&String> {
         let others = &other.manifest.directories;
         let is_shared = |identity| others.iter().any(|dir| dir.identity == Some(identity));
         self.manifest
@@ -224,11 +231,11 @@ impl Collected {
 
     /// The wanted entries of a directory. A file whose content was left out is empty.
     pub(super) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
-        let found = self
-            .existing()
+        let entry = self
+            .existing_directories()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
-        let reading = found
-            .map(|(directory, content)| content.read(directory, &mut |found| want(dir, found)));
+        let reading = entry
+            .map(|(directory, content)| content.read(directory, &mut |entry| want(dir, entry)));
         FoundDirectory {
             dir: dir.to_owned(),
             place: dir.to_owned(),
