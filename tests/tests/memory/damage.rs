@@ -29,12 +29,12 @@ const MAX_MEMORY_PER_BYTE: u64 = 128;
 /// Memory that a reader needs for a file of any size: names, messages, and an empty log.
 const OVERHEAD: u64 = 32 * 1024;
 
-/// One file of each form. Files with the same name and size differ only in ids and times.
-fn distinct_by_size(want: fn(&str) -> bool) -> Vec<KafkaFile> {
+/// One file for each extension and size. Files that share both differ mostly in ids and timestamps.
+fn distinct_by_size(name_filter: fn(&str) -> bool) -> Vec<KafkaFile> {
     let mut distinct_by_size: BTreeMap<(String, usize), KafkaFile> = BTreeMap::new();
     for file in distinct()
         .into_iter()
-        .filter(|file| want(&file.name) && !file.tampered)
+        .filter(|file| name_filter(&file.name) && !file.tampered)
     {
         let kind = file.name.rsplit('.').next().unwrap_or_default().to_owned();
         distinct_by_size
@@ -62,23 +62,23 @@ fn positions(file: &KafkaFile, coverage: Coverage) -> impl Iterator<Item = usize
     (0..size).step_by(step)
 }
 
-/// Runs one reader, checks the rules for all readers, and returns the errors.
-fn read((name, reader): &Reader, bytes: &Bytes, what: &str) -> Vec<Corrupt> {
+/// Runs one reader, checks its memory use and the fields of its errors, and returns the errors.
+fn read((name, reader): &Reader, bytes: &Bytes, context: &str) -> Vec<Corrupt> {
     let mut errors = Vec::new();
-    let used = allocation_counter::measure(|| errors = reader(bytes));
+    let allocations = allocation_counter::measure(|| errors = reader(bytes));
     let size = bytes.len() as u64;
     let limit = MAX_MEMORY_PER_BYTE * size + OVERHEAD;
     assert!(
-        used.bytes_max <= limit,
-        "{what}: {name} took {} bytes for {size}",
-        used.bytes_max
+        allocations.bytes_max <= limit,
+        "{context}: {name} took {} bytes for {size}",
+        allocations.bytes_max
     );
     for error in &errors {
-        assert_eq!(error.file, FILE, "{what}: {name}: {error}");
-        assert!(error.position <= size, "{what}: {name}: {error}");
+        assert_eq!(error.file, FILE, "{context}: {name}: {error}");
+        assert!(error.position <= size, "{context}: {name}: {error}");
         assert!(
             !error.expected.is_empty() && !error.found.is_empty(),
-            "{what}: {name}: {error}"
+            "{context}: {name}: {error}"
         );
     }
     errors
@@ -92,42 +92,42 @@ fn warm_up(file: &KafkaFile) {
     }
 }
 
-fn read_all(readers: &[Reader], bytes: &Bytes, what: &str) {
+fn read_all(readers: &[Reader], bytes: &Bytes, context: &str) {
     for reader in readers {
-        read(reader, bytes, what);
+        read(reader, bytes, context);
     }
 }
 
-fn batches_flipped(coverage: Coverage) {
+fn check_bit_flips(coverage: Coverage) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for at in positions(file, coverage) {
+        for position in positions(file, coverage) {
             let mut bytes = file.content.to_vec();
-            bytes[at] ^= [0x01, 0x80, 0xff, 0x40][at % 4];
-            let what = format!("{} flipped at byte {at}", file.origin);
+            bytes[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
+            let context = format!("{} flipped at byte {position}", file.origin);
             let flipped = Bytes::from(bytes);
-            read_all(BATCH_READERS, &flipped, &what);
+            read_all(BATCH_READERS, &flipped, &context);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
-            let errors = read(&readers::named("batches"), &flipped, &what);
+            let errors = read(&readers::named("batches"), &flipped, &context);
             assert_eq!(
                 errors.is_empty(),
-                outside_checksum(file, at),
-                "{what}: {errors:?}"
+                outside_checksum(file, position),
+                "{context}: {errors:?}"
             );
             read_all(
                 BATCH_READERS,
                 &readers::with_valid_checksums(&flipped),
-                &what,
+                &context,
             );
         }
     });
 }
 
-fn outside_checksum(file: &KafkaFile, at: usize) -> bool {
+fn outside_checksum(file: &KafkaFile, position: usize) -> bool {
     let mut start = 0;
     for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
-        if at < start + batch.size() {
-            let within = at - start;
+        if position < start + batch.size() {
+            let within = position - start;
             return within < 8 || (12..16).contains(&within);
         }
         start += batch.size();
@@ -135,51 +135,59 @@ fn outside_checksum(file: &KafkaFile, at: usize) -> bool {
     false
 }
 
-fn batches_cut(coverage: Coverage) {
+fn check_truncations(coverage: Coverage) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
         let mut ends = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
             ends.push(ends[ends.len() - 1] + batch.size());
         }
-        for at in positions(file, coverage) {
-            let what = format!("{} cut at byte {at}", file.origin);
-            let cut = file.content.slice(..at);
-            let errors = read(&readers::named("batches"), &cut, &what);
-            assert_eq!(errors.is_empty(), ends.contains(&at), "{what}: {errors:?}");
-            read_all(BATCH_READERS, &cut, &what);
+        for position in positions(file, coverage) {
+            let context = format!("{} cut at byte {position}", file.origin);
+            let cut = file.content.slice(..position);
+            let errors = read(&readers::named("batches"), &cut, &context);
+            assert_eq!(
+                errors.is_empty(),
+                ends.contains(&position),
+                "{context}: {errors:?}"
+            );
+            read_all(BATCH_READERS, &cut, &context);
         }
     });
 }
 
-fn batches_inflated(coverage: Coverage) {
+fn check_insertions(coverage: Coverage) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for at in positions(file, coverage) {
-            let (before, after) = file.content.split_at(at);
-            let what = format!("{} inflated at byte {at}", file.origin);
+        for position in positions(file, coverage) {
+            let (before, after) = file.content.split_at(position);
+            let context = format!("{} inflated at byte {position}", file.origin);
             // Adds bytes, or lengths that exceed the remaining bytes.
             for inserted in [&[0_u8][..], &[0xff; 5]] {
                 let bytes = Bytes::from([before, inserted, after].concat());
-                read_all(BATCH_READERS, &bytes, &what);
-                read_all(BATCH_READERS, &readers::with_valid_checksums(&bytes), &what);
+                read_all(BATCH_READERS, &bytes, &context);
+                read_all(
+                    BATCH_READERS,
+                    &readers::with_valid_checksums(&bytes),
+                    &context,
+                );
             }
             let mut bytes = file.content.to_vec();
-            for (byte, huge) in bytes[at..].iter_mut().zip([0x7f, 0xff, 0xff, 0xff]) {
+            for (byte, huge) in bytes[position..].iter_mut().zip([0x7f, 0xff, 0xff, 0xff]) {
                 *byte = huge;
             }
             let huge_length = Bytes::from(bytes);
-            read_all(BATCH_READERS, &huge_length, &what);
+            read_all(BATCH_READERS, &huge_length, &context);
             read_all(
                 BATCH_READERS,
                 &readers::with_valid_checksums(&huge_length),
-                &what,
+                &context,
             );
         }
     });
 }
 
-fn text_files_damaged(coverage: Coverage) {
+fn check_text_file_damage(coverage: Coverage) {
     let files = distinct_by_size(|name| {
         name.ends_with("properties")
             || [
@@ -192,48 +200,48 @@ fn text_files_damaged(coverage: Coverage) {
     assert!(files.len() > 10, "{} files", files.len());
     files.par_iter().for_each(|file| {
         warm_up(file);
-        for at in positions(file, coverage) {
-            let what = format!("{} damaged at byte {at}", file.origin);
-            let (before, after) = file.content.split_at(at);
+        for position in positions(file, coverage) {
+            let context = format!("{} damaged at byte {position}", file.origin);
+            let (before, after) = file.content.split_at(position);
             let mut flipped = file.content.to_vec();
-            flipped[at] ^= [0x01, 0x80, 0xff, 0x40][at % 4];
+            flipped[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
             for bytes in [
                 Bytes::from(flipped),
-                file.content.slice(..at),
+                file.content.slice(..position),
                 Bytes::from([before, b"9999999999", after].concat()),
                 Bytes::from([before, b"[[[[[[[[{\"\\u", after].concat()),
             ] {
-                read_all(TEXT_READERS, &bytes, &what);
+                read_all(TEXT_READERS, &bytes, &context);
             }
         }
     });
 }
 
 #[test]
-fn flipped_batches_are_noticed() {
-    batches_flipped(Coverage::Sample);
+fn bit_flips_in_batches_are_detected() {
+    check_bit_flips(Coverage::Sample);
 }
 
 #[test]
-fn cut_batches_are_noticed() {
-    batches_cut(Coverage::Sample);
+fn truncated_batches_are_detected() {
+    check_truncations(Coverage::Sample);
 }
 
 #[test]
-fn inflated_batches_do_no_harm() {
-    batches_inflated(Coverage::Sample);
+fn inserted_bytes_and_huge_lengths_are_handled() {
+    check_insertions(Coverage::Sample);
 }
 
 #[test]
-fn damaged_text_files_do_no_harm() {
-    text_files_damaged(Coverage::Sample);
+fn damaged_text_files_are_handled() {
+    check_text_file_damage(Coverage::Sample);
 }
 
 #[test]
 #[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
 fn every_byte_of_every_file() {
-    batches_flipped(Coverage::Everything);
-    batches_cut(Coverage::Everything);
-    batches_inflated(Coverage::Everything);
-    text_files_damaged(Coverage::Everything);
+    check_bit_flips(Coverage::Everything);
+    check_truncations(Coverage::Everything);
+    check_insertions(Coverage::Everything);
+    check_text_file_damage(Coverage::Everything);
 }

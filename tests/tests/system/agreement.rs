@@ -1,4 +1,4 @@
-//! kraftsim agrees with each recorded case of real Kafka, and the generated page says so.
+//! Tests that kraftsim reproduces each recorded case of real Kafka, and that `docs/generated/agreement.md` is up to date.
 
 use kraftsim_tests::agree::{Differences, Kraftsim, cells_in, judge, page};
 use kraftsim_tests::repository::{golden, root};
@@ -6,20 +6,23 @@ use rayon::prelude::*;
 
 #[test]
 fn every_golden_case_agrees_and_the_page_is_current() {
-    let cells = cells_in(&golden()).expect("the repository carries its cases");
-    let verdicts: Vec<_> = cells
+    let cases = cells_in(&golden()).expect("the repository carries its cases");
+    let verdicts: Vec<_> = cases
         .par_iter()
-        .map(|cell| (cell.id(), judge(&Kraftsim::in_process(), cell)))
+        .map(|case| (case.id(), judge(&Kraftsim::in_process(), case)))
         .collect();
-    let known = Differences::known();
-    let wrong = verdicts.iter().filter_map(|(id, verdict)| {
-        Some(format!("{id}: {}", known.check_verdict(id, verdict).err()?))
+    let known_differences = Differences::known();
+    let errors = verdicts.iter().filter_map(|(id, verdict)| {
+        Some(format!(
+            "{id}: {}",
+            known_differences.check_verdict(id, verdict).err()?
+        ))
     });
-    assert_eq!(wrong.collect::<Vec<_>>().join("\n"), "");
-    let found =
+    assert_eq!(errors.collect::<Vec<_>>().join("\n"), "");
+    let stored_page =
         std::fs::read_to_string(root().join("docs/generated/agreement.md")).unwrap_or_default();
     assert!(
-        page(&verdicts, &known) == found,
+        page(&verdicts, &known_differences) == stored_page,
         "the page is out of date: run .ci/renew"
     );
 }

@@ -1,4 +1,5 @@
-//! Mutants are reported as new failures, and never excused.
+//! Tests that a failure caused by a mutant (a deliberately injected bug) is reported as new, and is never attributed to a
+//! known bug.
 
 use std::fs;
 
@@ -18,12 +19,13 @@ use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
 
-fn check_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
-    let named = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), wrong(*mutant)?));
+/// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
+fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
+    let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
     let mutants = searched();
     let mutants = mutants.par_iter().step_by(sample_or_whole(6, 1));
-    let wrong: Vec<String> = mutants.filter_map(named).collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    let errors: Vec<String> = mutants.filter_map(describe_error).collect();
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 /// The known bugs of the release stay in these runs, so that a wrong attribution is possible.
@@ -43,28 +45,30 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
             "explore --profile {} --seeds {} --kafka {release} --with {name} --no-failures --jobs 1 --json",
             hit.profile, hit.seed
         );
-        let causes = |answer: &Answer| -> Vec<serde_json::Value> {
-            let document: serde_json::Value = serde_json::from_str(&answer.out).unwrap();
+        let causes = |output: &Answer| -> Vec<serde_json::Value> {
+            let document: serde_json::Value = serde_json::from_str(&output.out).unwrap();
             let findings = document["failures"]
                 .as_array()
                 .unwrap()
                 .iter()
                 .flat_map(|seed| seed["violations"].as_array().unwrap());
-            let own =
+            let mutant_findings =
                 findings.filter(|finding| hit.invariants.iter().any(|id| finding["id"] == **id));
-            own.map(|finding| finding["known_bugs"].clone()).collect()
+            mutant_findings
+                .map(|finding| finding["known_bugs"].clone())
+                .collect()
         };
-        let mut answer = run_line(&line);
-        if causes(&answer).is_empty() {
+        let mut output = run_line(&line);
+        if causes(&output).is_empty() {
             // A known bug changes the schedule, so that the mutant does no harm.
-            answer = run_line(&format!("{line} --new-only"));
+            output = run_line(&format!("{line} --new-only"));
         }
-        let causes = causes(&answer);
+        let causes = causes(&output);
         let is_new = !causes.is_empty()
             && causes
                 .iter()
                 .all(|bugs| bugs.as_array().unwrap().is_empty());
-        (answer.code != 1 || !is_new).then(|| format!("{line}: {}, {causes:?}", answer.code))
+        (output.code != 1 || !is_new).then(|| format!("{line}: {}, {causes:?}", output.code))
     });
 }
 
@@ -76,12 +80,12 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
         .collect();
     assert!(paths.len() >= 3);
     check_every_mutant(|mutant| {
-        let quirks = BugOverrides {
+        let bug_overrides = BugOverrides {
             with: vec![mutant.name().to_owned()],
             without: Vec::new(),
         };
         paths.iter().find_map(|(seed, path)| {
-            let outcome = run_with(path, *seed, &quirks);
+            let outcome = run_with(path, *seed, &bug_overrides);
             let is_excused = !outcome.is_as_requested()
                 && (outcome.is_expected() || !outcome.causes().is_empty());
             is_excused.then(|| format!("seed {seed}: {:?}", outcome.causes()))
@@ -97,7 +101,8 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
     }
 }
 
-/// These paths have a request that is rightly refused, and a granted one that the mutant does not write.
+/// The upgrade paths of these seeds have one request that is correctly refused, and one accepted request whose record the
+/// mutant does not write.
 #[test]
 fn a_refusal_excuses_only_its_own_request() {
     for seed in [8, 20] {
@@ -112,12 +117,12 @@ fn a_refusal_excuses_only_its_own_request() {
 }
 
 #[test]
-fn a_quote_in_the_name_of_a_profile_stays_text() {
+fn a_quote_in_a_profile_name_is_escaped() {
     let folder = tempfile::tempdir().unwrap();
     let [profile, file] =
         ["a \"b\\.toml", "a.scenario"].map(|name| folder.path().join(name).display().to_string());
     fs::write(&profile, "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n").unwrap();
-    let answer = ask(&[
+    let output = ask(&[
         "explore",
         "--profile",
         &profile,
@@ -129,9 +134,9 @@ fn a_quote_in_the_name_of_a_profile_stays_text() {
         &file,
     ]);
     assert_eq!(
-        (answer.code, ask(&["run", &file]).code),
+        (output.code, ask(&["run", &file]).code),
         (0, 0),
-        "{answer:?}"
+        "{output:?}"
     );
 }
 
@@ -158,7 +163,8 @@ fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<Journa
         .journal
 }
 
-/// Without the last message that the violating node received, a reader cannot tell why it acted.
+/// The causal slice lists the events that led to a violation. It must include the last message that the violating node
+/// received.
 #[test]
 fn the_causal_slice_has_the_triggering_event() {
     let searches = read_searches(RESULTS).unwrap();
@@ -227,16 +233,16 @@ fn an_unreadable_scenario_leaves_no_report() {
     let [file, page] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
         fs::write(&file, text).unwrap();
-        let answer = ask(&[
+        let output = ask(&[
             "run",
             file.to_str().unwrap(),
             "--report",
             page.to_str().unwrap(),
         ]);
         assert_eq!(
-            (answer.code, page.exists()),
+            (output.code, page.exists()),
             (code, code == 0),
-            "{answer:?}"
+            "{output:?}"
         );
     }
 }

@@ -14,7 +14,7 @@ use raft_log::batch::{Batch, BatchBuilder, read_batches};
 
 /// The values of a record that both sides read.
 #[derive(Debug, PartialEq, Eq)]
-struct Fields {
+struct RecordFields {
     offset: i64,
     timestamp: i64,
     epoch: i32,
@@ -23,8 +23,8 @@ struct Fields {
     value: Option<Bytes>,
 }
 
-fn ours(batch: &Batch) -> Vec<Fields> {
-    let fields = |record: raft_log::batch::RecordView| Fields {
+fn decode_with_kraftsim(batch: &Batch) -> Vec<RecordFields> {
+    let fields = |record: raft_log::batch::RecordView| RecordFields {
         offset: record.offset,
         timestamp: batch.base_timestamp(),
         epoch: batch.leader_epoch(),
@@ -34,12 +34,12 @@ fn ours(batch: &Batch) -> Vec<Fields> {
     };
     batch
         .records()
-        .map(|record| fields(record.expect("the batch is whole")))
+        .map(|record| fields(record.expect("the batch is valid")))
         .collect()
 }
 
-fn theirs(bytes: &Bytes) -> Vec<Fields> {
-    let fields = |record: Record| Fields {
+fn decode_with_kafka_protocol(bytes: &Bytes) -> Vec<RecordFields> {
+    let fields = |record: Record| RecordFields {
         offset: record.offset,
         timestamp: record.timestamp,
         epoch: record.partition_leader_epoch,
@@ -47,7 +47,7 @@ fn theirs(bytes: &Bytes) -> Vec<Fields> {
         key: record.key,
         value: record.value,
     };
-    let set = RecordBatchDecoder::decode(&mut bytes.clone()).expect("the batch is whole");
+    let set = RecordBatchDecoder::decode(&mut bytes.clone()).expect("the batch is valid");
     set.records.into_iter().map(fields).collect()
 }
 
@@ -66,8 +66,12 @@ fn both_decode_real_batches_equally() {
         .collect();
     assert!(batches.len() > 1_000, "{} batches", batches.len());
     for bytes in &batches {
-        let batch = Batch::parse("batch", bytes).expect("the batch is whole");
-        assert_eq!(ours(&batch), theirs(bytes), "{batch:?}");
+        let batch = Batch::parse("batch", bytes).expect("the batch is valid");
+        assert_eq!(
+            decode_with_kraftsim(&batch),
+            decode_with_kafka_protocol(bytes),
+            "{batch:?}"
+        );
     }
 }
 
@@ -83,10 +87,10 @@ proptest! {
         for value in &values {
             builder.append_value(value);
         }
-        let built = builder.finish();
-        prop_assert_eq!(theirs(built.bytes()), ours(&built));
+        let our_batch = builder.finish();
+        prop_assert_eq!(decode_with_kafka_protocol(our_batch.bytes()), decode_with_kraftsim(&our_batch));
 
-        let record = |(at, value): (usize, &Vec<u8>)| Record {
+        let record = |(index, value): (usize, &Vec<u8>)| Record {
             transactional: false,
             control: false,
             delete_horizon: false,
@@ -94,9 +98,9 @@ proptest! {
             producer_id: -1,
             producer_epoch: -1,
             timestamp_type: TimestampType::Creation,
-            offset: base_offset + at as i64,
-            // The encoder of that crate computes the sequence number from the offset in the batch.
-            sequence: at as i32 - 1,
+            offset: base_offset + index as i64,
+            // The encoder of kafka-protocol computes the sequence number from the offset in the batch.
+            sequence: index as i32 - 1,
             timestamp,
             key: None,
             value: Some(Bytes::copy_from_slice(value)),
@@ -106,6 +110,6 @@ proptest! {
         let options = RecordEncodeOptions { version: 2, compression: Compression::None };
         let mut encoded = BytesMut::new();
         RecordBatchEncoder::encode(&mut encoded, &records, &options).expect("it can be encoded");
-        prop_assert_eq!(encoded.freeze(), built.bytes().clone());
+        prop_assert_eq!(encoded.freeze(), our_batch.bytes().clone());
     }
 }

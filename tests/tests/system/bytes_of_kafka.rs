@@ -18,19 +18,20 @@ use records::NodeId;
 use records::control::ControlRecord;
 use serde_json::Value;
 
-/// Version 1, a CRC-32C, and no producers.
+/// An empty producer state snapshot: version 1, a CRC-32C, and no entries.
 const NO_PRODUCERS: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x00";
 
 #[test]
-fn every_file_is_read_and_rewritten() {
+fn every_file_is_read_and_rewrite_file() {
     let files = distinct();
     // Files next to a swapped segment and indexes that are being deleted are removed without being read.
-    let read = files.par_iter().filter(|file| kind(file) != "thrown-away");
-    let outcomes: Vec<(&'static str, Option<String>)> =
-        read.map(|file| (kind(file), problem(file))).collect();
+    let read = files.par_iter().filter(|file| kind(file) != "discarded");
+    let outcomes: Vec<(&'static str, Option<String>)> = read
+        .map(|file| (kind(file), round_trip_error(file)))
+        .collect();
     let problems: Vec<&String> = outcomes
         .iter()
-        .filter_map(|(_, found)| found.as_ref())
+        .filter_map(|(_, error)| error.as_ref())
         .collect();
     assert!(
         problems.is_empty(),
@@ -53,10 +54,10 @@ fn every_file_is_read_and_rewritten() {
         ("segment", 200),
         ("server.properties", 10),
     ] {
-        let found = counts.get(kind).copied().unwrap_or(0);
+        let actual = counts.get(kind).copied().unwrap_or(0);
         assert!(
-            found >= minimum,
-            "{found} files of kind {kind}, expected at least {minimum}"
+            actual >= minimum,
+            "{actual} files of kind {kind}, expected at least {minimum}"
         );
     }
     assert_eq!(counts.get("unknown"), None);
@@ -71,8 +72,8 @@ fn kind(file: &KafkaFile) -> &'static str {
         "quorum-state" => "quorum-state",
         "server.properties" => "server.properties",
         name => match without_suffix(name).rsplit('.').next() {
-            Some("index" | "timeindex") => "thrown-away",
-            Some("snapshot") if without_suffix(name) != name => "thrown-away",
+            Some("index" | "timeindex") => "discarded",
+            Some("snapshot") if without_suffix(name) != name => "discarded",
             Some("log") => "segment",
             Some("snapshot") => "producers",
             Some("checkpoint") => "checkpoint",
@@ -81,20 +82,20 @@ fn kind(file: &KafkaFile) -> &'static str {
     }
 }
 
-/// The name without the suffix for a file that is not in use.
+/// Strips the suffix that Kafka gives to temporary files.
 fn without_suffix(name: &str) -> &str {
     let suffixes = [".part", ".swap", ".cleaned"];
-    let mut found = suffixes
+    let mut stems = suffixes
         .iter()
         .filter_map(|suffix| name.strip_suffix(suffix));
-    found.next().unwrap_or(name)
+    stems.next().unwrap_or(name)
 }
 
 /// The error for the written file, if there is one. A damaged file must either be refused at a position inside the
 /// file, or come out unchanged.
-fn problem(file: &KafkaFile) -> Option<String> {
-    let mismatch = |what: String| Some(format!("{}: {what}", file.origin));
-    match rewritten(file) {
+fn round_trip_error(file: &KafkaFile) -> Option<String> {
+    let mismatch = |message: String| Some(format!("{}: {message}", file.origin));
+    match rewrite_file(file) {
         Ok(bytes) if bytes == file.content => None,
         Ok(bytes) => {
             let at = bytes
@@ -109,28 +110,28 @@ fn problem(file: &KafkaFile) -> Option<String> {
     }
 }
 
-fn rewritten(file: &KafkaFile) -> Result<Bytes, Corrupt> {
+fn rewrite_file(file: &KafkaFile) -> Result<Bytes, Corrupt> {
     let (name, content) = (file.name.as_str(), &file.content);
     match kind(file) {
         // After damage, only complete batches are certain to remain.
-        "bootstrap.checkpoint" | "checkpoint" if file.tampered => rewritten_batches(name, content),
-        "bootstrap.checkpoint" => rewritten_legacy(name, content),
+        "bootstrap.checkpoint" | "checkpoint" if file.tampered => rewrite_batches(name, content),
+        "bootstrap.checkpoint" => rewrite_legacy(name, content),
         "leader-epoch-checkpoint" if content.is_empty() => Ok(Bytes::new()),
         "leader-epoch-checkpoint" => Ok(leader_epochs::to_bytes(&leader_epochs::parse(
             name, content,
         )?)),
-        "meta.properties" => rewritten_meta_properties(name, content),
+        "meta.properties" => rewrite_meta_properties(name, content),
         "partition.metadata" => Ok(PartitionMetadata::parse(name, content)?.to_bytes()),
         "producers" => Ok(Bytes::from_static(NO_PRODUCERS)),
         "quorum-state" => Ok(QuorumStateFile::parse(name, content)?.to_bytes()),
         "server.properties" => Ok(Properties::parse(name, content)?.to_bytes()),
-        "checkpoint" => rewritten_checkpoint(name, content),
-        _ => rewritten_batches(name, content),
+        "checkpoint" => rewrite_checkpoint(name, content),
+        _ => rewrite_batches(name, content),
     }
 }
 
-/// Kafka wrote the file, or a recorder edited it. An edited file keeps its bytes, but may have another order.
-fn rewritten_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+/// Rewrites `meta.properties`. A file without Kafka's date comment was edited for a test, and keeps its key order.
+fn rewrite_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let properties = Properties::parse(name, content)?;
     let meta = MetaProperties::from_properties(name, &properties)?;
     let comments: Vec<String> = properties.comments().collect();
@@ -152,7 +153,7 @@ fn reencode(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> 
         for record in batch.control_records().map_err(in_file)? {
             builder
                 .append_control(&record)
-                .expect("what was read can be written");
+                .expect("decoded records can be encoded");
         }
         return Ok(builder.finish());
     }
@@ -160,12 +161,12 @@ fn reencode(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> 
     for record in batch.data_records().map_err(in_file)? {
         builder
             .append_data(&record)
-            .expect("what was read can be written");
+            .expect("decoded records can be encoded");
     }
     Ok(builder.finish())
 }
 
-fn rewritten_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+fn rewrite_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let mut bytes = Vec::new();
     for batch in read_batches(name, content, 0) {
         let rewritten = reencode(name, bytes.len() as u64, &batch?)?;
@@ -175,19 +176,19 @@ fn rewritten_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
 }
 
 /// Writes the file with [`CheckpointWriter`], if it has the form that this type writes.
-fn rewritten_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
-    let plain = rewritten_batches(name, content)?;
+fn rewrite_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+    let reencoded_batches = rewrite_batches(name, content)?;
     let Ok(Some(parsed)) = parse_name(name) else {
-        return Ok(plain);
+        return Ok(reencoded_batches);
     };
     let checkpoint = Checkpoint::new(name, parsed.id, content.clone());
     let batches: Vec<(u64, Batch)> = checkpoint.batches().collect::<Result<_, _>>()?;
     let Some((_, first)) = batches.first() else {
-        return Ok(plain);
+        return Ok(reencoded_batches);
     };
     let mut control = first.control_records().expect("read before").into_iter();
     let Some(ControlRecord::SnapshotHeader(header)) = control.next() else {
-        return Ok(plain);
+        return Ok(reencoded_batches);
     };
     let quorum = match (control.next(), control.next()) {
         (None, _) => KRaftRecords::Absent,
@@ -202,14 +203,14 @@ fn rewritten_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     };
     let timestamp = header.last_contained_log_timestamp;
     let mut writer = CheckpointWriter::new(parsed.id, timestamp, quorum, first.base_timestamp())
-        .expect("what was read can be written");
+        .expect("decoded records can be encoded");
     let mut written = Vec::new();
     for (_, batch) in batches.iter().filter(|(_, batch)| !batch.is_control()) {
         let records = batch.data_records().expect("read before");
         written.extend(
             writer
                 .append(&records, batch.base_timestamp())
-                .expect("what was read can be written"),
+                .expect("decoded records can be encoded"),
         );
     }
     if batches.len() > 1 {
@@ -217,7 +218,7 @@ fn rewritten_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
         written.extend(
             writer
                 .finish(last.base_timestamp())
-                .expect("what was read can be written"),
+                .expect("decoded records can be encoded"),
         );
     }
     let bytes: Vec<&[u8]> = written.iter().map(|batch| &batch.bytes()[..]).collect();
@@ -225,14 +226,14 @@ fn rewritten_checkpoint(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
 }
 
 /// Writes the file with [`legacy::to_bytes`].
-fn rewritten_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
-    rewritten_batches(name, content)?;
+fn rewrite_legacy(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
+    rewrite_batches(name, content)?;
     let file = LegacyFile::parse(name, content)?;
     let records: Vec<_> = file.records().cloned().collect();
     let mut times =
         read_batches(name, content, 0).map(|batch| batch.expect("read before").base_timestamp());
     Ok(legacy::to_bytes(&records, || times.next().unwrap_or(0))
-        .expect("what was read can be written"))
+        .expect("decoded records can be encoded"))
 }
 
 /// kraftsim must accept and refuse the same unusual texts of quorum-state as Kafka's reader (recorded by
@@ -242,8 +243,8 @@ fn odd_quorum_states_are_read_as_kafka_reads_them() {
     let fixture = repository::root().join("tests/fixtures/quorum-state.jsonl");
     let mut counts = [0, 0];
     for line in std::fs::read_to_string(fixture).unwrap().lines() {
-        let answer: Value = serde_json::from_str(line).unwrap();
-        let text = answer["text"].as_str().unwrap();
+        let kafka_result: Value = serde_json::from_str(line).unwrap();
+        let text = kafka_result["text"].as_str().unwrap();
         let read = QuorumStateFile::parse("quorum-state", &Bytes::copy_from_slice(text.as_bytes()));
         let read = read.ok().map(|state| {
             let id = |node: NodeId| i64::from(node.0);
@@ -253,10 +254,14 @@ fn odd_quorum_states_are_read_as_kafka_reads_them() {
             );
             (i64::from(state.leader_epoch), leader, voted)
         });
-        let expected = answer["epoch"]
-            .as_i64()
-            .map(|epoch| (epoch, answer["leader"].as_i64(), answer["voted"].as_i64()));
-        assert_eq!(read, expected, "{text}: Kafka: {}", answer["refused"]);
+        let expected = kafka_result["epoch"].as_i64().map(|epoch| {
+            (
+                epoch,
+                kafka_result["leader"].as_i64(),
+                kafka_result["voted"].as_i64(),
+            )
+        });
+        assert_eq!(read, expected, "{text}: Kafka: {}", kafka_result["refused"]);
         counts[usize::from(read.is_some())] += 1;
     }
     assert_eq!(counts, [94, 50], "refused, read");

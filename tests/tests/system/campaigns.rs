@@ -7,38 +7,39 @@ use campaign::shard::ShardFile;
 use kraftsim_tests::cli::{Answer, ask};
 use tempfile::TempDir;
 
-/// Some of these seeds fail.
+/// The command that the tests split into shards. Some of its seeds fail.
 const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
 
+/// Runs a command line in which `@` stands for the path of `folder`.
 fn run(folder: &Path, line: &str) -> Answer {
-    let words = line
+    let args = line
         .split(' ')
-        .map(|word| word.replace('@', &format!("{}/", folder.display())));
-    ask(&words.collect::<Vec<_>>())
+        .map(|arg| arg.replace('@', &format!("{}/", folder.display())));
+    ask(&args.collect::<Vec<_>>())
 }
 
-fn shards() -> TempDir {
+fn run_shards() -> TempDir {
     let folder = TempDir::new().unwrap();
     for index in 1..=3 {
-        let answer = run(
+        let output = run(
             folder.path(),
             &format!("{CAMPAIGN} --shard {index}/3 --out @{index}"),
         );
         assert!(
-            answer.code < 2 && answer.out.contains("4 of 4 seeds ran"),
+            output.code < 2 && output.out.contains("4 of 4 seeds ran"),
             "{}{}",
-            answer.out,
-            answer.err
+            output.out,
+            output.err
         );
     }
     folder
 }
 
 #[test]
-fn merged_shards_give_what_one_machine_gives() {
-    let folder = shards();
+fn merged_shards_equal_an_unsharded_run() {
+    let folder = run_shards();
     let result = |command: &str| {
-        let answer = run(
+        let output = run(
             folder.path(),
             &format!("{command} --json --effort 1 --failures @failures --coverage @reached"),
         );
@@ -47,10 +48,10 @@ fn merged_shards_give_what_one_machine_gives() {
             .map(|entry| fs::read(entry.unwrap().path().join("shrunk.scenario")).unwrap())
             .collect();
         failures.sort();
-        let reached = fs::read(folder.path().join("reached")).unwrap();
+        let coverage = fs::read(folder.path().join("reached")).unwrap();
         fs::remove_dir_all(folder.path().join("failures")).unwrap();
         fs::remove_file(folder.path().join("reached")).unwrap();
-        (answer.code, answer.out, failures, reached)
+        (output.code, output.out, failures, coverage)
     };
     let merged = result("merge @3 @1 @2");
     assert!(merged.0 == 1 && !merged.2.is_empty(), "{}", merged.1);
@@ -58,21 +59,21 @@ fn merged_shards_give_what_one_machine_gives() {
 }
 
 #[test]
-fn missing_duplicate_and_foreign_shards_are_named() {
-    let folder = shards();
-    let at = folder.path();
+fn missing_duplicate_and_foreign_shards_are_reported() {
+    let folder = run_shards();
+    let dir = folder.path();
     run(
-        at,
+        dir,
         &format!("{CAMPAIGN} --kafka 4.3.1 --shard 3/3 --out @other"),
     );
-    let text = fs::read_to_string(at.join("3")).unwrap();
-    fs::write(at.join("torn"), &text[..text.len() / 2]).unwrap();
+    let text = fs::read_to_string(dir.join("3")).unwrap();
+    fs::write(dir.join("torn"), &text[..text.len() / 2]).unwrap();
     let mut file: serde_json::Value = serde_json::from_str(&text).unwrap();
     file["summary"]["hashes"]["9"][0] = 1.into();
-    fs::write(at.join("edited"), file.to_string()).unwrap();
+    fs::write(dir.join("edited"), file.to_string()).unwrap();
     serde_json::from_value::<ShardFile>(file)
         .unwrap()
-        .write(&at.join("build"))
+        .write(&dir.join("build"))
         .unwrap();
     for (files, expected) in [
         ("@1 @3", "missing: shard 2/3"),
@@ -82,18 +83,18 @@ fn missing_duplicate_and_foreign_shards_are_named() {
         ("@1 @2 @torn", "torn"),
         ("@1 @2 @edited", "checksum"),
     ] {
-        let answer = run(at, &format!("merge --no-failures {files}"));
+        let output = run(dir, &format!("merge --no-failures {files}"));
         assert!(
-            answer.code == 2 && answer.out.is_empty() && answer.err.contains(expected),
+            output.code == 2 && output.out.is_empty() && output.err.contains(expected),
             "{files}: {}",
-            answer.err
+            output.err
         );
     }
 }
 
 #[test]
 fn a_shard_never_replaces_another_file() {
-    let folder = shards();
+    let folder = run_shards();
     fs::write(folder.path().join("notes"), "mine").unwrap();
     for name in ["1", "notes"] {
         let before = fs::read(folder.path().join(name)).unwrap();

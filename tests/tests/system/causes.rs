@@ -1,4 +1,5 @@
-//! `diagnose` says why real Kafka had no leader, and what it proposes helps real Kafka.
+//! Tests that `diagnose` explains each recorded outage of real Kafka, and proposes the procedure that recovered the real
+//! cluster.
 
 use std::fs;
 
@@ -8,86 +9,86 @@ use kraftsim_tests::agree::{
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-fn cells(folder: &str) -> Vec<Cell> {
+fn cases(folder: &str) -> Vec<Cell> {
     cells_in(&root().join("tests").join(folder)).unwrap()
 }
 
 #[test]
-fn the_page_names_the_cause_of_every_moment_without_a_leader() {
-    let cells: Vec<Cell> = ["golden", "lived", "ways-out"]
+fn the_page_lists_the_cause_of_every_outage() {
+    let cases: Vec<Cell> = ["golden", "lived", "ways-out"]
         .into_iter()
-        .flat_map(cells)
+        .flat_map(cases)
         .collect();
-    let explained = cells.par_iter();
-    let explained = explained.flat_map(|cell| explain(&Kraftsim::in_process(), cell).unwrap());
-    let explained: Vec<DiagnosedOutage> = explained.collect();
-    for explanation in &explained {
+    let outages = cases.par_iter();
+    let outages = outages.flat_map(|case| explain(&Kraftsim::in_process(), case).unwrap());
+    let outages: Vec<DiagnosedOutage> = outages.collect();
+    for outage in &outages {
         assert!(
-            explanation.has_cause(),
+            outage.has_cause(),
             "{}, {}: {:?}",
-            explanation.cell,
-            explanation.moment,
-            explanation.diagnosis
+            outage.cell,
+            outage.moment,
+            outage.diagnosis
         );
     }
     let page = fs::read_to_string(root().join("docs/generated/causes.md")).unwrap();
     assert!(
-        page == causes_page(&explained),
-        "docs/generated/causes.md is not what `agree --causes --table` prints; .ci/renew writes it anew"
+        page == causes_page(&outages),
+        "docs/generated/causes.md is not what `agree --causes --table` prints; .ci/renew regenerates it"
     );
 }
 
-/// The last phase of each such cell began after the recovery procedure was applied to real directories.
+/// The last phase of each case in `tests/ways-out` began after the recovery procedure was applied to real directories.
 #[test]
 fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     let kraftsim = Kraftsim::in_process();
-    let cells = cells("ways-out");
-    assert!(cells.len() >= 10);
-    cells.par_iter().for_each(|cell| {
-        let unpacked = cell.unpack().unwrap();
+    let cases = cases("ways-out");
+    assert!(cases.len() >= 10);
+    cases.par_iter().for_each(|case| {
+        let unpacked = case.unpack().unwrap();
         // The recordings name the procedures in an earlier wording.
-        let applied = unpacked
+        let applied_procedure = unpacked
             .spec
             .way_out
             .clone()
             .unwrap()
             .replace(" anew under the", " with the")
             .replace(" anew:", ":");
-        let applied = applied
+        let applied_procedure = applied_procedure
             .replace("write /", "rewrite /")
             .replace("make nodes", "recreate nodes");
         let [.., before, after] = unpacked.outcome.phases.as_slice() else {
-            panic!("{}: there is nothing before the way out", cell.id());
+            panic!("{}: there is no phase before the recovery", case.id());
         };
-        assert!(after.leader.is_some(), "{}", cell.id());
+        assert!(after.leader.is_some(), "{}", case.id());
         assert!(
             after.nodes.values().all(|node| !node.exited),
             "{}",
-            cell.id()
+            case.id()
         );
-        let at = unpacked.outcome.phases.len() - 2;
-        let diagnosis = diagnose_phase(&kraftsim, &unpacked, at, before).unwrap();
-        let proposed = diagnosis
+        let outage_phase = unpacked.outcome.phases.len() - 2;
+        let diagnosis = diagnose_phase(&kraftsim, &unpacked, outage_phase, before).unwrap();
+        let is_proposed = diagnosis
             .ways_out
             .iter()
-            .any(|procedure| procedure.words == applied);
+            .any(|procedure| procedure.words == applied_procedure);
         assert!(
-            proposed,
-            "{}: {applied}: {:#?}",
-            cell.id(),
+            is_proposed,
+            "{}: {applied_procedure}: {:#?}",
+            case.id(),
             diagnosis.ways_out
         );
-        let after_recovery = diagnose_phase(&kraftsim, &unpacked, at + 1, after).unwrap();
-        // The failed start left a producer snapshot for offset 100. That is also the trace of deleted segments.
-        let leftovers = usize::from(cell.id() == "w-segment-behind-a-gap-4.4.0");
+        let after_recovery = diagnose_phase(&kraftsim, &unpacked, outage_phase + 1, after).unwrap();
+        // The failed start left a producer snapshot for offset 100. `diagnose` reports it as a sign of deleted segments.
+        let expected_findings = usize::from(case.id() == "w-segment-behind-a-gap-4.4.0");
         assert!(
-            after_recovery.findings.len() == leftovers
+            after_recovery.findings.len() == expected_findings
                 && after_recovery
                     .findings
                     .iter()
                     .all(|finding| finding.sentence.contains("100.snapshot shows")),
             "{}: {:?}",
-            cell.id(),
+            case.id(),
             after_recovery.findings
         );
     });

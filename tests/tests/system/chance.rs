@@ -14,10 +14,10 @@ use simulator::observer::EventData;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
-/// Starts of the second phase of g-zero-scram-4.0.2. Its metadata loader finds a log without metadata.version, and
-/// makes the process exit.
+/// Repeated starts of a real controller on the phase-2 directory of the case `g-zero-scram-4.0.2`. The metadata loader finds
+/// a log without metadata.version, and the process exits.
 #[derive(Debug, Deserialize)]
-struct Starts {
+struct RecordedStarts {
     release: String,
     seen: Vec<Outcome>,
 }
@@ -38,8 +38,8 @@ fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
     let args = format!("rehearse --now 2026-11-30 --on {release} --seed {seed} --json -c");
     let mut args: Vec<String> = args.split(' ').map(str::to_owned).collect();
     args.push(config.to_owned());
-    let answer = kraftsim.ask(&args);
-    let document: Value = serde_json::from_slice(&answer.out).expect("a document is printed");
+    let output = kraftsim.ask(&args);
+    let document: Value = serde_json::from_slice(&output.out).expect("a document is printed");
     let phase = &document["phases"][0];
     assert_eq!(phase["outcome"], "exited", "seed {seed} on {release}");
     let batches = phase["log"]["1"].as_array().into_iter().flatten();
@@ -47,58 +47,59 @@ fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
         activated: phase["nodes"]["1"]["bootstrap_source"] != "none",
         log_bytes: batches.filter_map(|batch| batch["size"].as_u64()).sum(),
     };
-    (outcome, answer.out)
+    (outcome, output.out)
 }
 
 #[test]
-fn a_controller_activates_or_not_between_a_loaders_fault_and_the_end_of_the_process() {
+fn activation_races_with_the_exit_after_a_loader_fault() {
     let recorded = root().join("tests/fixtures/chance/loader-fault.json");
     let recorded = fs::read_to_string(recorded).expect("the repository carries what was recorded");
-    let recorded: Vec<Starts> = serde_json::from_str(&recorded).expect("starts, by release");
+    let recorded: Vec<RecordedStarts> =
+        serde_json::from_str(&recorded).expect("starts, by release");
     assert_eq!(recorded.len(), 2);
-    let work = unpack_golden("g-zero-scram-4.0.2");
-    let config = work.config("phase-2/node-1");
+    let work_dir = unpack_golden("g-zero-scram-4.0.2");
+    let config = work_dir.config("phase-2/node-1");
     for starts in recorded {
         let release = starts.release;
         let recorded: BTreeSet<Outcome> = starts.seen.into_iter().collect();
         assert_eq!(
             recorded.len(),
             3,
-            "{release}: none, begun, and written were seen"
+            "{release}: the activation is absent, started or written"
         );
-        let mut found = BTreeSet::new();
+        let mut simulated_outcomes = BTreeSet::new();
         for seed in 1..=64 {
             let (outcome, document) = start(&config, &release, seed);
-            let again = start(&config, &release, seed);
+            let second_run = start(&config, &release, seed);
             assert_eq!(
                 (outcome.clone(), document),
-                again,
+                second_run,
                 "seed {seed} on {release}"
             );
-            found.insert(outcome);
-            if sample_or_whole(found == recorded, false) {
+            simulated_outcomes.insert(outcome);
+            if sample_or_whole(simulated_outcomes == recorded, false) {
                 break;
             }
         }
-        assert_eq!(found, recorded, "{release}");
+        assert_eq!(simulated_outcomes, recorded, "{release}");
     }
 }
 
 /// Starts of three controllers on a committed metadata.version that their release does not support.
 #[derive(Deserialize)]
-struct FatalRecord {
+struct RecordedExits {
     release: String,
     level: i16,
-    /// How many of them exited, for each start.
+    /// The number of controllers that exited in each start.
     exits: Vec<usize>,
 }
 
-/// A follower survives if the leader exits before it has told it the high watermark.
+/// A follower survives if the leader exits before sending the new high watermark.
 #[test]
 fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
     let recorded = fs::read_to_string(root().join("tests/fixtures/chance/fatal-record.json"))
         .expect("it is in the repository");
-    for FatalRecord {
+    for RecordedExits {
         release,
         level,
         exits,
@@ -110,8 +111,8 @@ fn two_or_three_controllers_exit_on_a_record_that_is_fatal_for_all() {
                  run until registered 1 2 3 within 20s\nupgrade-feature metadata.version {level}\nrun 1500ms\ncrash all\n\
                  set unstable.feature.versions.enable false\nstart all on {release}\nrun 30s\n"
             );
-            let outcome = run(&parse(&text).expect("it is a scenario"), &Options::default(), &mut |_| Err(String::new()));
-            let journal = outcome.expect("it runs").journal;
+            let outcome = run(&parse(&text).expect("the scenario parses"), &Options::default(), &mut |_| Err(String::new()));
+            let journal = outcome.expect("the scenario runs").journal;
             journal.iter().filter(|entry| matches!(entry.data, EventData::Exit(Some(_)))).count()
         });
         assert_eq!(

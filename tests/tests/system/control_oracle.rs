@@ -12,21 +12,22 @@ use records::control::{
 };
 use records::{TaggedFields, Uuid};
 
-/// The other crate reads all our bytes and writes them again. The result must be the same.
+/// Decodes our encoding of `record` with kafka-protocol, asserts that re-encoding gives the same bytes, and returns the
+/// message.
 fn round_trip<T: Decodable + Encodable>(record: impl Into<ControlRecord>, version: i16) -> T {
     let mut value = Vec::new();
     record
         .into()
         .encode_value(&mut value)
-        .expect("made to be written");
-    let mut left = Bytes::from(value.clone());
-    let message = T::decode(&mut left, version).expect("they read what we write");
-    assert!(left.is_empty(), "{} bytes left", left.len());
-    let mut again = BytesMut::new();
+        .expect("the record is encodable");
+    let mut remaining = Bytes::from(value.clone());
+    let message = T::decode(&mut remaining, version).expect("kafka-protocol decodes our bytes");
+    assert!(remaining.is_empty(), "{} bytes left", remaining.len());
+    let mut reencoded = BytesMut::new();
     message
-        .encode(&mut again, version)
-        .expect("they write what they read");
-    assert_eq!(again, value);
+        .encode(&mut reencoded, version)
+        .expect("kafka-protocol encodes the message");
+    assert_eq!(reencoded, value);
     message
 }
 
@@ -112,9 +113,9 @@ fn voter() -> impl Strategy<Value = Voter> {
 proptest! {
     #[test]
     fn leader_changes_agree(ours in leader_change()) {
-        let read: theirs::LeaderChangeMessage = round_trip(ours.clone(), ours.version);
-        prop_assert_eq!((read.version, read.leader_id.0), (ours.version, ours.leader_id));
-        for (theirs, ours) in [(&read.voters, &ours.voters), (&read.granting_voters, &ours.granting_voters)] {
+        let decoded: theirs::LeaderChangeMessage = round_trip(ours.clone(), ours.version);
+        prop_assert_eq!((decoded.version, decoded.leader_id.0), (ours.version, ours.leader_id));
+        for (theirs, ours) in [(&decoded.voters, &ours.voters), (&decoded.granting_voters, &ours.granting_voters)] {
             prop_assert_eq!(theirs.len(), ours.len());
             for (voter, expected) in theirs.iter().zip(ours) {
                 prop_assert_eq!(voter.voter_id, expected.voter_id);
@@ -126,9 +127,9 @@ proptest! {
     #[test]
     fn voter_sets_agree(voters in vec(voter(), 0..4), unknown_tagged_fields in tags()) {
         let ours = VotersRecord { version: 0, voters, unknown_tagged_fields };
-        let read: theirs::VotersRecord = round_trip(ours.clone(), 0);
-        prop_assert_eq!(read.voters.len(), ours.voters.len());
-        for (voter, expected) in read.voters.iter().zip(&ours.voters) {
+        let decoded: theirs::VotersRecord = round_trip(ours.clone(), 0);
+        prop_assert_eq!(decoded.voters.len(), ours.voters.len());
+        for (voter, expected) in decoded.voters.iter().zip(&ours.voters) {
             prop_assert_eq!(voter.voter_id.0, expected.voter_id);
             prop_assert_eq!(voter.voter_directory_id.as_bytes(), expected.voter_directory_id.as_bytes());
             let range = (voter.k_raft_version_feature.min_supported_version, voter.k_raft_version_feature.max_supported_version);
@@ -146,16 +147,16 @@ proptest! {
     fn small_control_records_agree(
         last_contained_log_timestamp in any::<i64>(),
         kraft_version in any::<i16>(),
-        unknown in tags(),
+        unknown_tags in tags(),
     ) {
-        let header = SnapshotHeaderRecord { version: 0, last_contained_log_timestamp, unknown_tagged_fields: unknown.clone() };
-        let read: theirs::SnapshotHeaderRecord = round_trip(header, 0);
-        prop_assert_eq!(read.last_contained_log_timestamp, last_contained_log_timestamp);
-        let footer = SnapshotFooterRecord { version: 0, unknown_tagged_fields: unknown.clone() };
-        let read: theirs::SnapshotFooterRecord = round_trip(footer, 0);
-        prop_assert_eq!(read.unknown_tagged_fields.len(), unknown.as_slice().len());
-        let version = KRaftVersionRecord { version: 0, kraft_version, unknown_tagged_fields: unknown };
-        let read: theirs::KRaftVersionRecord = round_trip(version, 0);
-        prop_assert_eq!(read.k_raft_version, kraft_version);
+        let header = SnapshotHeaderRecord { version: 0, last_contained_log_timestamp, unknown_tagged_fields: unknown_tags.clone() };
+        let decoded: theirs::SnapshotHeaderRecord = round_trip(header, 0);
+        prop_assert_eq!(decoded.last_contained_log_timestamp, last_contained_log_timestamp);
+        let footer = SnapshotFooterRecord { version: 0, unknown_tagged_fields: unknown_tags.clone() };
+        let decoded: theirs::SnapshotFooterRecord = round_trip(footer, 0);
+        prop_assert_eq!(decoded.unknown_tagged_fields.len(), unknown_tags.as_slice().len());
+        let version = KRaftVersionRecord { version: 0, kraft_version, unknown_tagged_fields: unknown_tags };
+        let decoded: theirs::KRaftVersionRecord = round_trip(version, 0);
+        prop_assert_eq!(decoded.k_raft_version, kraft_version);
     }
 }

@@ -1,4 +1,4 @@
-//! The bugs that the model shares with Kafka are noticed, named, and reported once.
+//! Tests that the Kafka bugs that the simulator reproduces are detected, attributed, and reported once.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -9,13 +9,13 @@ use kraftsim_tests::tier::sample_or_whole;
 use regex::Regex;
 use serde_json::{Value, json};
 
-fn document(line: &str) -> Value {
+fn run_json(line: &str) -> Value {
     run_line(&format!("{line} --json")).out.parse().unwrap()
 }
 
 #[test]
 fn explain_knows_every_cited_ticket() {
-    let (ticket, mut cited) = (Regex::new(r"KAFKA-[0-9]{4,5}").unwrap(), BTreeSet::new());
+    let (ticket, mut cited_tickets) = (Regex::new(r"KAFKA-[0-9]{4,5}").unwrap(), BTreeSet::new());
     let folders = ["crates", "docs", "oracle", "reproducers", "simulations"];
     let paths = folders.map(|folder| {
         files(
@@ -30,24 +30,24 @@ fn explain_knows_every_cited_ticket() {
     {
         let text = fs::read_to_string(path).unwrap();
         let lines = text.lines().filter(|line| line.contains("KAFKA-"));
-        cited.extend(
+        cited_tickets.extend(
             lines
                 .flat_map(|line| ticket.find_iter(line))
-                .map(|found| found.as_str().to_owned()),
+                .map(|ticket_match| ticket_match.as_str().to_owned()),
         );
     }
-    assert!(cited.len() > 100);
-    // Tests of the error message misspell these.
-    cited.retain(|id| {
+    assert!(cited_tickets.len() > 100);
+    // The two excluded ids are deliberate typos in tests of error messages.
+    cited_tickets.retain(|id| {
         !["KAFKA-2083", "KAFKA-20838"].contains(&id.as_str()) && ask(&["explain", id]).code != 0
     });
-    assert_eq!(cited, BTreeSet::new());
+    assert_eq!(cited_tickets, BTreeSet::new());
 }
 
 #[test]
-fn two_leaders_are_one_known_failure_with_one_folder() {
+fn violations_from_one_known_bug_share_one_failure_folder() {
     let folder = tempfile::tempdir().unwrap();
-    let report = document(&format!(
+    let report = run_json(&format!(
         "explore --profile all --seeds 40141 --kafka 3.9.2 --accept KAFKA-19964,LEADER-WITHOUT-ADDRESS --effort 0 --failures {}",
         folder.path().display()
     ));
@@ -68,13 +68,13 @@ fn two_leaders_are_one_known_failure_with_one_folder() {
 }
 
 #[test]
-fn the_profile_limits_fails_only_for_known_bugs() {
+fn the_limits_profile_fails_only_for_known_bugs() {
     let line = format!(
         "explore --profile limits --seeds 1..{} --no-failures",
         sample_or_whole(31, 501)
     );
     for (options, is_excused) in [("--accept all", true), ("--new-only", false)] {
-        let report = document(&format!("{line} {options}"));
+        let report = run_json(&format!("{line} {options}"));
         assert_eq!(report["passed"], true, "{}", report["distinct"]);
         assert_eq!(report["excused"] != json!({}), is_excused);
     }
@@ -91,7 +91,7 @@ fn a_busy_loop_without_pedantic_is_reported_as_skipped() {
     let file = tempfile::NamedTempFile::with_suffix(".scenario").unwrap();
     fs::write(&file, lines.collect::<Vec<_>>().join("\n")).unwrap();
     let check = |options: &str| {
-        document(&format!("run {}{options}", file.path().display()))["scenarios"][0]["checks"]["LIVE-5"].take()
+        run_json(&format!("run {}{options}", file.path().display()))["scenarios"][0]["checks"]["LIVE-5"].take()
     };
     assert_eq!(
         check("")["reasons"],

@@ -76,7 +76,7 @@ fn snapshot(
     };
     let raw = log
         .create_new_snapshot(disk, id, 9)?
-        .ok_or("it is a new one")?;
+        .ok_or("the snapshot already exists")?;
     let mut writer = SnapshotWriter::new(raw, 0, KRaftRecords::Absent, 0)?;
     writer.append(disk, &[VersionedRecord::new(0, NoOpRecord::default())], 0)?;
     writer.freeze(disk, 0)?;
@@ -99,7 +99,7 @@ fn run_workload(
     }
     flush(&mut log, disk, progress)?;
     append(&mut log, disk, progress, 1)?;
-    // The other leader does not have the last record.
+    // The leader of epoch 3 does not have the last record.
     vote(disk, progress, 3)?;
     log.truncate_to(disk, 4, 0)?;
     progress.appended.truncate(4);
@@ -122,11 +122,11 @@ fn run_workload(
 }
 
 /// The remaining log must open, and must be a complete prefix with at least all flushed batches.
-fn check(disk: &mut SimDisk, progress: &Progress, what: &str) {
+fn assert_recovers(disk: &mut SimDisk, progress: &Progress, context: &str) {
     let log = MetadataLog::open(disk, DIR, CONFIG, 0)
-        .unwrap_or_else(|error| panic!("{what}: the log does not open: {error}"));
-    // If the machine lost a truncation, the old end is back, and raft truncates it again.
-    let known = progress
+        .unwrap_or_else(|error| panic!("{context}: the log does not open: {error}"));
+    // A power loss can undo a truncation. The removed batch then reappears, and Raft would truncate it again.
+    let last_appended_batch = progress
         .appended
         .iter()
         .rfind(|batch| batch.last_offset() < log.end_offset());
@@ -135,39 +135,42 @@ fn check(disk: &mut SimDisk, progress: &Progress, what: &str) {
         .last()
         .is_some_and(|batch| batch.leader_epoch() == 1)
         && log.end_offset() == 5;
-    let same = log.batches().all(|batch| {
+    let has_only_appended_batches = log.batches().all(|batch| {
         progress.appended.contains(batch) || (truncation_was_lost && batch.base_offset() == 4)
     });
-    assert!(same, "{what}: the log holds what was never appended");
     assert!(
-        log.end_offset() >= progress.flushed,
-        "{what}: what was flushed is lost"
+        has_only_appended_batches,
+        "{context}: the log holds what was never appended"
     );
     assert!(
-        known.is_some() || log.end_offset() == 0 || log.batches().next().is_none(),
-        "{what}"
+        log.end_offset() >= progress.flushed,
+        "{context}: what was flushed is lost"
+    );
+    assert!(
+        last_appended_batch.is_some() || log.end_offset() == 0 || log.batches().next().is_none(),
+        "{context}"
     );
     let mut next = log
         .batches()
         .next()
         .map_or(log.end_offset(), Batch::base_offset);
     for batch in log.batches() {
-        assert_eq!(batch.base_offset(), next, "{what}: a gap in the log");
+        assert_eq!(batch.base_offset(), next, "{context}: a gap in the log");
         next = batch.next_offset();
     }
-    assert_eq!(next, log.end_offset(), "{what}");
+    assert_eq!(next, log.end_offset(), "{context}");
     if let Some(latest) = progress.frozen.last() {
         assert!(
             log.snapshot_ids().any(|id| id == *latest),
-            "{what}: a frozen checkpoint is lost"
+            "{context}: a frozen checkpoint is lost"
         );
     }
     let state = QuorumStateFile::read(disk, QUORUM_STATE)
-        .unwrap_or_else(|error| panic!("{what}: quorum-state does not read: {error}"));
+        .unwrap_or_else(|error| panic!("{context}: quorum-state does not read: {error}"));
     let epoch = state.map_or(0, |state| state.leader_epoch);
     assert!(
         epoch >= progress.epochs.0 && epoch <= progress.epochs.1,
-        "{what}: epoch {epoch}"
+        "{context}: epoch {epoch}"
     );
 }
 
@@ -177,29 +180,29 @@ fn a_log_crashed_at_every_operation_opens_again() {
     let mut progress = Progress::default();
     run_workload(&mut uncrashed, &mut progress, CONFIG).expect("nothing fails without a crash");
     let operations = uncrashed.operations();
-    check(&mut uncrashed, &progress, "at the end");
+    assert_recovers(&mut uncrashed, &progress, "at the end");
     assert!(operations > 80, "{operations} operations");
     for number in 0..operations {
-        for end in ["the process", "the machine"] {
-            let what = format!("{end} ended at operation {number}");
+        for crash_scope in ["the process", "the machine"] {
+            let context = format!("{crash_scope} ended at operation {number}");
             let mut disk = SimDisk::new();
             disk.crash_at_operation(number);
             let mut progress = Progress::default();
             assert!(
                 run_workload(&mut disk, &mut progress, CONFIG).is_err(),
-                "{what}"
+                "{context}"
             );
             disk.recover();
-            if end == "the machine" {
+            if crash_scope == "the machine" {
                 disk.power_loss();
             }
-            check(&mut disk, &progress, &what);
+            assert_recovers(&mut disk, &progress, &context);
         }
     }
 }
 
 #[test]
-fn recovery_crashed_at_every_operation_is_recovered_from() {
+fn a_crash_at_any_point_of_recovery_is_recoverable() {
     let damaged_disk = || {
         let mut disk = SimDisk::new();
         let mut progress = Progress::default();
@@ -234,14 +237,14 @@ fn recovery_crashed_at_every_operation_is_recovered_from() {
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());
         disk.recover();
         disk.power_loss();
-        let again = MetadataLog::open(&mut disk, DIR, CONFIG, 0).expect("it recovers again");
+        let reopened_log = MetadataLog::open(&mut disk, DIR, CONFIG, 0).expect("it recovers again");
         assert_eq!(
-            again.end(),
+            reopened_log.end(),
             recovered.end(),
             "crashed at operation {number}"
         );
         assert_eq!(
-            again.epochs(),
+            reopened_log.epochs(),
             recovered.epochs(),
             "crashed at operation {number}"
         );

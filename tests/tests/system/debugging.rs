@@ -13,24 +13,25 @@ fn json(command: &[&str], scenario: &str) -> (u8, Value) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("case.scenario").display().to_string();
     fs::write(&file, scenario).unwrap();
-    let answer = ask(&[command, &[&file, "--json"]].concat());
-    let document = serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"));
-    (answer.code, document)
+    let response = ask(&[command, &[&file, "--json"]].concat());
+    let document = serde_json::from_str(&response.out).unwrap_or_else(|_| panic!("{response:?}"));
+    (response.code, document)
 }
 
-const STARTED: &str = "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\n";
-const NOISE: &str = "cut 1 2\nrun 1s\nheal\nrun 1s\ncreate-topic noise\nrun 1s\nexpect running all\n\
+const START_CLUSTER: &str =
+    "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\n";
+const IRRELEVANT_COMMANDS: &str = "cut 1 2\nrun 1s\nheal\nrun 1s\ncreate-topic noise\nrun 1s\nexpect running all\n\
                      crash 3\nrun until down 3 within 1s\nstart 3\nrun 3s\n";
 
-/// The commands that remain of a scenario, after a check that they fail as it does.
-fn shrunk(scenario: &str) -> Vec<String> {
+/// Shrinks a scenario, asserts that the result fails like the original, and returns the remaining commands.
+fn shrink(scenario: &str) -> Vec<String> {
     let (code, document) = json(&["shrink"], scenario);
     assert_eq!((code, &document["violation"]), (0, &Value::Null));
     let text = document["scenario"].as_str().unwrap();
-    let shown = document["expectation"].as_str().unwrap();
+    let expectation = document["expectation"].as_str().unwrap();
     // The shrunk scenario has version 3, which words a failed wait differently.
-    let in_version_3 = shown.replace("nobody is active", "no node is active");
-    for (text, expected) in [(scenario, shown), (text, in_version_3.as_str())] {
+    let in_version_3 = expectation.replace("nobody is active", "no node is active");
+    for (text, expected) in [(scenario, expectation), (text, in_version_3.as_str())] {
         let failure = &kraftsim::play(text).unwrap().failures[0].message;
         assert!(failure.starts_with(expected), "{failure}\n{text}");
     }
@@ -45,7 +46,9 @@ fn a_shrunk_expectation_keeps_its_cause() {
         "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
         "never down all of 1 2\ncrash 1\ncrash 2\nrun 10s",
     ] {
-        let remaining = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
+        let remaining = shrink(&format!(
+            "{START_CLUSTER}{IRRELEVANT_COMMANDS}{ending}\nstart 1\nrun 1s\n"
+        ));
         let has = |line: &str| remaining.iter().any(|command| command == line);
         assert!(
             ["start all", "crash 1", "crash 2"].map(has) == [true; 3],
@@ -60,8 +63,8 @@ fn a_shrunk_expectation_keeps_its_cause() {
 
 #[test]
 fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
-    let remaining = shrunk(&format!(
-        "{STARTED}{NOISE}remove-voter 3\nrun 1s\nrun 2s\nexpect non-voter 3\n"
+    let remaining = shrink(&format!(
+        "{START_CLUSTER}{IRRELEVANT_COMMANDS}remove-voter 3\nrun 1s\nrun 2s\nexpect non-voter 3\n"
     ));
     assert_eq!(
         remaining[remaining.len() - 3..],
@@ -72,7 +75,7 @@ fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
 
 #[test]
 fn a_sweep_continues_runs_that_end_before_their_restart() {
-    let endings = |scenario: &str| {
+    let sweep_outcomes = |scenario: &str| {
         let (code, document) = json(&["sweep", "--only", "crashes"], scenario);
         let rows = document["endings"].as_array().unwrap().iter();
         let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
@@ -82,11 +85,17 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
     let start = "controllers 1\nformat 1 with 4.3.1 scram alice\nstart 1 on 4.4.0\n";
     let quiet = format!("{start}run until quiet within 20s\nrun 2s\n");
     for ending in ["expect records FeatureLevelRecord 6\n", ""] {
-        assert_eq!(endings(&format!("{quiet}{ending}")), (0, vec![passed]));
+        assert_eq!(
+            sweep_outcomes(&format!("{quiet}{ending}")),
+            (0, vec![passed])
+        );
     }
-    assert_eq!(endings(&format!("{start}run 500ms\n")), (0, vec![passed]));
-    // The scenario restarts the node itself, so what follows counts.
-    let (code, rows) = endings(&format!(
+    assert_eq!(
+        sweep_outcomes(&format!("{start}run 500ms\n")),
+        (0, vec![passed])
+    );
+    // The scenario restarts the node itself, so the expectation after the restart is checked.
+    let (code, rows) = sweep_outcomes(&format!(
         "{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"
     ));
     assert!(code == 1 && rows.contains(&failed), "{rows:?}");
@@ -96,7 +105,7 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
 fn the_causes_contain_the_fault() {
     let start = "controllers 1 2 3\nsmall appends 3\nset controller.quorum.fetch.max.bytes 100\n\
                  format all with 4.3.1 scram alice\nstart all on 4.4.0\nwhen log-end at-least 4 on 2";
-    // A report has messages and commands.
+    // Record messages and commands in the journal, as a report does.
     let mut options = scenarios::Options::default();
     (options.detail.messages, options.states) = (true, scenarios::States::Recorded);
     for (fault, event) in [("crash", "exit"), ("isolate", "message")] {
@@ -133,7 +142,7 @@ fn the_causes_contain_the_fault() {
 
 #[test]
 fn only_a_closed_question_is_answered_with_yes_or_no() {
-    let closed = [
+    let yes_no_prefixes = [
         "Yes",
         "No;",
         "It does.",
@@ -141,15 +150,19 @@ fn only_a_closed_question_is_answered_with_yes_or_no() {
         "It can.",
         "It cannot.",
     ];
-    let open = [
+    let question_words = [
         "How many", "What", "Which", "When", "Where", "To which", "At which",
     ];
     for row in kraftsim::Release::V4_4_0.rules().rows() {
-        let is_open = open.iter().any(|word| row.question.starts_with(word));
-        for answer in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
-            let is_closed = closed.iter().any(|words| answer.starts_with(words));
-            assert!(!(is_open && is_closed), "{} {answer}", row.question);
-            assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");
+        let is_open = question_words
+            .iter()
+            .any(|word| row.question.starts_with(word));
+        for response in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
+            let is_closed = yes_no_prefixes
+                .iter()
+                .any(|prefix| response.starts_with(prefix));
+            assert!(!(is_open && is_closed), "{} {response}", row.question);
+            assert!(!response.contains("[`"), "a link of rustdoc: {response}");
         }
     }
 }

@@ -13,15 +13,18 @@ use crate::support::run_scenario;
 
 #[test]
 fn oversized_input_is_refused_early_with_its_limit() {
-    let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
-    let many = many.join(" ");
+    let node_ids: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
+    let node_ids = node_ids.join(" ");
     let started = Instant::now();
     for (text, limit) in [
         (
-            format!("controllers {many}\nformat all\nstart all\nrun 1s\n"),
+            format!("controllers {node_ids}\nformat all\nstart all\nrun 1s\n"),
             "64",
         ),
-        (format!("controllers 1\nobservers {}\n", &many[2..]), "64"),
+        (
+            format!("controllers 1\nobservers {}\n", &node_ids[2..]),
+            "64",
+        ),
         (
             format!("controllers 1\n{}stop 1\n", "when active ".repeat(5000)),
             "16",
@@ -48,18 +51,18 @@ fn oversized_input_is_refused_early_with_its_limit() {
             "1048576",
         ),
     ] {
-        let answer = run_scenario(&text, &[]);
+        let output = run_scenario(&text, &[]);
         let shown = &text[..text.len().min(60)];
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{shown}: {answer:?}"
+            "{shown}: {output:?}"
         );
-        assert!(answer.err.contains(limit), "{shown}: {answer:?}");
+        assert!(output.err.contains(limit), "{shown}: {output:?}");
         assert!(
-            answer.err.len() < 4096,
-            "{shown}: {} bytes are said",
-            answer.err.len()
+            output.err.len() < 4096,
+            "{shown}: {} bytes of output",
+            output.err.len()
         );
     }
     let stars = "controllers 1\nformat 1\ncrash 1 at sync 1 of ".to_owned();
@@ -77,10 +80,10 @@ fn oversized_input_is_refused_early_with_its_limit() {
 /// A scenario may send an unknown feature on purpose, to see the response.
 #[test]
 fn a_request_for_an_unknown_feature_gets_a_warning() {
-    let answer = run_scenario("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
+    let output = run_scenario("controllers 1\nupgrade-feature kraft.verson 1\n", &[]);
     assert!(
-        answer.code != 2 && answer.err.contains("kraft.version"),
-        "{answer:?}"
+        output.code != 2 && output.err.contains("kraft.version"),
+        "{output:?}"
     );
 }
 
@@ -115,21 +118,21 @@ fn a_typo_gets_a_suggestion() {
         ("format 1 feature kraft.verson=1", "kraft.version"),
         ("run untl active within 1s", "until"),
     ] {
-        let answer = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
+        let output = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{line}: {answer:?}"
+            "{line}: {output:?}"
         );
-        let found = suggestion == "`never`" || answer.err.contains(suggestion);
-        assert!(found, "{line}: {answer:?}");
+        let has_suggestion = suggestion == "`never`" || output.err.contains(suggestion);
+        assert!(has_suggestion, "{line}: {output:?}");
     }
 }
 
 #[test]
-fn one_node_has_one_release_in_a_phase() {
-    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work.config("phase-1/node-1");
+fn conflicting_release_and_bug_options_are_refused() {
+    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = work_dir.config("phase-1/node-1");
     let refused: [&[&str]; 6] = [
         &["--on", "3.9.2", "--on", "4.0.2"],
         &["--on", "1=3.9.2", "--on", "1=4.0.2"],
@@ -146,11 +149,11 @@ fn one_node_has_one_release_in_a_phase() {
         ],
     ];
     for options in refused {
-        let answer = ask(&[&["rehearse", "-c", &config][..], options].concat());
+        let output = ask(&[&["rehearse", "-c", &config][..], options].concat());
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{options:?}: {answer:?}"
+            "{options:?}: {output:?}"
         );
     }
     let both = ["--with", "KAFKA-20839", "--without", "20839"];
@@ -176,42 +179,42 @@ fn one_node_has_one_release_in_a_phase() {
         ],
     ];
     for command in others {
-        let answer = ask(&[command, &both].concat());
-        assert_eq!(answer.code, 2, "{command:?}: {answer:?}");
+        let output = ask(&[command, &both].concat());
+        assert_eq!(output.code, 2, "{command:?}: {output:?}");
     }
 }
 
 /// A scenario whose log contains a SCRAM credential.
-const FORMATTED: &str =
+const SCRAM_SCENARIO: &str =
     "controllers 1\nformat 1 scram alice\nstart 1\nrun until quiet within 10s\n";
 
 #[test]
 fn no_output_shows_a_secret() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name).display().to_string();
+    let path_of = |name: &str| folder.path().join(name).display().to_string();
     let text = format!(
-        "{FORMATTED}log 1\nimage 1\nfiles 1\ncallbacks 1\ntimeline\ndiff 1 1\nversions 1\n"
+        "{SCRAM_SCENARIO}log 1\nimage 1\nfiles 1\ncallbacks 1\ntimeline\ndiff 1 1\nversions 1\n"
     );
-    fs::write(at("a.scenario"), text).unwrap();
-    let kept = ask(&["run", &at("a.scenario"), "--keep", &at("keep")]);
-    assert_ne!(kept.code, 2, "{kept:?}");
-    let data = at("keep/a/node-1/data");
-    let config = at("keep/a/node-1/server.properties");
+    fs::write(path_of("a.scenario"), text).unwrap();
+    let run_output = ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
+    assert_ne!(run_output.code, 2, "{run_output:?}");
+    let data = path_of("keep/a/node-1/data");
+    let config = path_of("keep/a/node-1/server.properties");
     let shown = ask(&["inspect", &data, "--json", "--show-secrets"]);
     let mut secrets = Vec::new();
     collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
     // With other random numbers, the salt is different. The two records differ, and neither is shown.
-    fs::write(at("b.scenario"), format!("seed 2\n{FORMATTED}")).unwrap();
-    ask(&["run", &at("b.scenario"), "--keep", &at("keep")]);
-    let other = at("keep/b/node-1/data");
+    fs::write(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}")).unwrap();
+    ask(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
+    let other = path_of("keep/b/node-1/data");
     let shown = ask(&["inspect", &other, "--json", "--show-secrets"]);
     let before = secrets.len();
     collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
     assert_ne!(secrets[0], secrets[before], "two salts");
-    for shape in [&[][..], &["--json"]] {
-        let answer = ask(&[&["inspect", &data, "--diff", &other][..], shape].concat());
-        assert_eq!(answer.code, 1, "{answer:?}");
+    for format_args in [&[][..], &["--json"]] {
+        let output = ask(&[&["inspect", &data, "--diff", &other][..], format_args].concat());
+        assert_eq!(output.code, 1, "{output:?}");
     }
     let outputs: [&[&str]; 10] = [
         &["inspect", &data],
@@ -219,19 +222,19 @@ fn no_output_shows_a_secret() {
         &["inspect", &data, "--brief"],
         &["inspect", &data, "--diff", &other, "--json"],
         &["inspect", &data, "--diff", &other],
-        &["run", &at("a.scenario")],
-        &["run", &at("a.scenario"), "--trace"],
-        &["run", &at("a.scenario"), "--trace", "--json"],
+        &["run", &path_of("a.scenario")],
+        &["run", &path_of("a.scenario"), "--trace"],
+        &["run", &path_of("a.scenario"), "--trace", "--json"],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ];
     for command in outputs {
-        let answer = ask(command);
-        let printed = format!("{}{}", answer.out, answer.err);
+        let output = ask(command);
+        let printed = format!("{}{}", output.out, output.err);
         for secret in &secrets {
             assert!(
                 !printed.contains(secret),
-                "{command:?} shows {secret}: {answer:?}"
+                "{command:?} shows {secret}: {output:?}"
             );
         }
     }
@@ -261,7 +264,7 @@ fn a_name_with_control_characters_is_shown_escaped() {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path().join(format!("root{EVIL}"));
     fs::create_dir(&root).unwrap();
-    let at = |name: &str| root.join(name).display().to_string();
+    let path_of = |name: &str| root.join(name).display().to_string();
     let name = format!("{EVIL}.scenario");
     fs::write(
         root.join(&name),
@@ -269,34 +272,46 @@ fn a_name_with_control_characters_is_shown_escaped() {
     )
     .unwrap();
     fs::write(
-        at("bad.scenario"),
+        path_of("bad.scenario"),
         format!("controllers 1\nfrobnicate {EVIL}\n"),
     )
     .unwrap();
     fs::write(
-        at("odd.scenario"),
+        path_of("odd.scenario"),
         format!("controllers 1\nload 1 from {EVIL}.tar\n"),
     )
     .unwrap();
-    fs::write(at(&format!("{EVIL}.log")), "x").unwrap();
+    fs::write(path_of(&format!("{EVIL}.log")), "x").unwrap();
     let properties =
         format!("process.roles=controller\nnode.id=1\nlisteners={EVIL}\nlog.dirs={EVIL}\n");
-    fs::write(at("server.properties"), properties).unwrap();
+    fs::write(path_of("server.properties"), properties).unwrap();
     let commands: [&[&str]; 10] = [
-        &["run", &at(&name)],
-        &["run", &at(&name), "--json", "--trace"],
-        &["run", &at("bad.scenario")],
-        &["run", &at("odd.scenario")],
-        &["run", &at(EVIL)],
-        &["inspect", &at("")],
-        &["inspect", &at(""), "--diff", &at("")],
-        &["inspect", &at(EVIL)],
-        &["rehearse", "-c", &at("server.properties"), "--on", "4.4.0"],
-        &["info", "-c", &at("server.properties"), "--kafka", "4.4.0"],
+        &["run", &path_of(&name)],
+        &["run", &path_of(&name), "--json", "--trace"],
+        &["run", &path_of("bad.scenario")],
+        &["run", &path_of("odd.scenario")],
+        &["run", &path_of(EVIL)],
+        &["inspect", &path_of("")],
+        &["inspect", &path_of(""), "--diff", &path_of("")],
+        &["inspect", &path_of(EVIL)],
+        &[
+            "rehearse",
+            "-c",
+            &path_of("server.properties"),
+            "--on",
+            "4.4.0",
+        ],
+        &[
+            "info",
+            "-c",
+            &path_of("server.properties"),
+            "--kafka",
+            "4.4.0",
+        ],
     ];
     for command in commands {
-        let answer = ask(command);
-        let printed = format!("{}{}", answer.out, answer.err);
+        let output = ask(command);
+        let printed = format!("{}{}", output.out, output.err);
         let hidden = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
         assert!(!printed.contains(hidden), "{command:?}: {printed:?}");
     }
@@ -316,15 +331,15 @@ impl Write for ClosedPipe {
 }
 
 #[test]
-fn the_exit_status_does_not_depend_on_who_reads() {
+fn a_closed_pipe_does_not_change_the_exit_status() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name).display().to_string();
-    fs::write(at("held.scenario"), "controllers 1\n").unwrap();
-    fs::write(at("failed.scenario"), "controllers 1\nexpect active\n").unwrap();
-    fs::write(at("bad.scenario"), "controllers\n").unwrap();
-    fs::create_dir(at("damaged")).unwrap();
-    fs::write(Path::new(&at("damaged")).join("quorum-state"), "{").unwrap();
-    let explored = [
+    let path_of = |name: &str| folder.path().join(name).display().to_string();
+    fs::write(path_of("held.scenario"), "controllers 1\n").unwrap();
+    fs::write(path_of("failed.scenario"), "controllers 1\nexpect active\n").unwrap();
+    fs::write(path_of("bad.scenario"), "controllers\n").unwrap();
+    fs::create_dir(path_of("damaged")).unwrap();
+    fs::write(Path::new(&path_of("damaged")).join("quorum-state"), "{").unwrap();
+    let explore_args = [
         "explore",
         "--no-failures",
         "--profile",
@@ -333,15 +348,15 @@ fn the_exit_status_does_not_depend_on_who_reads() {
         "4.4.0",
         "--seeds",
     ];
-    let injected = [&explored[..], &["448", "--with", "KAFKA-20839"]].concat();
+    let failing_args = [&explore_args[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
-        (&["run", &at("held.scenario")], 0),
-        (&["run", &at("failed.scenario")], 1),
-        (&["run", &at("failed.scenario"), "--json"], 1),
-        (&["run", &at("bad.scenario")], 2),
-        (&["inspect", &at("damaged")], 1),
-        (&["inspect", &at("damaged"), "--json"], 1),
-        (&injected, 1),
+        (&["run", &path_of("held.scenario")], 0),
+        (&["run", &path_of("failed.scenario")], 1),
+        (&["run", &path_of("failed.scenario"), "--json"], 1),
+        (&["run", &path_of("bad.scenario")], 2),
+        (&["inspect", &path_of("damaged")], 1),
+        (&["inspect", &path_of("damaged"), "--json"], 1),
+        (&failing_args, 1),
     ];
     for (command, code) in commands {
         assert_eq!(ask(command).code, code, "{command:?}");
@@ -351,25 +366,25 @@ fn the_exit_status_does_not_depend_on_who_reads() {
             line,
             &mut Console::new(&mut ClosedPipe, &mut err, Style::Plain),
         );
-        assert_eq!(exit.code(), code, "{command:?}, and nobody reads");
+        assert_eq!(exit.code(), code, "{command:?}, with a closed pipe");
     }
 }
 
 /// The hash at the end of the output.
 fn hash_in(text: &str) -> String {
-    let place = text.rfind("hash ").expect(text) + "hash ".len();
-    text[place..place + 16].to_owned()
+    let start = text.rfind("hash ").expect(text) + "hash ".len();
+    text[start..start + 16].to_owned()
 }
 
 #[test]
 fn a_run_has_one_hash_in_every_output() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name).display().to_string();
-    fs::write(at("a.scenario"), FORMATTED).unwrap();
-    ask(&["run", &at("a.scenario"), "--keep", &at("keep")]);
-    let config = at("keep/a/node-1/server.properties");
+    let path_of = |name: &str| folder.path().join(name).display().to_string();
+    fs::write(path_of("a.scenario"), SCRAM_SCENARIO).unwrap();
+    ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
+    let config = path_of("keep/a/node-1/server.properties");
     let commands: [&[&str]; 2] = [
-        &["run", &at("a.scenario")],
+        &["run", &path_of("a.scenario")],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
     ];
     for command in commands {
@@ -385,22 +400,22 @@ fn a_run_has_one_hash_in_every_output() {
 
 #[test]
 fn a_scenario_that_cannot_be_read_has_no_table() {
-    let answer = run_scenario("controllers 1\nfrobnicate\n", &[]);
-    assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
+    let output = run_scenario("controllers 1\nfrobnicate\n", &[]);
+    assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
 }
 
 #[test]
 fn an_invalid_property_is_reported_at_its_line() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms 1500\nstart 1\n";
-    let answer = run_scenario(text, &[]);
-    assert_eq!(answer.code, 2, "{answer:?}");
-    assert!(answer.err.contains("a.scenario:2:"), "{answer:?}");
+    let output = run_scenario(text, &[]);
+    assert_eq!(output.code, 2, "{output:?}");
+    assert!(output.err.contains("a.scenario:2:"), "{output:?}");
 }
 
 #[test]
-fn a_node_without_a_leader_follows_nobody() {
-    let work = unpack_golden("b1-standalone-s4.3.1");
-    let config = work.config("phase-1/node-1");
-    let answer = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
-    assert!(!answer.out.contains("is a follower"), "{answer:?}");
+fn a_node_without_a_leader_is_not_reported_as_a_follower() {
+    let work_dir = unpack_golden("b1-standalone-s4.3.1");
+    let config = work_dir.config("phase-1/node-1");
+    let output = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
+    assert!(!output.out.contains("is a follower"), "{output:?}");
 }

@@ -1,4 +1,4 @@
-//! Reads and writes all records in the logs and checkpoints of the recorded cells. The bytes must be the same.
+//! Reads and writes all records in the logs and checkpoints of the recorded cases. The bytes must be the same.
 
 use std::io::Read as _;
 use std::path::Path;
@@ -10,14 +10,14 @@ use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 use tar::Archive;
 
-/// Checks the records of one file up to the first damaged batch. Some cells contain damage on purpose.
+/// Checks the records of one file up to the first damaged batch. Some cases contain damage on purpose. Returns the record count.
 fn check_file(name: &str, bytes: &Bytes) -> u64 {
     let mut count = 0;
     for batch in read_batches(name, bytes, 0).map_while(Result::ok) {
         for record in batch.records() {
             let record = record.unwrap_or_else(|error| panic!("{name}: {error}"));
             let value = record.value.as_deref().unwrap_or_default();
-            let (mut key_again, mut value_again) = (Vec::new(), Vec::new());
+            let (mut encoded_key, mut encoded_value) = (Vec::new(), Vec::new());
             if batch.is_control() {
                 let key = record.key.as_deref().unwrap_or_default();
                 let control = ControlRecord::decode(key, value)
@@ -26,18 +26,18 @@ fn check_file(name: &str, bytes: &Bytes) -> u64 {
                     control.kind().is_some(),
                     "{name}: a control record of unknown type"
                 );
-                control.encode_key(&mut key_again);
+                control.encode_key(&mut encoded_key);
                 control
-                    .encode_value(&mut value_again)
-                    .expect("what was read can be written");
-                assert_eq!(key_again, key, "{name}, offset {}", record.offset);
+                    .encode_value(&mut encoded_value)
+                    .expect("decoded records can be encoded");
+                assert_eq!(encoded_key, key, "{name}, offset {}", record.offset);
             } else {
                 let data = VersionedRecord::decode(value)
                     .unwrap_or_else(|error| panic!("{name}, offset {}: {error}", record.offset));
-                data.encode(&mut value_again)
-                    .expect("what was read can be written");
+                data.encode(&mut encoded_value)
+                    .expect("decoded records can be encoded");
             }
-            assert_eq!(value_again, value, "{name}, offset {}", record.offset);
+            assert_eq!(encoded_value, value, "{name}, offset {}", record.offset);
             count += 1;
         }
     }
@@ -49,15 +49,15 @@ fn has_batches(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "log") || name.contains(".checkpoint")
 }
 
-fn check_cell(archive: &Path) -> u64 {
-    let file = std::fs::File::open(archive).expect("a cell has its input");
+fn check_archive(archive: &Path) -> u64 {
+    let file = std::fs::File::open(archive).expect("the archive exists");
     let mut count = 0;
     for entry in Archive::new(GzDecoder::new(file)).entries().expect("a tar") {
-        let mut entry = entry.expect("a whole tar");
+        let mut entry = entry.expect("a complete archive");
         let path = entry.path().expect("a readable name").into_owned();
         if entry.header().entry_type().is_file() && has_batches(&path) {
             let mut bytes = Vec::new();
-            entry.read_to_end(&mut bytes).expect("a whole tar");
+            entry.read_to_end(&mut bytes).expect("a complete archive");
             let name = format!("{}: {}", archive.display(), path.display());
             count += check_file(&name, &Bytes::from(bytes));
         }
@@ -68,17 +68,17 @@ fn check_cell(archive: &Path) -> u64 {
 #[test]
 fn every_recorded_record_is_written_as_it_was_read() {
     let golden = Path::new(env!("CARGO_MANIFEST_DIR")).join("golden");
-    let mut cells = 0;
+    let mut cases = 0;
     let mut records = 0;
-    for cell in std::fs::read_dir(golden).expect("tests/golden").flatten() {
-        let archive = cell.path().join("input.tar.gz");
+    for case in std::fs::read_dir(golden).expect("tests/golden").flatten() {
+        let archive = case.path().join("input.tar.gz");
         if archive.is_file() {
-            cells += 1;
-            records += check_cell(&archive);
+            cases += 1;
+            records += check_archive(&archive);
         }
     }
     assert!(
-        cells > 500 && records > 13_000,
-        "{cells} cells, {records} records"
+        cases > 500 && records > 13_000,
+        "{cases} cases, {records} records"
     );
 }

@@ -5,8 +5,8 @@ use kraftsim_tests::repository::root;
 
 fn exhaust(name: &str, options: &str) -> Answer {
     let file = root().join(format!("simulations/exhaust/{name}.scenario"));
-    let words = ["exhaust", file.to_str().unwrap()];
-    ask(&words
+    let args = ["exhaust", file.to_str().unwrap()];
+    ask(&args
         .into_iter()
         .chain(options.split(' '))
         .collect::<Vec<_>>())
@@ -16,37 +16,37 @@ fn exhaust(name: &str, options: &str) -> Answer {
 fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
     for state in 1..=4 {
         for release in ["4.3.1", "4.4.0", "kip-1170"] {
-            let answer = exhaust(
+            let output = exhaust(
                 &format!("state-{state}-one-voter"),
                 &format!("--kafka {release}"),
             );
             assert!(
-                answer.code == 0 && answer.out.contains("no violation within these bounds"),
+                output.code == 0 && output.out.contains("no violation within these bounds"),
                 "{}{}",
-                answer.out,
-                answer.err
+                output.out,
+                output.err
             );
         }
     }
 }
 
 #[test]
-fn the_counterexample_fails_as_a_scenario_and_holds_without_the_bug() {
+fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("found.scenario");
     let file = file.to_str().unwrap();
-    let answer = exhaust(
+    let output = exhaust(
         "first-leader",
         &format!("--crashes 0 --drops 0 --timeouts 2 --write {file}"),
     );
     assert!(
-        answer.code == 1 && answer.out.contains("this is KAFKA-20839"),
+        output.code == 1 && output.out.contains("this is KAFKA-20839"),
         "{}",
-        answer.out
+        output.out
     );
-    let is_violated = |more: &[&str]| {
-        let answer = ask(&[&["run", file], more].concat());
-        (answer.out + &answer.err).contains("BOOT-1 violated")
+    let is_violated = |options: &[&str]| {
+        let output = ask(&[&["run", file], options].concat());
+        (output.out + &output.err).contains("BOOT-1 violated")
     };
     assert!(is_violated(&[]) && !is_violated(&["--without", "KAFKA-20839"]));
 }
@@ -54,14 +54,14 @@ fn the_counterexample_fails_as_a_scenario_and_holds_without_the_bug() {
 #[test]
 fn a_search_that_reaches_a_limit_is_incomplete() {
     for limit in ["--for 1ms", "--max-memory 1"] {
-        let answer = exhaust("state-3-three-voters", limit);
+        let output = exhaust("state-3-three-voters", limit);
         assert!(
-            answer.code == 130
-                && answer.out.contains("incomplete")
-                && !answer.out.contains("no violation"),
+            output.code == 130
+                && output.out.contains("incomplete")
+                && !output.out.contains("no violation"),
             "{}{}",
-            answer.out,
-            answer.err
+            output.out,
+            output.err
         );
     }
 }

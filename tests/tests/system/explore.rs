@@ -39,27 +39,27 @@ fn output_does_not_depend_on_the_number_of_jobs() {
 }
 
 #[test]
-fn the_command_of_a_failing_seed_shows_it_again() {
+fn the_printed_command_reproduces_a_failing_seed() {
     let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_BUG[..]].concat();
     let (_, printed, _) = run_captured(&verbose);
     let again = printed
         .lines()
         .find_map(|line| line.trim().strip_prefix("again: kraftsim explore "))
-        .expect("a failing seed is told with its command");
+        .expect("a failing seed prints its command");
     let hash = printed
         .lines()
         .find(|line| line.starts_with("  hash "))
-        .expect("and its hash");
-    let words: Vec<&str> = again.split(' ').collect();
-    let (exit, shown) = explore(&words);
+        .expect("a failing seed prints its hash");
+    let argv: Vec<&str> = again.split(' ').collect();
+    let (exit, shown) = explore(&argv);
     assert_eq!(exit, Exit::Failed, "{shown}");
     assert!(shown.lines().any(|line| line == hash), "{shown}");
 }
 
 /// Writes the run of a seed as a scenario, and runs this file.
 #[test]
-fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
-    for (seed, with) in [
+fn a_seed_exported_as_a_scenario_has_the_same_hash() {
+    for (seed, bug_args) in [
         ("860", &["--with", "KAFKA-20839"][..]),
         ("448", &["--with", "KAFKA-20839"]),
         ("3", &[]),
@@ -78,16 +78,19 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
             file,
             "--json",
         ];
-        let (exit, explored) = explore(&[&one_seed[..], with].concat());
-        let explored: serde_json::Value = serde_json::from_str(&explored).unwrap();
+        let (exit, exploration) = explore(&[&one_seed[..], bug_args].concat());
+        let exploration: serde_json::Value = serde_json::from_str(&exploration).unwrap();
 
         let (replay_exit, out, err) = run_captured(&["run", file, "--json"]);
         assert_eq!(err, "");
-        let ran: serde_json::Value = serde_json::from_str(&out).unwrap();
-        assert_eq!(ran["scenarios"][0]["hash"], explored["hash"], "seed {seed}");
-        assert!(explored["hash"].is_string());
+        let replay: serde_json::Value = serde_json::from_str(&out).unwrap();
         assert_eq!(
-            ran["scenarios"][0]["events"], explored["events"],
+            replay["scenarios"][0]["hash"], exploration["hash"],
+            "seed {seed}"
+        );
+        assert!(exploration["hash"].is_string());
+        assert_eq!(
+            replay["scenarios"][0]["events"], exploration["events"],
             "seed {seed}"
         );
         assert_eq!(
@@ -110,8 +113,8 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
     // There is no leader at the end of this path: its last requests have no effect.
-    let (_, ran, _) = run_captured(&["run", file]);
-    assert!(ran.contains(hash), "{hash}: {ran}");
+    let (_, replay, _) = run_captured(&["run", file]);
+    assert!(replay.contains(hash), "{hash}: {replay}");
     assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
 
@@ -120,8 +123,8 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
 fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
-    let words = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
-    let (exit, printed) = run_without_warnings(&[&words[..], &["1"], &WITH_BUG].concat());
+    let argv = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
+    let (exit, printed) = run_without_warnings(&[&argv[..], &["1"], &WITH_BUG].concat());
     assert_eq!(exit, Exit::Failed);
     assert_contains(
         &printed,
@@ -145,7 +148,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = run_without_warnings(&[&words[..], &["2"], &WITH_BUG].concat());
+    let (_, again) = run_without_warnings(&[&argv[..], &["2"], &WITH_BUG].concat());
     assert_contains(&again, "exists already and was not changed");
     assert_eq!(read("shrunk.scenario"), shrunk);
 }
@@ -164,17 +167,17 @@ fn passing_seeds_exit_with_zero() {
 fn table(args: &[&str]) -> (Exit, Vec<String>) {
     let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
     let (exit, printed) = explore(&[&common, args].concat());
-    let timeless = printed.lines().map(|line| {
-        let words: Vec<&str> = line.split_whitespace().collect();
-        let times = if words.last() == Some(&"s") { 2 } else { 0 };
-        words[..words.len() - times].join(" ")
+    let lines_without_durations = printed.lines().map(|line| {
+        let argv: Vec<&str> = line.split_whitespace().collect();
+        let times = if argv.last() == Some(&"s") { 2 } else { 0 };
+        argv[..argv.len() - times].join(" ")
     });
-    (exit, timeless.collect())
+    (exit, lines_without_durations.collect())
 }
 
 #[test]
 fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
-    let chosen = [
+    let selection = [
         "--situation",
         "split,disk-lost",
         "--kafka",
@@ -182,8 +185,8 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
         "--kafka",
         "4.3.1,4.4.0",
     ];
-    let serial = table(&[&chosen[..], &["--jobs", "1"]].concat());
-    let parallel = table(&[&chosen[..], &["--jobs", "2"]].concat());
+    let serial = table(&[&selection[..], &["--jobs", "1"]].concat());
+    let parallel = table(&[&selection[..], &["--jobs", "2"]].concat());
     assert_eq!(serial, parallel);
     let (exit, lines) = serial;
     assert_eq!(exit, Exit::Held, "{lines:#?}");
@@ -199,7 +202,7 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
 }
 
 /// The error of a refused call.
-fn refused(args: &[&str]) -> String {
+fn refusal_message(args: &[&str]) -> String {
     let (exit, out, err) = run_captured(&[&["explore"], args].concat());
     assert_eq!((exit, out.as_str()), (Exit::BadInput, ""));
     err
@@ -228,21 +231,21 @@ fn bad_arguments_are_reported() {
         ),
         (&["--for=-2s"], "`-2s` is negative"),
     ] {
-        let printed = refused(&[&quorum[..], args].concat());
+        let printed = refusal_message(&[&quorum[..], args].concat());
         assert!(printed.contains(phrase), "{args:?}: {printed}");
     }
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
-    assert!(refused(&bootstrap).contains("--table is for --profile quorum"));
-    assert!(refused(&["--profile", "quorun"]).contains("`quorum`"));
+    assert!(refusal_message(&bootstrap).contains("--table is for --profile quorum"));
+    assert!(refusal_message(&["--profile", "quorun"]).contains("`quorum`"));
 }
 
 /// An unusable output path must be refused before a long run begins.
 #[test]
 fn output_paths_are_checked_before_the_first_seed() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let file = work.path().join("file");
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let file = work_dir.path().join("file");
     std::fs::write(&file, "kept").expect("a temporary folder can be written");
-    let folder = work.path().display().to_string();
+    let folder = work_dir.path().display().to_string();
     let (file, below) = (file.display().to_string(), format!("{folder}/file/below"));
     // The range is practically endless, so the test would hang if any seed ran.
     let endless = [
@@ -277,13 +280,16 @@ fn output_paths_are_checked_before_the_first_seed() {
             "the coverage cannot be written",
         ),
     ] {
-        let printed = refused(&[&endless[..], args].concat());
+        let printed = refusal_message(&[&endless[..], args].concat());
         assert!(
             printed.contains(phrase) && printed.contains("hint:"),
             "{args:?}: {printed}"
         );
     }
-    assert_eq!(std::fs::read_to_string(&file).expect("it is there"), "kept");
+    assert_eq!(
+        std::fs::read_to_string(&file).expect("the path exists"),
+        "kept"
+    );
 }
 
 #[test]
@@ -297,7 +303,7 @@ fn saturation_is_reported() {
 }
 
 #[test]
-fn a_line_of_bench_is_the_sum_of_its_runs() {
+fn bench_reports_the_totals_of_its_runs() {
     for workload in [Workload::Activate3, Workload::Idle3] {
         let (first, other) = (workload.run(1, 3), workload.run(2, 3));
         let (exit, line) =
@@ -340,82 +346,82 @@ fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, Stri
 }
 
 #[test]
-fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let reached = ["1", "2"].map(|jobs| {
-        let file = work.path().join(jobs);
+fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let coverage_tsv = ["1", "2"].map(|jobs| {
+        let file = work_dir.path().join(jobs);
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
-        let mut words: Vec<&str> = line.split(' ').collect();
-        words.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
-        let (exit, printed, stderr) = run_captured(&words);
+        let mut argv: Vec<&str> = line.split(' ').collect();
+        argv.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
+        let (exit, printed, stderr) = run_captured(&argv);
         assert_eq!(exit, Exit::Held, "{stderr}");
         assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
         assert!(!printed.contains("raft.pre_vote = "), "{printed}");
-        std::fs::read_to_string(&file).expect("it is written")
+        std::fs::read_to_string(&file).expect("the file was written")
     });
-    assert!(reached[0].contains("\trule\traft.pre_vote = "));
-    assert_eq!(reached[0], reached[1]);
+    assert!(coverage_tsv[0].contains("\trule\traft.pre_vote = "));
+    assert_eq!(coverage_tsv[0], coverage_tsv[1]);
 }
 
 #[test]
-fn seeds_that_ran_without_rules_run_again_and_a_taken_rule_is_not_tried_again() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let folder = work.path().to_str().expect("UTF-8");
+fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let folder = work_dir.path().to_str().expect("UTF-8");
     let file = format!("{folder}/reached.tsv");
-    let is_taken_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
+    let is_counted_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
-        let mut words: Vec<&str> = line.split(' ').collect();
-        words.extend(["--failures", folder, "--coverage", &file]);
-        let (exit, _, printed) = run_captured(&words);
+        let mut argv: Vec<&str> = line.split(' ').collect();
+        argv.extend(["--failures", folder, "--coverage", &file]);
+        let (exit, _, printed) = run_captured(&argv);
         assert_eq!(exit, Exit::Held, "{printed}");
-        let reached = std::fs::read_to_string(&file).expect("it is written");
-        reached.contains("\n1\trule\traft.pre_vote = ")
+        let coverage_tsv = std::fs::read_to_string(&file).expect("the file was written");
+        coverage_tsv.contains("\n1\trule\traft.pre_vote = ")
     });
-    assert_eq!(is_taken_once, [false, true, true]);
+    assert_eq!(is_counted_once, [false, true, true]);
 }
 
 #[test]
 fn coverage_counts_saturate() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let file = work.path().join("reached.tsv");
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let file = work_dir.path().join("reached.tsv");
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
     std::fs::write(&file, &saturated_row).expect("a temporary folder can be written");
-    let (exit, _, printed) = explore_resumed(work.path(), "1..6");
+    let (exit, _, printed) = explore_resumed(work_dir.path(), "1..6");
     assert_eq!(exit, Exit::Held, "{printed}");
-    let reached = std::fs::read_to_string(&file).expect("it was there");
-    assert!(reached.contains(&saturated_row), "{reached}");
+    let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
+    assert!(coverage_tsv.contains(&saturated_row), "{coverage_tsv}");
 }
 
 #[test]
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let (exit, first, _) = explore_resumed(work.path(), "1..6");
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let (exit, first, _) = explore_resumed(work_dir.path(), "1..6");
     assert_eq!(exit, Exit::Held);
     assert!(
         first.starts_with("tiny, 4.4.0: 5 seeds: all passed\n"),
         "{first}"
     );
     assert!(first.contains("never reached: "), "{first}");
-    let (_, second, _) = explore_resumed(work.path(), "1..9");
+    let (_, second, _) = explore_resumed(work_dir.path(), "1..9");
     assert!(
         second.starts_with("tiny, 4.4.0: 3 seeds: all passed\n"),
         "{second}"
     );
-    let (exit, _, printed) = explore_resumed(work.path(), "1..9");
+    let (exit, _, printed) = explore_resumed(work_dir.path(), "1..9");
     assert_eq!(exit, Exit::Held);
     assert_contains(&printed, "ran all of these seeds");
-    let reached = std::fs::read_to_string(work.path().join("reached.tsv"));
-    let reached = reached.expect("the counts are written");
-    assert_contains(&reached, "8\taction\theal\n");
-    std::fs::write(work.path().join("reached.tsv"), "eight\n").expect("it can be written");
-    let (exit, _, printed) = explore_resumed(work.path(), "9..10");
+    let coverage_tsv = std::fs::read_to_string(work_dir.path().join("reached.tsv"));
+    let coverage_tsv = coverage_tsv.expect("the counts are written");
+    assert_contains(&coverage_tsv, "8\taction\theal\n");
+    std::fs::write(work_dir.path().join("reached.tsv"), "eight\n").expect("the file is writable");
+    let (exit, _, printed) = explore_resumed(work_dir.path(), "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
 }
 
 #[test]
 fn a_resumed_run_keeps_earlier_failures() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let failures = work.path().join("failures").display().to_string();
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let failures = work_dir.path().join("failures").display().to_string();
     let explore = |release: &str| {
         let seeds = [
             "explore",
@@ -425,8 +431,8 @@ fn a_resumed_run_keeps_earlier_failures() {
             "447..450",
             "--resume",
         ];
-        let more = ["--effort", "0", "--kafka", release, "--failures", &failures];
-        let (exit, _, printed) = run_captured(&[seeds, more].concat());
+        let options = ["--effort", "0", "--kafka", release, "--failures", &failures];
+        let (exit, _, printed) = run_captured(&[seeds, options].concat());
         (exit, printed)
     };
     // The second release fails in the same way, so the folder of the failure stays as the first one left it.
@@ -440,15 +446,15 @@ fn a_resumed_run_keeps_earlier_failures() {
 
 #[test]
 fn a_profile_can_be_a_file() {
-    let work = tempfile::tempdir().expect("a temporary folder");
-    let file = work.path().join("mine.toml");
+    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let file = work_dir.path().join("mine.toml");
     let text =
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
-    std::fs::write(&file, text).expect("it can be written");
+    std::fs::write(&file, text).expect("the file is writable");
     let profile = file.display().to_string();
     let (exit, printed) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
     assert_eq!(exit, Exit::Held, "{printed}");
-    std::fs::write(&file, text.replace("[1]", "[50]")).expect("it can be written");
+    std::fs::write(&file, text.replace("[1]", "[50]")).expect("the file is writable");
     let (exit, _, printed) = run_captured(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
     assert_contains(&printed, "a number of voters is 50, and must be 1 to 9");

@@ -23,7 +23,7 @@ struct Recording {
 struct Response {
     line: usize,
     request: String,
-    /// One for each attempt.
+    /// The error code of each attempt.
     codes: Vec<String>,
 }
 
@@ -42,7 +42,8 @@ fn read(scenario: &Path) -> (String, Recording) {
     )
 }
 
-/// After each step, expects its facts, and none that only other steps have. Scenarios have no condition for quotas.
+/// Adds `expect` lines after each step: the facts recorded for the step must hold, and facts recorded only for other steps
+/// must not. Quotas are skipped, because scenarios cannot assert them.
 fn with_expectations(scenario: &str, steps: &[Step]) -> String {
     let mut facts: BTreeSet<&String> = steps.iter().flat_map(|step| &step.facts).collect();
     facts.retain(|fact| !fact.starts_with("quota "));
@@ -88,45 +89,46 @@ fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str>
 }
 
 fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
-    let work = tempfile::tempdir().unwrap();
-    let file = work.path().join("path.scenario");
+    let work_dir = tempfile::tempdir().unwrap();
+    let file = work_dir.path().join("path.scenario");
     fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
-    // Both bugs depend on where a snapshot falls, and the recordings do not show the configs of deleted topics.
-    let answer = ask(&[
+    // Two known bugs are disabled, because they depend on snapshot timing. The recordings also lack the configs of deleted
+    // topics.
+    let output = ask(&[
         "run",
         file.to_str().unwrap(),
         "--json",
         "--without=CONFIG-OF-A-DELETED-TOPIC",
         "--without=LOST-SCRAM-USERS",
     ]);
-    assert!(answer.code < 2, "{answer:?}");
-    let document: Value = serde_json::from_str(&answer.out).unwrap();
+    assert!(output.code < 2, "{output:?}");
+    let document: Value = serde_json::from_str(&output.out).unwrap();
     let run = &document["scenarios"][0];
-    let mut found = Vec::new();
+    let mut mismatches = Vec::new();
     // Without mismatches, the stored transcript is that of this run.
     for list in [
         &run["failures"],
         &run["mismatches"],
         &run["outcome"]["exited"],
     ] {
-        found.extend(list.as_array().unwrap().iter().map(Value::to_string));
+        mismatches.extend(list.as_array().unwrap().iter().map(Value::to_string));
     }
     for violation in run["violations"].as_array().unwrap() {
         // Real servers also keep a first segment that begins before their first leader epoch.
         if violation["symptom"] != "epochs-incomplete" {
-            found.push(violation.to_string());
+            mismatches.push(violation.to_string());
         }
     }
     for response in &recording.responses {
         let code = simulated_code(scenario, response);
         if code != response.codes.last().map(String::as_str) {
-            found.push(format!(
+            mismatches.push(format!(
                 "line {}: {code:?}, not {:?}",
                 response.line, response.codes
             ));
         }
     }
-    found
+    mismatches
 }
 
 #[test]
@@ -139,8 +141,8 @@ fn paths_agree_with_real_servers() {
             .is_some_and(|extension| extension == "scenario")
         {
             let (scenario, recording) = read(&file);
-            let found = differences(&scenario, &recording);
-            assert!(found.is_empty(), "{}: {found:#?}", file.display());
+            let mismatches = differences(&scenario, &recording);
+            assert!(mismatches.is_empty(), "{}: {mismatches:#?}", file.display());
             let audits = scenario.lines().filter(|line| *line == "audit").count();
             assert_eq!(recording.steps.len(), audits, "{}", file.display());
             assert!(recording.stuck.is_none() && recording.exits.is_empty());
@@ -151,7 +153,7 @@ fn paths_agree_with_real_servers() {
 }
 
 #[test]
-fn another_response_feature_or_voter_is_a_difference() {
+fn a_changed_response_feature_or_voter_is_detected() {
     let (scenario, mut recording) =
         read(&root().join(FIXTURES).join("1002-3.9.2-to-4.4.0.scenario"));
     recording.responses[0]
@@ -161,6 +163,6 @@ fn another_response_feature_or_voter_is_a_difference() {
         .facts
         .insert("feature kraft.version=1".to_owned());
     recording.steps[1].facts.remove("voter 1");
-    let found = differences(&scenario, &recording);
-    assert_eq!(found.len(), 3, "{found:#?}");
+    let mismatches = differences(&scenario, &recording);
+    assert_eq!(mismatches.len(), 3, "{mismatches:#?}");
 }

@@ -50,9 +50,9 @@ fn kraftsim(arguments: &[&str]) -> (i32, String) {
         .iter()
         .map(|argument| (*argument).to_owned())
         .collect();
-    let answer = Kraftsim::in_process().ask(&arguments);
-    let printed = String::from_utf8(answer.out).unwrap() + &answer.stderr_tail;
-    (answer.exit.expect("it does not panic"), printed)
+    let output = Kraftsim::in_process().ask(&arguments);
+    let printed = String::from_utf8(output.out).unwrap() + &output.stderr_tail;
+    (output.exit.expect("it does not panic"), printed)
 }
 
 fn format(config: &str, release: &str, cluster: &str) {
@@ -73,7 +73,7 @@ fn rehearse(configs: &[String], release: &str) -> String {
 const VOTERS: &str = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
 
 #[test]
-fn a_node_of_another_cluster_is_named() {
+fn a_node_of_another_cluster_is_reported() {
     let fixture = Fixture::new();
     let configs: Vec<String> = (1..=3)
         .map(|id| {
@@ -91,7 +91,7 @@ fn a_node_of_another_cluster_is_named() {
 }
 
 #[test]
-fn an_unreachable_voter_is_named() {
+fn an_unreachable_voter_is_reported() {
     let fixture = Fixture::new();
     let voters = "1@c1.example:9096,2@c2.example:9094,3@c3.example:9097";
     let configs: Vec<String> = (1..=3)
@@ -109,12 +109,12 @@ fn an_unreachable_voter_is_named() {
     let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
     assert!(printed.contains(reason), "{printed}");
-    let alone = fixture.voter(
+    let sole_config = fixture.voter(
         1,
         "listeners=CONTROLLER://c1.example:9093",
         "1@c1.example:9093,2@c2.example:9093,3@c3.example:9093",
     );
-    let printed = rehearse(&[alone], "4.0.1");
+    let printed = rehearse(&[sole_config], "4.0.1");
     let reason = "1 of 3 voters is given and running, and 2 are needed";
     assert!(printed.contains(reason), "{printed}");
 }
@@ -149,13 +149,13 @@ fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
     let config = fixture.voter(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
     let id = "-abcdefghijklmnopqrstQ";
     for release in ["3.9.2", "4.4.0"] {
-        let with =
+        let format_with_id =
             |id: &[&str]| kraftsim(&[&["format", "-c", &config, "--kafka", release], id].concat());
-        let (exit, printed) = with(&["-t", id]);
+        let (exit, printed) = format_with_id(&["-t", id]);
         assert_eq!(exit, 1, "{printed}");
         assert!(printed.contains("usage: argument --cluster-id: expected one argument"));
         assert!(!fixture.path("data-1").exists(), "nothing is formatted");
-        let (exit, printed) = with(&[&format!("-t={id}")]);
+        let (exit, printed) = format_with_id(&[&format!("-t={id}")]);
         assert_eq!(exit, 0, "{printed}");
         let meta = fs::read_to_string(fixture.path("data-1/meta.properties")).unwrap();
         assert!(meta.contains(&format!("cluster.id={id}")), "{meta}");
@@ -165,7 +165,7 @@ fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
 
 /// Three hand-made configurations, with the releases that refuse them.
 #[test]
-fn configurations_are_refused_by_the_releases_that_refuse_them() {
+fn config_validation_depends_on_the_release() {
     let old = [
         "3.9.1", "3.9.2", "4.0.0", "4.0.1", "4.0.2", "4.1.1", "4.1.2",
     ];
@@ -175,12 +175,12 @@ fn configurations_are_refused_by_the_releases_that_refuse_them() {
                     log.dirs=@W@/data\n";
     let empty_item =
         "process.roles=controller\nlisteners=CONTROLLER://h:9093\nlog.dirs=@W@/data,\n";
-    let twice = "process.roles=controller,controller\nlisteners=CONTROLLER://h:9093\n\
+    let duplicate_role = "process.roles=controller,controller\nlisteners=CONTROLLER://h:9093\n\
                  log.dirs=@W@/data\n";
     for (lines, refusing) in [
         (one_port, &all[..]),
         (empty_item, &new[..]),
-        (twice, &old[..]),
+        (duplicate_role, &old[..]),
     ] {
         for release in &all {
             let fixture = Fixture::new();
@@ -210,8 +210,8 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
     let config = fixture.voter(1, listeners, "1@localhost:29091");
     format(&config, "4.4.0", CLUSTER);
     let lines = fs::read_to_string(&config).unwrap();
-    let own = "my.reporter.url=x\nlistener.name.controller.sasl.jaas.config=x\nconfig.providers.mine.class=x\n";
-    let misspelled = format!("{lines}{own}metadata.max.idle.intreval.ms=0\n");
+    let custom_properties = "my.reporter.url=x\nlistener.name.controller.sasl.jaas.config=x\nconfig.providers.mine.class=x\n";
+    let misspelled = format!("{lines}{custom_properties}metadata.max.idle.intreval.ms=0\n");
     let line = misspelled.lines().count();
     fs::write(&config, misspelled).unwrap();
     let printed = rehearse(std::slice::from_ref(&config), "4.4.0");
@@ -229,9 +229,9 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
 
 #[test]
 fn a_broker_without_controllers_is_refused() {
-    let work = unpack_golden("c-restart-static-4.4.0");
-    let data = work.path().join("phase-2/node-1/data");
-    let config = work.write(
+    let work_dir = unpack_golden("c-restart-static-4.4.0");
+    let data = work_dir.path().join("phase-2/node-1/data");
+    let config = work_dir.write(
         "broker.properties",
         &format!(
             "process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlisteners=PLAINTEXT://h:9092\n\
@@ -239,91 +239,90 @@ fn a_broker_without_controllers_is_refused() {
             data.display()
         ),
     );
-    let answer = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
-    assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
-    assert!(answer.err.contains("no node is a controller"), "{answer:?}");
-    assert!(answer.err.contains("broker.properties"), "{answer:?}");
+    let output = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+    assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
+    assert!(output.err.contains("no node is a controller"), "{output:?}");
+    assert!(output.err.contains("broker.properties"), "{output:?}");
 }
 
-/// Repeated batches in a log are damage from outside. They do not violate any rule of Kafka.
+/// Duplicated batches in an input log are external corruption, so they must not be reported as an invariant violation.
 #[test]
 fn a_damaged_log_breaks_no_invariant() {
     for from in [0, 91, 200] {
-        let work = unpack_golden("a-static-f4.3.1-s4.4.0");
-        let config = work.config("final/node-1");
-        let log = work
+        let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
+        let config = work_dir.config("final/node-1");
+        let log = work_dir
             .path()
             .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
         let intact = fs::read(&log).unwrap();
         fs::write(&log, [&intact[..], &intact[from..from + 330]].concat()).unwrap();
-        let answer = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
-        assert!(!answer.out.contains("violated"), "{from}: {answer:?}");
-        assert!(!answer.out.contains("LOG-2"), "{from}: {answer:?}");
+        let output = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+        assert!(!output.out.contains("violated"), "{from}: {output:?}");
+        assert!(!output.out.contains("LOG-2"), "{from}: {output:?}");
     }
 }
 
-/// A property or an id in a file of a node gets another value.
-fn set(work: &Path, file: &str, key: &str, value: &str) {
-    let path = work.join(file);
+/// Replaces the value of `key` in a properties file.
+fn set_property(work_dir: &Path, file: &str, key: &str, value: &str) {
+    let path = work_dir.join(file);
     let text = fs::read_to_string(&path).unwrap();
     let line = |line: &str| match line.split_once('=') {
-        Some((found, _)) if found == key => format!("{key}={value}\n"),
+        Some((actual, _)) if actual == key => format!("{key}={value}\n"),
         _ => format!("{line}\n"),
     };
     fs::write(path, text.lines().map(line).collect::<String>()).unwrap();
 }
 
-/// The value of a property.
-fn get(work: &Path, file: &str, key: &str) -> String {
-    let text = fs::read_to_string(work.join(file)).unwrap();
-    let found = text
+fn get_property(work_dir: &Path, file: &str, key: &str) -> String {
+    let text = fs::read_to_string(work_dir.join(file)).unwrap();
+    let actual = text
         .lines()
         .find_map(|line| line.strip_prefix(&format!("{key}=")));
-    found.unwrap().to_owned()
+    actual.unwrap().to_owned()
 }
 
-/// The disks of nodes 1 and 2 have each other's id.
-fn swapped_ids(work: &Path) {
+/// Swaps the directory ids of nodes 1 and 2.
+fn swap_directory_ids(work_dir: &Path) {
     let [first, second] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
-    let ids = [first, second].map(|file| get(work, file, "directory.id"));
-    set(work, first, "directory.id", &ids[1]);
-    set(work, second, "directory.id", &ids[0]);
+    let ids = [first, second].map(|file| get_property(work_dir, file, "directory.id"));
+    set_property(work_dir, first, "directory.id", &ids[1]);
+    set_property(work_dir, second, "directory.id", &ids[0]);
 }
 
-/// The file of node 2 names no cluster.
-fn no_cluster_id(work: &Path) {
-    let path = work.join("node-2/data/meta.properties");
+/// Removes the cluster id of node 2.
+fn remove_cluster_id(work_dir: &Path) {
+    let path = work_dir.join("node-2/data/meta.properties");
     let text = fs::read_to_string(&path).unwrap();
     fs::write(&path, text.replace("cluster.id=", "cluster.name=")).unwrap();
 }
 
-/// Each node looks for the others at the wrong addresses.
-fn swapped_addresses(work: &Path) {
+/// Assigns each voter the address of the next voter.
+fn rotate_voter_addresses(work_dir: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get(work, &file, "controller.quorum.voters");
-        let at: Vec<&str> = voters
+        let voters = get_property(work_dir, &file, "controller.quorum.voters");
+        let addresses: Vec<&str> = voters
             .split(',')
             .filter_map(|voter| voter.split('@').nth(1))
             .collect();
-        let voters = format!("1@{},2@{},3@{}", at[1], at[2], at[0]);
-        set(work, &file, "controller.quorum.voters", &voters);
+        let voters = format!("1@{},2@{},3@{}", addresses[1], addresses[2], addresses[0]);
+        set_property(work_dir, &file, "controller.quorum.voters", &voters);
     }
 }
 
-/// Each node looks for the others on a host that does not exist.
-fn other_host(work: &Path) {
+/// Points the voter addresses at a host that does not exist.
+fn use_unknown_host(work_dir: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get(work, &file, "controller.quorum.voters");
+        let voters = get_property(work_dir, &file, "controller.quorum.voters");
         let voters = voters.replace("@127.0.0.1:2", "@elsewhere.example:3");
-        set(work, &file, "controller.quorum.voters", &voters);
+        set_property(work_dir, &file, "controller.quorum.voters", &voters);
     }
 }
 
-fn untouched(_: &Path) {}
+fn no_damage(_: &Path) {}
 
-/// A recorded cluster history, the release that is started, the nodes that are given, the damage, and the reason that is named.
+/// The recorded cluster history, the release to start, the ids of the included nodes, the damage, and the expected message.
 type DamageCase = (
     &'static str,
     &'static str,
@@ -334,67 +333,67 @@ type DamageCase = (
 
 /// Directories of real clusters, damaged in different ways, and the reason that a rehearsal names.
 #[test]
-fn each_kind_of_damage_is_named() {
+fn each_kind_of_damage_is_reported() {
     let (dynamic, static_quorum) = ("l2-snapshots-4.1.2", "l2-snapshots-static-4.0.2");
     let cases: [DamageCase; 7] = [
         (
             dynamic,
             "4.1.2",
             "1",
-            untouched,
+            no_damage,
             "1 of 3 voters is given and running, and 2 are needed: nodes 2 and 3 are missing",
         ),
         (
             dynamic,
             "4.1.2",
             "123",
-            swapped_ids,
+            swap_directory_ids,
             "voter 1 is known under another directory id",
         ),
         (
             static_quorum,
             "4.0.2",
             "123",
-            no_cluster_id,
+            remove_cluster_id,
             "node 2 exits on 4.0.2: meta.properties cannot be used",
         ),
         (
             static_quorum,
             "4.0.2",
             "123",
-            swapped_addresses,
+            rotate_voter_addresses,
             ", where node 2 listens",
         ),
         (
             static_quorum,
             "4.0.2",
             "123",
-            other_host,
+            use_unknown_host,
             "and no configuration given has a controller listener there",
         ),
         (
             dynamic,
             "3.9.2",
             "123",
-            untouched,
+            no_damage,
             "3.9.2 supports 3.0-IV1 to 3.9-IV0",
         ),
         (
             "l3-kraftversion-3.9.2",
             "3.9.2",
             "123",
-            untouched,
+            no_damage,
             "kraft.version is 0, and controller.quorum.voters is not set",
         ),
     ];
-    for (cell, release, nodes, damage, reason) in cases {
-        let (work, configs) = unpack_history(cell, "final");
-        damage(work.path());
-        let given = configs
+    for (history, release, nodes, damage, reason) in cases {
+        let (work_dir, configs) = unpack_history(history, "final");
+        damage(work_dir.path());
+        let config_args = configs
             .iter()
             .zip('1'..)
             .filter(|(_, id)| nodes.contains(*id));
-        let given = given.flat_map(|(config, _)| ["-c", config]);
+        let config_args = config_args.flat_map(|(config, _)| ["-c", config]);
         let first = [
             "rehearse",
             "--seeds",
@@ -404,8 +403,8 @@ fn each_kind_of_damage_is_named() {
             "--on",
             release,
         ];
-        let arguments: Vec<&str> = first.into_iter().chain(given).collect();
+        let arguments: Vec<&str> = first.into_iter().chain(config_args).collect();
         let printed = ask(&arguments).out;
-        assert!(printed.contains(reason), "{cell}, {reason}: {printed}");
+        assert!(printed.contains(reason), "{history}, {reason}: {printed}");
     }
 }

@@ -1,4 +1,4 @@
-//! What an installed program does without the repository, and the flags that commands share.
+//! Tests the built-in examples, which must work without the repository, and the flags that several commands share.
 
 use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::Value;
@@ -6,15 +6,15 @@ use serde_json::Value;
 use crate::support::assert_contains;
 
 const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
-const PATH: &str = concat!(
+const UPGRADE_PATH_FILE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../simulations/upgrades/restart.path"
 );
 
-fn stdout_of_success(words: &str) -> String {
-    let answer = run_line(words);
-    assert_eq!(answer.code, 0, "{words}: {}{}", answer.out, answer.err);
-    answer.out
+fn stdout_of_success(line: &str) -> String {
+    let output = run_line(line);
+    assert_eq!(output.code, 0, "{line}: {}{}", output.out, output.err);
+    output.out
 }
 
 #[test]
@@ -23,9 +23,9 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
     let dir = folder.path().join("my ä\\demo").display().to_string();
     assert_eq!(ask(&["examples", "write", &dir]).code, 0);
     assert_eq!(ask(&["examples", "write", &dir]).code, 2);
-    let listed: Value = serde_json::from_str(&stdout_of_success("examples --json")).unwrap();
-    assert!(listed["examples"].as_array().unwrap().len() > 200);
-    for example in listed["examples"].as_array().unwrap() {
+    let listing: Value = serde_json::from_str(&stdout_of_success("examples --json")).unwrap();
+    assert!(listing["examples"].as_array().unwrap().len() > 200);
+    for example in listing["examples"].as_array().unwrap() {
         let text = std::fs::read_to_string(format!("{dir}/{}", example["name"].as_str().unwrap()))
             .unwrap();
         let reads_outside = |line: &str| !line.starts_with('#') && line.contains("../");
@@ -73,11 +73,11 @@ fn examples_run_by_name_with_their_files() {
             .err
             .contains("did you mean `kip-1170`?")
     );
-    for refused in ["run upgrades", "run tours --bless", "write x nothing"] {
+    for invalid_args in ["run upgrades", "run tours --bless", "write x nothing"] {
         assert_eq!(
-            run_line(&format!("examples {refused}")).code,
+            run_line(&format!("examples {invalid_args}")).code,
             2,
-            "{refused}"
+            "{invalid_args}"
         );
     }
 }
@@ -95,31 +95,42 @@ fn kafka_and_on_are_the_same_flag() {
         );
     }
     assert_eq!(
-        stdout_of_success(&format!("rehearse --path {PATH} --seeds 1 --kafka 2=4.0.2")),
-        stdout_of_success(&format!("rehearse --path {PATH} --seeds 1 --on 2=4.0.2"))
+        stdout_of_success(&format!(
+            "rehearse --path {UPGRADE_PATH_FILE} --seeds 1 --kafka 2=4.0.2"
+        )),
+        stdout_of_success(&format!(
+            "rehearse --path {UPGRADE_PATH_FILE} --seeds 1 --on 2=4.0.2"
+        ))
     );
 }
 
 #[test]
 fn a_range_of_seeds_is_a_first_seed_and_a_count() {
-    let counted = stdout_of_success(&format!("rehearse --path {PATH} --seed 5 --seeds 2"));
+    let expected = stdout_of_success(&format!(
+        "rehearse --path {UPGRADE_PATH_FILE} --seed 5 --seeds 2"
+    ));
     assert_eq!(
-        stdout_of_success(&format!("rehearse --path {PATH} --seeds 5..7")),
-        counted
+        stdout_of_success(&format!("rehearse --path {UPGRADE_PATH_FILE} --seeds 5..7")),
+        expected
     );
     assert_eq!(
-        stdout_of_success(&format!("rehearse --path {PATH} --seeds=5..=6")),
-        counted
+        stdout_of_success(&format!(
+            "rehearse --path {UPGRADE_PATH_FILE} --seeds=5..=6"
+        )),
+        expected
     );
     assert_ne!(
-        stdout_of_success(&format!("rehearse --path {PATH} --seeds 6..8")),
-        counted
+        stdout_of_success(&format!("rehearse --path {UPGRADE_PATH_FILE} --seeds 6..8")),
+        expected
     );
-    for refused in ["7..7", "1..3 --seed 2", "a..b"] {
+    for invalid_args in ["7..7", "1..3 --seed 2", "a..b"] {
         assert_eq!(
-            run_line(&format!("rehearse --path {PATH} --seeds {refused}")).code,
+            run_line(&format!(
+                "rehearse --path {UPGRADE_PATH_FILE} --seeds {invalid_args}"
+            ))
+            .code,
             2,
-            "{refused}"
+            "{invalid_args}"
         );
     }
     let run = stdout_of_success(
@@ -130,13 +141,13 @@ fn a_range_of_seeds_is_a_first_seed_and_a_count() {
 
 #[test]
 fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
-    let answer = run_line(&format!(
+    let output = run_line(&format!(
         "diagnose --path {SIMULATIONS}/upgrades/to-4.4.path --seeds 1..3"
     ));
-    assert_contains(&answer.err, "roll, upgrade-feature");
+    assert_contains(&output.err, "roll, upgrade-feature");
     assert_eq!(
-        answer.out,
-        stdout_of_success(&format!("diagnose --path {PATH} --seeds 2"))
+        output.out,
+        stdout_of_success(&format!("diagnose --path {UPGRADE_PATH_FILE} --seeds 2"))
     );
 }
 
@@ -158,25 +169,25 @@ fn upgrade_paths_resume_and_count_their_coverage() {
         serde_json::from_str::<Value>(&out).unwrap()["ran"].clone()
     };
     assert_eq!([explore("1..3"), explore("1..4")], [2, 1]);
-    let reached = std::fs::read_to_string(format!("{dir}/reached")).unwrap();
-    assert_contains(&reached, "\tstep\tfirst start");
+    let coverage = std::fs::read_to_string(format!("{dir}/reached")).unwrap();
+    assert_contains(&coverage, "\tstep\tfirst start");
 }
 
 #[test]
 fn earlier_and_injected_failures_are_reported() {
     let folder = tempfile::tempdir().unwrap();
     let explore = "explore --seeds 448..449 --with KAFKA-20839";
-    let resumed = format!(
+    let resume_command = format!(
         "{explore} --json --resume --effort 1 --failures {}",
         folder.path().display()
     );
-    assert_eq!(run_line(&resumed).code, 1);
-    let again: Value = serde_json::from_str(&run_line(&resumed).out).unwrap();
+    assert_eq!(run_line(&resume_command).code, 1);
+    let second_report: Value = serde_json::from_str(&run_line(&resume_command).out).unwrap();
     assert_eq!(
-        (&again["ran"], &again["passed"]),
+        (&second_report["ran"], &second_report["passed"]),
         (&0.into(), &false.into())
     );
-    assert_eq!(again["failed_earlier"][0]["from"], 448);
+    assert_eq!(second_report["failed_earlier"][0]["from"], 448);
     assert_eq!(
         run_line(&format!("{explore} --new-only --no-failures")).code,
         1

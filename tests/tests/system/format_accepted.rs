@@ -1,6 +1,6 @@
 //! Tests in both directions: real Kafka uses directories that kraftsim formatted, and kraftsim writes the same bytes
 //! as real kafka-storage. `tests/format-accepted` recorded the results in `tests/fixtures/format-accepted`. This test
-//! compares them with the cells and with the current kraftsim.
+//! compares them with the recorded cases in `tests/golden` and with the current kraftsim.
 
 use std::fs;
 use std::path::Path;
@@ -40,27 +40,30 @@ fn list(value: &Value) -> &[Value] {
 /// Real Kafka must write the same log from a directory of kraftsim and from a directory of the release's own tool.
 #[test]
 fn real_kafka_activates_with_the_same_records() {
-    let mut compared = 0;
+    let mut compared_count = 0;
     for fixture in fixtures() {
         let (release, quorum) = (text(&fixture["release"]), text(&fixture["quorum"]));
         assert_eq!(fixture["as_its_own"], true, "{quorum} {release}");
-        let cell = repository::golden().join(format!("a-{quorum}-f{release}-s{release}"));
-        if !cell.is_dir() {
+        let case_dir = repository::golden().join(format!("a-{quorum}-f{release}-s{release}"));
+        if !case_dir.is_dir() {
             continue;
         }
-        compared += 1;
-        let result = read(&cell.join("result.json"));
+        compared_count += 1;
+        let result = read(&case_dir.join("result.json"));
         let node = &result["phases"][0]["nodes"]["1"];
-        let own = json!({
+        let expected = json!({
             "outcome": result["phases"][0]["outcome"],
             "exited": node["exited"],
             "bootstrap_source": node["bootstrap_source"],
             "activation": node["activation"],
             "log": result["log"]["1"],
         });
-        assert_eq!(fixture["accepted"], own, "{quorum} {release}");
+        assert_eq!(fixture["accepted"], expected, "{quorum} {release}");
     }
-    assert!(compared >= 8, "{compared} of the ten have a cell");
+    assert!(
+        compared_count >= 8,
+        "{compared_count} of the ten have a recorded case"
+    );
 }
 
 /// With the ids and times of a directory from kafka-storage, kraftsim must write the same bytes.
@@ -71,10 +74,10 @@ fn kafka_storage_made_the_same_bytes() {
         let recorded = &fixture["same_bytes"];
         assert_eq!(recorded["equal"], true, "{quorum} {release}");
         let folder = tempfile::tempdir().unwrap();
-        let work = folder.path().display().to_string();
+        let work_dir = folder.path().display().to_string();
         let config = folder.path().join("server.properties");
         let lines: Vec<&str> = list(&recorded["config"]).iter().map(text).collect();
-        fs::write(&config, lines.join("\n").replace("@WORK@", &work)).unwrap();
+        fs::write(&config, lines.join("\n").replace("@WORK@", &work_dir)).unwrap();
 
         let config = config.display().to_string();
         let mut args = vec!["format", "-c", &config, "-t", CLUSTER, "--kafka", release];
@@ -82,14 +85,18 @@ fn kafka_storage_made_the_same_bytes() {
         let (exit, _, err) = run_captured(&args);
         assert_eq!(exit, Exit::Held, "{err}");
 
-        let mut made = serde_json::Map::new();
+        let mut written_files = serde_json::Map::new();
         for (name, path) in files_below(&folder.path().join("data")) {
             let bytes = fs::read(path).unwrap();
-            made.insert(
+            written_files.insert(
                 name,
                 json!({ "size": bytes.len(), "sha256": sha256(&bytes) }),
             );
         }
-        assert_eq!(recorded["files"], Value::Object(made), "{quorum} {release}");
+        assert_eq!(
+            recorded["files"],
+            Value::Object(written_files),
+            "{quorum} {release}"
+        );
     }
 }

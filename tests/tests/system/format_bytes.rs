@@ -23,15 +23,15 @@ use records::metadata::MetadataRecord;
 use releases::Release;
 use storage_tool::{Draws, FormatPlan, FormatRequest, plan};
 
-/// The path of a cell's directories on the disk in memory.
+/// The path of a recorded case's directories on the in-memory disk.
 const WORK: &str = "/work";
 
 #[test]
 fn every_formatted_directory_is_the_same_byte_for_byte() {
     let mut differences = String::new();
     let mut count = 0;
-    for cell in cells_in(&repository::golden()).unwrap() {
-        let unpacked = cell.unpack().unwrap();
+    for case in cells_in(&repository::golden()).unwrap() {
+        let unpacked = case.unpack().unwrap();
         let Some(folder) = formatted_folder(&unpacked) else {
             continue;
         };
@@ -39,7 +39,7 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
             match compare(&unpacked, &folder, &id, &node) {
                 Ok(()) => count += 1,
                 Err(difference) => {
-                    writeln!(differences, "{} node {id}: {difference}", cell.id()).unwrap();
+                    writeln!(differences, "{} node {id}: {difference}", case.id()).unwrap();
                 }
             }
         }
@@ -48,14 +48,14 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
     assert!(count >= 360, "{count} nodes compared");
 }
 
-/// The folder with the result of formatting. `None` if the cell did anything else than format each node once, with
+/// The folder with the result of formatting. `None` if the case did anything other than format each node once, with
 /// success.
-fn formatted_folder(cell: &UnpackedCell) -> Option<std::path::PathBuf> {
-    let only_formats = cell.spec.steps.iter().all(|step| step.edits.is_empty());
-    let phases = &cell.spec.phases;
+fn formatted_folder(case: &UnpackedCell) -> Option<std::path::PathBuf> {
+    let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
+    let phases = &case.spec.phases;
     let edited = phases.first().is_some_and(|phase| !phase.before.is_empty());
-    let formats = &cell.outcome.formats;
-    let twice = formats.iter().enumerate().any(|(at, format)| {
+    let formats = &case.outcome.formats;
+    let has_repeated_format = formats.iter().enumerate().any(|(at, format)| {
         formats[..at]
             .iter()
             .any(|earlier| earlier.node == format.node)
@@ -63,19 +63,19 @@ fn formatted_folder(cell: &UnpackedCell) -> Option<std::path::PathBuf> {
     let succeeded = formats
         .iter()
         .all(|format| format.exit_code == 0 && format.into == "node");
-    if !only_formats || edited || twice || !succeeded || formats.is_empty() {
+    if !only_formats || edited || has_repeated_format || !succeeded || formats.is_empty() {
         return None;
     }
-    let name = if cell.outcome.phases.is_empty() {
+    let name = if case.outcome.phases.is_empty() {
         "formatted"
     } else {
         "phase-1"
     };
-    Some(cell.work().join(name)).filter(|folder| folder.is_dir())
+    Some(case.work().join(name)).filter(|folder| folder.is_dir())
 }
 
-fn compare(cell: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<(), String> {
-    let mut formats = cell.outcome.formats.iter();
+fn compare(case: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<(), String> {
+    let mut formats = case.outcome.formats.iter();
     let Some(format) = formats.find(|format| format.node.to_string() == id) else {
         return Ok(());
     };
@@ -92,7 +92,7 @@ fn compare(cell: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<
     let rules = release.rules();
     let config =
         ServerConfig::parse(&rules, properties.iter()).map_err(|error| error.to_string())?;
-    let request = request(cell, format, &Known::of(&cell.outcome.volatile, folder));
+    let request = request(case, format, &Known::of(&case.outcome.volatile, folder));
 
     let mut disk = MemDisk::new();
     let mut replay = Replay {
@@ -146,7 +146,7 @@ fn compare(cell: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<
     Ok(())
 }
 
-/// The files of a node with their paths on the disk in memory, sorted.
+/// The files of a node with their paths on the in-memory disk, sorted.
 fn recorded_files(node: &Path, id: &str) -> Vec<(String, Bytes)> {
     let files = files_below(node).into_iter();
     files
@@ -159,7 +159,7 @@ fn recorded_files(node: &Path, id: &str) -> Vec<(String, Bytes)> {
         .collect()
 }
 
-fn collect(disk: &mut MemDisk, dir: &str, found: &mut Vec<(String, Bytes)>) {
+fn collect(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Bytes)>) {
     let mut folders = vec![dir.to_owned()];
     while let Some(folder) = folders.pop() {
         for entry in disk.list(&folder).unwrap() {
@@ -169,23 +169,23 @@ fn collect(disk: &mut MemDisk, dir: &str, found: &mut Vec<(String, Bytes)>) {
                 disk::EntryKind::Special(special) => panic!("{path}: {special}"),
                 disk::EntryKind::File { .. } => {
                     let bytes = disk.read(&path).unwrap();
-                    found.push((path, bytes));
+                    collected_files.push((path, bytes));
                 }
             }
         }
     }
-    found.sort();
+    collected_files.sort();
 }
 
 /// The options of the recorded call, as the command line reads them.
-fn request(cell: &UnpackedCell, format: &Formatted, known: &Known) -> FormatRequest {
-    let own = cell.spec.steps.iter().find(|step| {
+fn request(case: &UnpackedCell, format: &Formatted, recorded_ids: &Known) -> FormatRequest {
+    let step = case.spec.steps.iter().find(|step| {
         let nodes = step.nodes.as_ref();
         nodes.is_none_or(|nodes| nodes.contains(&format.node))
     });
-    let own = own.and_then(|step| step.format.as_ref()?.cluster_id.as_ref());
-    let cluster = own.unwrap_or(&cell.outcome.cluster_id);
-    let fixed = [
+    let step_cluster_id = step.and_then(|step| step.format.as_ref()?.cluster_id.as_ref());
+    let cluster = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
+    let base_args = [
         "kraftsim",
         "format",
         "-c",
@@ -196,8 +196,8 @@ fn request(cell: &UnpackedCell, format: &Formatted, known: &Known) -> FormatRequ
         &format.version,
     ]
     .map(str::to_owned);
-    let args = format.args.iter().map(|arg| known.filled_in(arg));
-    let CliCommand::Format(args) = Cli::try_parse_from(fixed.into_iter().chain(args))
+    let args = format.args.iter().map(|arg| recorded_ids.filled_in(arg));
+    let CliCommand::Format(args) = Cli::try_parse_from(base_args.into_iter().chain(args))
         .unwrap()
         .command
     else {
@@ -234,7 +234,9 @@ impl Draws for Replay<'_> {
     }
 
     fn salt(&mut self) -> Vec<u8> {
-        self.salts.pop_front().expect("as many salts as Kafka drew")
+        self.salts
+            .pop_front()
+            .expect("as many salts as Kafka generated")
     }
 
     fn file_number(&mut self) -> u64 {
@@ -306,7 +308,7 @@ fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
     let line = text.lines().nth(1).unwrap_or_default();
     let words: Vec<&str> = line.split([' ', ':']).collect();
     let [_, month, day, hour, minute, second, "UTC", year] = words[..] else {
-        return Err(format!("`{line}` is no date"));
+        return Err(format!("`{line}` is not a date"));
     };
     let months = [
         "Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec",

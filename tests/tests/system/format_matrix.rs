@@ -24,7 +24,7 @@ struct Case<'a> {
     refusal: &'a str,
 }
 
-/// Words in the table's reasons for a refusal, each with the corresponding word in our message.
+/// Pairs of a phrase in the table's refusal reason and the corresponding phrase in kraftsim's error message.
 const REASONS: [(&str, &str); 18] = [
     ("directory already formatted", "is formatted already"),
     ("cluster id differs", "belongs to another cluster"),
@@ -71,7 +71,7 @@ const REASONS: [(&str, &str); 18] = [
 ];
 
 #[test]
-fn every_case_comes_out_as_it_did() {
+fn every_case_matches_its_recorded_result() {
     let table =
         fs::read_to_string(repository::root().join("tests/facts/format_matrix.tsv")).unwrap();
     let mut scratch = None;
@@ -128,16 +128,16 @@ fn case(line: &str) -> Case<'_> {
 fn check(case: &Case, folder: &Path) -> Result<(), String> {
     let config = folder.join("server.properties");
     fs::write(&config, server_properties(case, folder)).map_err(|error| error.to_string())?;
-    let answer = format(case, &config);
+    let output = format(case, &config);
     let exit = match case.outcome {
         "ok" => 0,
         "refused" | "usage-error" => 1,
         other => return Err(format!("outcome {other}?")),
     };
-    if answer.code != exit {
+    if output.code != exit {
         return Err(format!(
             "exit {exit} expected, got {}: {}",
-            answer.code, answer.err
+            output.code, output.err
         ));
     }
     if case.files != "-" || case.outcome == "ok" {
@@ -147,7 +147,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         check_equal(
             "directories",
             case.kinds,
-            &directory_kinds(&answer, case.metadata_version)?,
+            &directory_kinds(&output, case.metadata_version)?,
         )?;
     }
     if case.outcome == "refused" {
@@ -155,21 +155,21 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
             .iter()
             .find(|(reason, _)| case.refusal.contains(reason));
         let (_, word) = reason.ok_or_else(|| format!("no word for `{}`", case.refusal))?;
-        if !answer.err.contains(word) {
+        if !output.err.contains(word) {
             return Err(format!(
                 "refused for `{}`, but: {}",
-                case.refusal, answer.err
+                case.refusal, output.err
             ));
         }
     }
     Ok(())
 }
 
-fn check_equal(what: &str, expected: &str, found: &str) -> Result<(), String> {
-    if expected == found {
+fn check_equal(label: &str, expected: &str, actual: &str) -> Result<(), String> {
+    if expected == actual {
         Ok(())
     } else {
-        Err(format!("{what} {expected} expected, got {found}"))
+        Err(format!("{label} {expected} expected, got {actual}"))
     }
 }
 
@@ -221,7 +221,7 @@ fn server_properties(case: &Case, folder: &Path) -> String {
     } else {
         format!("{folder}/data")
     };
-    let more = if has_tag("mld") {
+    let extra_properties = if has_tag("mld") {
         format!("metadata.log.dir={folder}/y")
     } else if has_tag("unstable") {
         "unstable.feature.versions.enable=true".to_owned()
@@ -232,14 +232,14 @@ fn server_properties(case: &Case, folder: &Path) -> String {
     };
     format!(
         "process.roles={roles}\nnode.id={node}\ncontroller.listener.names=CONTROLLER\nlisteners={listeners}\n{quorum}\n\
-         log.dirs={dirs}\n{more}\n"
+         log.dirs={dirs}\n{extra_properties}\n"
     )
 }
 
 /// The files below the directories in the format of the table. The length of a random salt differs between runs. If
 /// the size of a file differs by no more than that, it counts as the size in the table.
 fn files(case: &Case, folder: &Path) -> String {
-    let mut found = BTreeMap::new();
+    let mut actual = BTreeMap::new();
     for (name, path) in files_below(folder) {
         let Some((directory, file)) = name.split_once('/') else {
             continue;
@@ -255,7 +255,7 @@ fn files(case: &Case, folder: &Path) -> String {
         } else {
             format!("{directory}/{file}")
         };
-        found.insert(name, fs::metadata(&path).unwrap().len());
+        actual.insert(name, fs::metadata(&path).unwrap().len());
     }
     let recorded = |name: &str, size: u64| {
         let sizes = case
@@ -272,21 +272,21 @@ fn files(case: &Case, folder: &Path) -> String {
             _ => size,
         }
     };
-    let listed: Vec<String> = found
+    let entries: Vec<String> = actual
         .into_iter()
         .map(|(name, size)| format!("{name}={}", recorded(&name, size)))
         .collect();
-    if listed.is_empty() {
+    if entries.is_empty() {
         "-".to_owned()
     } else {
-        listed.join(";")
+        entries.join(";")
     }
 }
 
 /// The kinds of the formatted directories in the output, sorted by their names.
-fn directory_kinds(answer: &Answer, metadata_version: &str) -> Result<String, String> {
+fn directory_kinds(output: &Answer, metadata_version: &str) -> Result<String, String> {
     let mut kinds = Vec::new();
-    for line in answer
+    for line in output
         .out
         .lines()
         .filter_map(|line| line.strip_prefix("formatted "))

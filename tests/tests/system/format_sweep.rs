@@ -23,13 +23,15 @@ struct Case {
     before: Vec<Step>,
     args: Vec<String>,
     /// The ids and times in the files of the real tool, as options of kraftsim.
-    given: Vec<String>,
+    #[serde(rename = "given")]
+    replay_options: Vec<String>,
     exit: i32,
     /// The kind of refusal, from `tests/sweep/kinds.tsv`.
     kind: Option<String>,
     /// The created or changed files, in base64. A value is `None` if the bytes depend on random numbers.
     files: BTreeMap<String, Option<String>>,
-    gone: Vec<String>,
+    #[serde(rename = "gone")]
+    deleted_files: Vec<String>,
 }
 
 /// A step that prepares the working directory.
@@ -42,29 +44,29 @@ enum Step {
 }
 
 /// A row of `tests/sweep/kinds.tsv`.
-struct Kind {
+struct RefusalKind {
     name: String,
-    kraftsim: Regex,
+    pattern: Regex,
 }
 
-fn kinds() -> Vec<Kind> {
+fn kinds() -> Vec<RefusalKind> {
     let table = fs::read_to_string(repository::root().join("tests/sweep/kinds.tsv")).unwrap();
     let rows = table.lines().skip(1);
     let rows = rows.map(|row| row.split('\t').collect::<Vec<_>>());
     rows.filter(|row| row[2] != "-")
-        .map(|row| Kind {
+        .map(|row| RefusalKind {
             name: row[0].to_owned(),
-            kraftsim: Regex::new(&format!("(?m){}", row[2])).unwrap(),
+            pattern: Regex::new(&format!("(?m){}", row[2])).unwrap(),
         })
         .collect()
 }
 
 /// The first row whose pattern matches an error message, with the captured text.
-fn kind_of(kinds: &[Kind], stderr: &str) -> String {
-    let mut found = kinds
+fn kind_of(kinds: &[RefusalKind], stderr: &str) -> String {
+    let mut matches = kinds
         .iter()
-        .filter_map(|kind| Some((kind, kind.kraftsim.captures(stderr)?)));
-    let Some((kind, captures)) = found.next() else {
+        .filter_map(|kind| Some((kind, kind.pattern.captures(stderr)?)));
+    let Some((kind, captures)) = matches.next() else {
         return format!("? {stderr}");
     };
     let keys = captures.iter().skip(1).flatten();
@@ -74,7 +76,7 @@ fn kind_of(kinds: &[Kind], stderr: &str) -> String {
 
 /// Whether both errors name the same key. For a wrong id, kraftsim names the key in the file. If Kafka names no key,
 /// every key matches.
-fn is_same(kafka: &str, ours: &str) -> bool {
+fn is_same_refusal(kafka: &str, ours: &str) -> bool {
     let ours = match kafka {
         "value broker.id" => ours.replace("node.id", "broker.id"),
         _ => ours.to_owned(),
@@ -93,20 +95,20 @@ struct Sandbox {
 }
 
 impl Sandbox {
-    fn of(case: &Case) -> Sandbox {
+    fn new(case: &Case) -> Sandbox {
         let sandbox = Sandbox {
             root: tempfile::tempdir().unwrap(),
         };
-        let work = sandbox.work();
-        fs::create_dir(&work).unwrap();
+        let work_dir = sandbox.work_dir();
+        fs::create_dir(&work_dir).unwrap();
         let properties = latin1(&sandbox.expand_paths(&case.properties));
         fs::write(sandbox.config(), &properties).unwrap();
-        fs::write(work.join("server.properties"), &properties).unwrap();
-        fs::write(work.join("file"), "a file").unwrap();
-        symlink("loop", work.join("loop")).unwrap();
-        symlink("nowhere", work.join("dangling")).unwrap();
-        fs::create_dir(work.join("target")).unwrap();
-        symlink("target", work.join("link")).unwrap();
+        fs::write(work_dir.join("server.properties"), &properties).unwrap();
+        fs::write(work_dir.join("file"), "a file").unwrap();
+        symlink("loop", work_dir.join("loop")).unwrap();
+        symlink("nowhere", work_dir.join("dangling")).unwrap();
+        fs::create_dir(work_dir.join("target")).unwrap();
+        symlink("target", work_dir.join("link")).unwrap();
         for step in &case.before {
             // An earlier step may make this one impossible.
             let _ = sandbox.step(step);
@@ -115,19 +117,19 @@ impl Sandbox {
     }
 
     fn step(&self, step: &Step) -> std::io::Result<()> {
-        let work = self.work();
+        let work_dir = self.work_dir();
         match step {
-            Step::Directory { mkdir } => fs::create_dir_all(work.join(mkdir)),
-            Step::Link { link, to } => symlink(to, work.join(link)),
+            Step::Directory { mkdir } => fs::create_dir_all(work_dir.join(mkdir)),
+            Step::Link { link, to } => symlink(to, work_dir.join(link)),
             Step::File { write, text } => {
-                let path = work.join(write);
+                let path = work_dir.join(write);
                 path.parent().map_or(Ok(()), fs::create_dir_all)?;
                 fs::write(path, latin1(&self.expand_paths(text)))
             }
         }
     }
 
-    fn work(&self) -> PathBuf {
+    fn work_dir(&self) -> PathBuf {
         self.root.path().join("w")
     }
 
@@ -136,38 +138,38 @@ impl Sandbox {
     }
 
     fn expand_paths(&self, text: &str) -> String {
-        let (work, config) = (self.work(), self.config());
-        text.replace("@W@", work.to_str().unwrap())
+        let (work_dir, config) = (self.work_dir(), self.config());
+        text.replace("@W@", work_dir.to_str().unwrap())
             .replace("@C@", config.to_str().unwrap())
     }
 
     fn files(&self) -> BTreeMap<String, Vec<u8>> {
-        let mut found = BTreeMap::new();
-        collect(&self.work(), "", &mut found);
-        found
+        let mut actual = BTreeMap::new();
+        collect(&self.work_dir(), "", &mut actual);
+        actual
     }
 }
 
 /// Collects files with their contents, directories with a `/` after the name, and links with their targets.
-fn collect(folder: &Path, prefix: &str, found: &mut BTreeMap<String, Vec<u8>>) {
+fn collect(folder: &Path, prefix: &str, actual: &mut BTreeMap<String, Vec<u8>>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = format!("{prefix}{}", path.file_name().unwrap().to_str().unwrap());
         if path.is_symlink() {
             let target = fs::read_link(&path).unwrap();
-            found.insert(name, format!("-> {}", target.display()).into_bytes());
+            actual.insert(name, format!("-> {}", target.display()).into_bytes());
         } else if path.is_dir() {
             let name = format!("{name}/");
-            collect(&path, &name, found);
-            found.insert(name, Vec::new());
+            collect(&path, &name, actual);
+            actual.insert(name, Vec::new());
         } else {
-            found.insert(name, fs::read(&path).unwrap());
+            actual.insert(name, fs::read(&path).unwrap());
         }
     }
 }
 
-fn compare(kinds: &[Kind], release: &str, case: &Case) -> Result<(), String> {
-    let sandbox = Sandbox::of(case);
+fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), String> {
+    let sandbox = Sandbox::new(case);
     let before = sandbox.files();
     let mut args = vec!["format".to_owned()];
     args.extend(
@@ -176,36 +178,40 @@ fn compare(kinds: &[Kind], release: &str, case: &Case) -> Result<(), String> {
             .map(|argument| sandbox.expand_paths(argument)),
     );
     args.extend(["--kafka".to_owned(), release.to_owned()]);
-    args.extend(case.given.iter().map(|option| sandbox.expand_paths(option)));
+    args.extend(
+        case.replay_options
+            .iter()
+            .map(|option| sandbox.expand_paths(option)),
+    );
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    let answer = ask(&args);
-    let printed = answer.out + &answer.err;
-    if (answer.code == 0) != (case.exit == 0) {
+    let output = ask(&args);
+    let printed = output.out + &output.err;
+    if (output.code == 0) != (case.exit == 0) {
         return Err(format!(
             "exit {}, got {}: {printed}",
-            case.exit, answer.code
+            case.exit, output.code
         ));
     }
     if let Some(kind) = &case.kind {
-        let found = kind_of(kinds, &answer.err);
-        if !is_same(kind, &found) {
-            return Err(format!("refused as {kind}, got {found}: {printed}"));
+        let actual = kind_of(kinds, &output.err);
+        if !is_same_refusal(kind, &actual) {
+            return Err(format!("refused as {kind}, got {actual}: {printed}"));
         }
     }
     let mut expected = before;
-    expected.retain(|name, _| !case.gone.contains(name));
-    let mut found = sandbox.files();
+    expected.retain(|name, _| !case.deleted_files.contains(name));
+    let mut actual = sandbox.files();
     for (name, content) in &case.files {
         let content = content.as_ref().map(|text| STANDARD.decode(text).unwrap());
         // If the bytes depend on random numbers, any content is accepted.
-        let content = content.or_else(|| found.get(name).cloned());
+        let content = content.or_else(|| actual.get(name).cloned());
         expected.insert(name.clone(), content.unwrap_or_default());
     }
-    if expected == found {
+    if expected == actual {
         return Ok(());
     }
-    found.retain(|name, content| expected.get(name) != Some(content));
-    let names: Vec<&String> = found.keys().collect();
+    actual.retain(|name, content| expected.get(name) != Some(content));
+    let names: Vec<&String> = actual.keys().collect();
     Err(format!("other files, or other content: {names:?}"))
 }
 
@@ -230,7 +236,7 @@ fn kraftsim_formats_and_refuses_as_the_releases_do() {
     let (accepted, refused): (Vec<_>, Vec<_>) = cases.iter().partition(|(_, case)| case.exit == 0);
     assert!(
         accepted.len() >= 100 && refused.len() >= 300,
-        "a real sample"
+        "too few cases"
     );
     let differences: Vec<String> = cases
         .par_iter()

@@ -16,21 +16,21 @@ use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
 
-/// Checks the rules for all results.
-fn assert_well_behaved(answer: &Answer, what: &str) {
-    assert!(answer.code <= 2, "{what}: {answer:?}");
-    let shown = format!("{}{}", answer.out, answer.err);
+/// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
+fn assert_well_behaved(output: &Answer, context: &str) {
+    assert!(output.code <= 2, "{context}: {output:?}");
+    let printed = format!("{}{}", output.out, output.err);
     let control = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
-    assert!(!shown.contains(control), "{what}: {answer:?}");
-    if answer.code == 2 {
-        assert!(!shown.is_empty(), "{what}: bad input is named");
+    assert!(!printed.contains(control), "{context}: {output:?}");
+    if output.code == 2 {
+        assert!(!printed.is_empty(), "{context}: bad input is named");
     }
 }
 
 fn run_checked(args: &[&str]) -> Answer {
-    let answer = ask(args);
-    assert_well_behaved(&answer, &args.join(" "));
-    answer
+    let output = ask(args);
+    assert_well_behaved(&output, &args.join(" "));
+    output
 }
 
 fn names(folder: &Path) -> Vec<String> {
@@ -45,35 +45,40 @@ fn names(folder: &Path) -> Vec<String> {
 #[test]
 fn archives() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
-    let path = |name: &str| at(name).display().to_string();
+    let path_of = |name: &str| folder.path().join(name);
+    let path = |name: &str| path_of(name).display().to_string();
     fs::write(
-        at("a.scenario"),
+        path_of("a.scenario"),
         "controllers 1\nload 1 from x.tar\nstart 1\nrun 1s\n",
     )
     .unwrap();
     let config = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                   listeners=CONTROLLER://localhost:9093\ncontroller.quorum.voters=1@localhost:9093\n";
     let config = format!("{config}log.dirs={}\n", path("unpacked"));
-    fs::write(at("server.properties"), config).unwrap();
+    fs::write(path_of("server.properties"), config).unwrap();
     bolero::check!()
         .with_iterations(sample_or_whole(30, 150))
         .with_max_len(2_048)
         .for_each(|input: &[u8]| {
             fs::write(
-                at("x.tar"),
+                path_of("x.tar"),
                 hostile::archive::archive(&mut Sampler::new(input)),
             )
             .unwrap();
-            let inspected = run_checked(&["inspect", &path("x.tar")]);
+            let inspect_output = run_checked(&["inspect", &path("x.tar")]);
             run_checked(&["inspect", &path("x.tar"), "--json"]);
-            let ran = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
-            // A directory with the name of a file is loaded without a change.
-            let is_loaded = inspected.out.contains("a directory, not a regular file");
-            if inspected.code == 2 && !is_loaded {
-                assert_eq!(ran.code, 2, "one reader of archives: {inspected:?} {ran:?}");
+            let run_output = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
+            // `inspect` rejects a directory that has the name of a Kafka file, but `run` may load it.
+            let is_loaded = inspect_output
+                .out
+                .contains("a directory, not a regular file");
+            if inspect_output.code == 2 && !is_loaded {
+                assert_eq!(
+                    run_output.code, 2,
+                    "both commands must reject the archive: {inspect_output:?} {run_output:?}"
+                );
             }
-            if unpack(&at("x.tar"), &at("unpacked")) {
+            if unpack(&path_of("x.tar"), &path_of("unpacked")) {
                 run_checked(&[
                     "rehearse",
                     "-c",
@@ -81,9 +86,9 @@ fn archives() {
                     "--on",
                     "4.4.0",
                 ]);
-                let _ = fs::remove_dir_all(at("unpacked"));
+                let _ = fs::remove_dir_all(path_of("unpacked"));
             }
-            let _ = fs::remove_dir_all(at("keep"));
+            let _ = fs::remove_dir_all(path_of("keep"));
             assert_eq!(
                 names(folder.path()),
                 ["a.scenario", "server.properties", "x.tar"]
@@ -103,9 +108,9 @@ fn unpack(tar: &Path, to: &Path) -> bool {
     let parts = reading.parts();
     fs::create_dir(to).unwrap();
     for file in &parts.0 {
-        // The directory may have belonged to any node. Now it belongs to this one.
+        // Strip the prefix up to `data/`, so that the files of any node land in the target directory.
         let name = match file.path.find("data/") {
-            Some(place) => &file.path[place + "data/".len()..],
+            Some(start) => &file.path[start + "data/".len()..],
             None => file.path.as_str(),
         };
         let path = to.join(name);
@@ -123,14 +128,14 @@ fn unpack(tar: &Path, to: &Path) -> bool {
 fn scenarios() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.scenario");
-    let given = path.display().to_string();
+    let path_arg = path.display().to_string();
     bolero::check!()
         .with_iterations(sample_or_whole(80, 400))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
-            let text = run_checked(&["run", &given]);
-            let json = run_checked(&["run", &given, "--json", "--trace"]);
+            let text = run_checked(&["run", &path_arg]);
+            let json = run_checked(&["run", &path_arg, "--json", "--trace"]);
             assert_eq!(text.code, json.code);
         });
 }
@@ -145,9 +150,9 @@ fn schedules() {
             let release = *sampler.pick(&Release::ALL);
             let mut session = DrivenSchedule::new(release.rules());
             for line in hostile::schedule::schedule(&mut sampler) {
-                let answered = session.line(&ScheduleLine::Whole(line.clone()));
-                let silent = line.trim().is_empty() || line.starts_with('#');
-                assert_eq!(answered.is_none(), silent, "{line}");
+                let response = session.line(&ScheduleLine::Whole(line.clone()));
+                let is_blank_or_comment = line.trim().is_empty() || line.starts_with('#');
+                assert_eq!(response.is_none(), is_blank_or_comment, "{line}");
             }
         });
 }
@@ -156,7 +161,7 @@ fn schedules() {
 fn configurations() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("server.properties");
-    let given = path.display().to_string();
+    let path_arg = path.display().to_string();
     let data = folder.path().join("data").display().to_string();
     let releases = Release::ALL.map(Release::name);
     bolero::check!()
@@ -167,11 +172,11 @@ fn configurations() {
             let release = *sampler.pick(&releases);
             let bytes = hostile::properties::properties(&mut sampler, &data);
             fs::write(&path, bytes).unwrap();
-            run_checked(&["info", "-c", &given, "--kafka", release]);
+            run_checked(&["info", "-c", &path_arg, "--kafka", release]);
             run_checked(&[
                 "rehearse",
                 "-c",
-                &given,
+                &path_arg,
                 "--on",
                 release,
                 "--unformatted",

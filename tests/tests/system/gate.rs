@@ -1,4 +1,5 @@
-//! The verdict of `explore`, as a pipeline uses it.
+//! Tests the exit status and JSON report of `explore`, which CI pipelines rely on. A failure is "excused" if all its causes
+//! are accepted known bugs, and then does not affect the exit status.
 
 use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::{Value, json};
@@ -27,8 +28,8 @@ fn known_bugs_are_not_called_new() {
         "{removal}"
     );
     assert!(!causes(&removal).contains(&&json!([])), "{removal}");
-    let together = document("--profile all --seeds 29 --kafka 3.9.2");
-    assert_eq!(causes(&together), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
+    let two_bugs = document("--profile all --seeds 29 --kafka 3.9.2");
+    assert_eq!(causes(&two_bugs), [&json!(["KAFKA-18979", "KAFKA-19964"])]);
     assert_eq!(
         explore("--profile all --seeds 769 --kafka 3.9.2 --new-only").code,
         0
@@ -44,16 +45,16 @@ fn a_rare_symptom_is_attributed_to_its_bug() {
         ("4.4.0", 1390, "VOTERS-AFTER-TRUNCATION"),
         ("4.4.0", 4852, "REFUSED-UPGRADE"),
     ] {
-        let found = document(&format!(
+        let report = document(&format!(
             "--profile all --accept all --kafka {release} --seeds {seed}"
         ));
-        assert_eq!(found["passed"], true, "{found}");
-        assert_eq!(found["excused"][bug]["first_seed"], seed, "{found}");
+        assert_eq!(report["passed"], true, "{report}");
+        assert_eq!(report["excused"][bug]["first_seed"], seed, "{report}");
     }
 }
 
 #[test]
-fn a_controlled_shutdown_that_no_record_shows_may_refuse_a_topic() {
+fn topic_creation_may_fail_during_an_unrecorded_controlled_shutdown() {
     assert_eq!(
         explore("--profile upgrade --kafka 3.9.2 --seeds 864").code,
         0
@@ -120,10 +121,13 @@ fn a_documented_exit_is_counted_and_fails_on_request() {
         1
     );
     let text = std::fs::read_to_string(&file).unwrap();
-    assert_eq!(violated(&text), ["EXIT-1"]);
+    assert_eq!(violated_invariants(&text), ["EXIT-1"]);
     let commands = text.lines().filter(|line| !line.starts_with("| "));
-    let first = commands.map(|line| line.replace("version 3", "version 1") + "\n");
-    assert_eq!(violated(&first.collect::<String>()), [""; 0]);
+    let version_1_lines = commands.map(|line| line.replace("version 3", "version 1") + "\n");
+    assert_eq!(
+        violated_invariants(&version_1_lines.collect::<String>()),
+        [""; 0]
+    );
 }
 
 #[test]
@@ -155,7 +159,7 @@ fn the_default_output_fits_on_a_screen() {
     );
 }
 
-fn violated(text: &str) -> Vec<&'static str> {
+fn violated_invariants(text: &str) -> Vec<&'static str> {
     let outcome = run(&parse(text).unwrap(), &Options::default(), &mut |_| {
         Err(String::new())
     });
@@ -171,28 +175,28 @@ fn violated(text: &str) -> Vec<&'static str> {
 fn an_audit_reads_the_snapshots_that_no_node_has_loaded() {
     let finding = include_str!("../../../simulations/findings/elr-not-in-snapshot.scenario");
     let (before_the_restart, _) = finding.split_once("\nrestart 1").unwrap();
-    assert_eq!(violated(before_the_restart), [""; 0]);
+    assert_eq!(violated_invariants(before_the_restart), [""; 0]);
     assert_eq!(
-        violated(&format!("{before_the_restart}\naudit\n")),
+        violated_invariants(&format!("{before_the_restart}\naudit\n")),
         ["SNAP-3"]
     );
     let fixed =
         before_the_restart.replace("\nformat all", "\nwithout ELR-NOT-IN-SNAPSHOT\nformat all");
-    assert_eq!(violated(&format!("{fixed}\naudit\n")), [""; 0]);
+    assert_eq!(violated_invariants(&format!("{fixed}\naudit\n")), [""; 0]);
 }
 
 #[test]
 fn upgrade_paths_check_the_configs_that_enabling_elr_writes() {
     let line = "--profile upgrade --kafka 4.3.1,4.4.0 --seeds 1..7";
     assert_eq!(explore(line).code, 0);
-    let answer = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
-    assert_eq!(answer.code, 1);
-    // Paths that fail alike share an entry.
+    let output = explore(&format!("{line} --with MUTANT-UPGRADE-WITHOUT-MIN-ISR"));
+    assert_eq!(output.code, 1);
+    // Paths that fail in the same way share one entry in the report.
     assert_eq!(
-        answer.out.matches("kraftsim explain LIN-2").count(),
+        output.out.matches("kraftsim explain LIN-2").count(),
         1,
         "{}",
-        answer.out
+        output.out
     );
 }
 
@@ -210,18 +214,18 @@ fn an_unsupported_step_does_not_excuse_an_injected_bug() {
 }
 
 #[test]
-fn a_rule_that_only_causes_a_violation_was_consulted() {
-    let found =
+fn a_rule_override_that_causes_a_violation_counts_as_consulted() {
+    let report =
         document("--profile chaos3 --seeds 1..3 --rule unknown_features=CalledOldest --new-only");
-    assert_eq!(found["passed"], false);
-    assert_eq!(found["rules_not_consulted"], serde_json::json!([]));
+    assert_eq!(report["passed"], false);
+    assert_eq!(report["rules_not_consulted"], serde_json::json!([]));
 }
 
 #[test]
 fn the_verdict_says_that_requested_seeds_did_not_run() {
     for profile in ["all", "upgrade"] {
-        let answer = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
-        assert!(answer.out.contains(", then out of time"), "{}", answer.out);
+        let output = explore(&format!("--profile {profile} --for 1ms --seeds 1..100001"));
+        assert!(output.out.contains(", then out of time"), "{}", output.out);
     }
 }
 
@@ -233,7 +237,7 @@ fn every_skipped_check_is_explained() {
 }
 
 #[test]
-fn a_bug_that_exits_before_a_finding_must_be_accepted_too() {
+fn both_causes_of_a_failed_upgrade_must_be_accepted() {
     let code =
         |causes: &str| explore(&format!("--profile upgrade --seeds 2211 --accept {causes}")).code;
     assert_eq!(

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use kraftsim_tests::cli::{Answer, ask};
 
-const VALID: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
+const VALID_CONFIG: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
 
 fn rehearse(config: &str) -> Answer {
@@ -32,15 +32,15 @@ fn list(count: usize, item: impl Fn(usize) -> String) -> String {
     (0..count).map(item).collect::<Vec<_>>().join(",")
 }
 
-/// A value that refers to a file this number of times.
-fn provided(path: &Path, times: usize) -> String {
+/// Properties with a value that references `path` through a config provider, `times` times.
+fn file_provider_config(path: &Path, times: usize) -> String {
     let class = "org.apache.kafka.common.config.provider.FileConfigProvider";
     let value = format!("${{p:{}:k}}", path.display()).repeat(times);
     format!("config.providers=p\nconfig.providers.p.class={class}\nx={value}\n")
 }
 
-/// Additional lines that the command line refuses to read, with words from the error.
-fn unreadable(folder: &Path) -> Vec<(String, &'static str)> {
+/// Properties that kraftsim refuses to read, each with a part of the expected error.
+fn unreadable_cases(folder: &Path) -> Vec<(String, &'static str)> {
     vec![
         ("log.dirs=/a\\u12".to_owned(), "properties file"),
         (
@@ -48,34 +48,46 @@ fn unreadable(folder: &Path) -> Vec<(String, &'static str)> {
             "at most 1048576",
         ),
         (
-            format!("log.dirs={}", list(100_000, |at| format!("/d{at}"))),
+            format!("log.dirs={}", list(100_000, |index| format!("/d{index}"))),
             "log.dirs contains 100000 items, and at most 1000",
         ),
         (
             format!(
                 "controller.quorum.voters={}",
-                list(90_000, |at| format!("{at}@h:1"))
+                list(90_000, |index| format!("{index}@h:1"))
             ),
             "controller.quorum.voters contains 90000 items",
         ),
         (
             format!(
                 "listener.security.protocol.map={}",
-                list(90_000, |at| format!("N{at}:SSL"))
+                list(90_000, |index| format!("N{index}:SSL"))
             ),
             "listener.security.protocol.map contains 90000 items",
         ),
-        (provided(&folder.join("large"), 17), "config providers give"),
+        (
+            file_provider_config(&folder.join("large"), 17),
+            "config providers give",
+        ),
     ]
 }
 
-/// Lines that Kafka refuses too.
-fn refused(folder: &Path) -> Vec<(String, &'static str)> {
+/// Properties that Kafka also rejects, each with a part of the expected error.
+fn invalid_cases(folder: &Path) -> Vec<(String, &'static str)> {
     vec![
         // A file that is too large, a link to a device, and a missing file. The program must not wait for them.
-        (provided(&folder.join("larger"), 1), "cannot read"),
-        (provided(&folder.join("zeros"), 1), "cannot read"),
-        (provided(&folder.join("nowhere"), 1), "cannot read"),
+        (
+            file_provider_config(&folder.join("larger"), 1),
+            "cannot read",
+        ),
+        (
+            file_provider_config(&folder.join("zeros"), 1),
+            "cannot read",
+        ),
+        (
+            file_provider_config(&folder.join("nowhere"), 1),
+            "cannot read",
+        ),
         (format!("node.id={}", "9".repeat(900_000)), "node.id=999"),
         (
             format!("controller.quorum.voters=1@{} :1", "h".repeat(900_000)),
@@ -99,34 +111,37 @@ fn hostile_input_is_refused_quickly_and_briefly() {
     fs::write(folder.path().join("large"), "#".repeat(1 << 20)).unwrap();
     fs::write(folder.path().join("larger"), "#".repeat((1 << 20) + 1)).unwrap();
     symlink("/dev/zero", folder.path().join("zeros")).unwrap();
-    let unreadable = unreadable(folder.path());
-    let cases = unreadable
+    let unreadable_cases = unreadable_cases(folder.path());
+    let cases = unreadable_cases
         .into_iter()
-        .map(|(lines, words)| (lines, words, 2));
-    let refused = refused(folder.path())
+        .map(|(lines, expected_error)| (lines, expected_error, 2));
+    let invalid_cases = invalid_cases(folder.path())
         .into_iter()
-        .map(|(lines, words)| (lines, words, 1));
-    for (lines, words, format_exit) in cases.chain(refused) {
-        fs::write(&config, format!("{VALID}{lines}\n")).unwrap();
+        .map(|(lines, expected_error)| (lines, expected_error, 1));
+    for (lines, expected_error, format_exit) in cases.chain(invalid_cases) {
+        fs::write(&config, format!("{VALID_CONFIG}{lines}\n")).unwrap();
         let path = config.to_str().unwrap();
-        let begun = Instant::now();
-        for (answer, exit) in [(rehearse(path), 2), (format(path), format_exit)] {
-            let shown = &lines.chars().take(60).collect::<String>();
-            assert_eq!(answer.code, exit, "{shown}: {:.2000}", answer.err);
-            let printed = answer.out + &answer.err;
-            assert!(printed.contains(words), "{shown}: {printed:.2000}");
+        let start_time = Instant::now();
+        for (output, exit) in [(rehearse(path), 2), (format(path), format_exit)] {
+            let excerpt = &lines.chars().take(60).collect::<String>();
+            assert_eq!(output.code, exit, "{excerpt}: {:.2000}", output.err);
+            let printed = output.out + &output.err;
+            assert!(
+                printed.contains(expected_error),
+                "{excerpt}: {printed:.2000}"
+            );
             assert!(
                 printed.len() < 4096,
-                "{shown}: {} bytes are said",
+                "{excerpt}: {} bytes of output",
                 printed.len()
             );
             let control = |letter: char| letter.is_control() && letter != '\n';
-            assert!(!printed.contains(control), "{shown}: {printed:.2000}");
+            assert!(!printed.contains(control), "{excerpt}: {printed:.2000}");
         }
         assert!(
-            begun.elapsed() < Duration::from_secs(20),
-            "{words}: {:?}",
-            begun.elapsed()
+            start_time.elapsed() < Duration::from_secs(20),
+            "{expected_error}: {:?}",
+            start_time.elapsed()
         );
     }
 }

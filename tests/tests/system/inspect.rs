@@ -20,7 +20,7 @@ fn inspect(arguments: &[&str]) -> (Exit, String, String) {
     run_captured(&[&["inspect"], arguments].concat())
 }
 
-/// The document for a source without damage. The exit status must say whether anything is damaged.
+/// Returns the JSON report for `path`, and asserts that the exit status shows whether any file is damaged.
 fn document(path: &Path) -> Value {
     let (exit, out, err) = inspect(&[&path.display().to_string(), "--json"]);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
@@ -31,8 +31,8 @@ fn document(path: &Path) -> Value {
     report
 }
 
-/// Cells whose files were damaged on purpose.
-fn is_damaged(cell: &str) -> bool {
+/// Whether the files of a recorded case were damaged on purpose.
+fn is_damaged(case: &str) -> bool {
     let damages = [
         "-corrupt-",
         "-cut-",
@@ -51,7 +51,7 @@ fn is_damaged(cell: &str) -> bool {
         "-empty-",
         "-missing-",
     ];
-    damages.iter().any(|damage| cell.contains(damage))
+    damages.iter().any(|damage| case.contains(damage))
 }
 
 #[test]
@@ -62,35 +62,35 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
     let damaged: usize = archives
         .par_iter()
         .map(|path| {
-            let cell = path.parent().and_then(Path::file_name).unwrap_or_default();
-            let cell = cell.to_string_lossy().into_owned();
+            let case = path.parent().and_then(Path::file_name).unwrap_or_default();
+            let case = case.to_string_lossy().into_owned();
             let report = document(path);
-            assert_eq!(report["whole"], true, "{cell}");
-            assert_eq!(report["not_read"], json!([]), "{cell}");
-            let found = report["files"].as_array().expect("files are listed");
-            assert!(!found.is_empty(), "{cell}");
-            let damaged = found
+            assert_eq!(report["whole"], true, "{case}");
+            assert_eq!(report["not_read"], json!([]), "{case}");
+            let actual = report["files"].as_array().expect("files are listed");
+            assert!(!actual.is_empty(), "{case}");
+            let damaged = actual
                 .iter()
                 .filter(|file| file["damage"] != Value::Array(Vec::new()));
             let damaged: Vec<&Value> = damaged.collect();
             assert!(
-                damaged.is_empty() || is_damaged(&cell),
-                "{cell}: {damaged:#?}"
+                damaged.is_empty() || is_damaged(&case),
+                "{case}: {damaged:#?}"
             );
-            let unknown = found
+            let unknown = actual
                 .iter()
                 .filter(|file| file["kind"] == "not a file of a controller");
-            assert_eq!(unknown.count(), 0, "{cell}");
+            assert_eq!(unknown.count(), 0, "{case}");
             damaged.len()
         })
         .sum();
-    assert!(damaged > 50, "{damaged} damaged files are told as damaged");
+    assert!(damaged > 50, "{damaged} damaged files are reported");
 }
 
 #[test]
-fn a_checkpoint_under_another_name_is_named() {
-    let printed = |cell: &str| {
-        let report = document(&golden().join(cell).join("input.tar.gz"));
+fn a_misnamed_checkpoint_is_reported() {
+    let removal_note_count = |case: &str| {
+        let report = document(&golden().join(case).join("input.tar.gz"));
         let files = report["files"].as_array().expect("files are listed");
         let notes = files
             .iter()
@@ -100,12 +100,12 @@ fn a_checkpoint_under_another_name_is_named() {
             .filter(|note| note.contains("remove this file"))
             .count()
     };
-    assert!(printed("x-name-copy-beyond-4.4.0") > 0);
-    assert_eq!(printed("a-standalone-f4.4.0-s4.3.1"), 0);
+    assert!(removal_note_count("x-name-copy-beyond-4.4.0") > 0);
+    assert_eq!(removal_note_count("a-standalone-f4.4.0-s4.3.1"), 0);
 }
 
 #[test]
-fn damaged_archives_give_an_answer_or_a_clear_error() {
+fn damaged_archives_give_a_report_or_a_clear_error() {
     let archives = files(&golden(), &["input.tar.gz"]);
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     archives
@@ -117,24 +117,27 @@ fn damaged_archives_give_an_answer_or_a_clear_error() {
             let at = 1 + number * (bytes.len() - 2) / 100;
             let mut flipped = bytes.clone();
             flipped[at] ^= 0xff;
-            for (how, damaged) in [("cut", &bytes[..at]), ("flipped", &flipped[..])] {
-                let copy = folder.path().join(format!("{number}-{how}.tar.gz"));
+            for (damage_kind, damaged) in [("cut", &bytes[..at]), ("flipped", &flipped[..])] {
+                let copy = folder.path().join(format!("{number}-{damage_kind}.tar.gz"));
                 std::fs::write(&copy, damaged).expect("a temporary folder can be written");
                 let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
                 match exit {
                     // A header byte that does not affect the content can change.
                     Exit::Held => {
-                        assert!(how == "flipped" && err.is_empty(), "{how} at {at}: {out}");
+                        assert!(
+                            damage_kind == "flipped" && err.is_empty(),
+                            "{damage_kind} at {at}: {out}"
+                        );
                     }
                     Exit::BadInput if out.is_empty() => assert!(
                         err.starts_with("error: ") && err.contains(".tar.gz"),
-                        "{how} at {at}: {err}"
+                        "{damage_kind} at {at}: {err}"
                     ),
                     Exit::BadInput => assert!(
                         out.starts_with("NOT READ COMPLETELY") && err.is_empty(),
-                        "{how} at {at}: {out}{err}"
+                        "{damage_kind} at {at}: {out}{err}"
                     ),
-                    Exit::Failed | Exit::Interrupted => panic!("{how} at {at}: {out}{err}"),
+                    Exit::Failed | Exit::Interrupted => panic!("{damage_kind} at {at}: {out}{err}"),
                 }
             }
         });
@@ -144,9 +147,10 @@ fn damaged_archives_give_an_answer_or_a_clear_error() {
 fn secrets_are_shown_on_demand_only() {
     let archive = golden().join("d-scram1-4.3.1/input.tar.gz");
     let path = archive.display().to_string();
-    for shape in [&[][..], &["--json"]] {
-        let (_, hidden, _) = inspect(&[&[path.as_str()][..], shape].concat());
-        let (_, shown, _) = inspect(&[&[path.as_str(), "--show-secrets"][..], shape].concat());
+    for format_args in [&[][..], &["--json"]] {
+        let (_, hidden, _) = inspect(&[&[path.as_str()][..], format_args].concat());
+        let (_, shown, _) =
+            inspect(&[&[path.as_str(), "--show-secrets"][..], format_args].concat());
         let key = shown
             .split("storedKey")
             .nth(1)
@@ -157,11 +161,11 @@ fn secrets_are_shown_on_demand_only() {
 }
 
 #[test]
-fn two_directories_side_by_side() {
-    let cell = |id: &str| golden().join(id).join("input.tar.gz").display().to_string();
+fn diff_compares_two_directories() {
+    let case = |id: &str| golden().join(id).join("input.tar.gz").display().to_string();
     let (first, other) = (
-        cell("a-static-f3.9.2-s3.9.2"),
-        cell("a-static-f4.3.1-s4.3.1"),
+        case("a-static-f3.9.2-s3.9.2"),
+        case("a-static-f4.3.1-s4.3.1"),
     );
     let (exit, out, _) = inspect(&[&first, "--diff", &first]);
     assert_eq!(exit, Exit::Held);
@@ -193,14 +197,14 @@ fn two_directories_side_by_side() {
 fn a_locked_directory_is_read_with_a_warning() {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let put = |name: &str, content: &[u8]| {
-        std::fs::write(folder.path().join(name), content).expect("it can be written");
+        std::fs::write(folder.path().join(name), content).expect("the file is writable");
     };
     put(".lock", b"");
     put("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
     put("quorum-state", b"{\"leaderId\":1");
     let before = std::fs::metadata(folder.path())
         .and_then(|m| m.modified())
-        .expect("it is there");
+        .expect("the path exists");
     let (exit, out, err) = inspect(&[&folder.path().display().to_string()]);
     assert_eq!((exit, err.as_str()), (Exit::Failed, ""));
     assert_contains(&out, ".lock exists");
@@ -211,13 +215,13 @@ fn a_locked_directory_is_read_with_a_warning() {
     );
     let after = std::fs::metadata(folder.path())
         .and_then(|m| m.modified())
-        .expect("it is there");
+        .expect("the path exists");
     assert_eq!(before, after, "nothing is written");
 }
 
 #[test]
 fn unsupported_input_is_an_error() {
-    for (path, found) in [
+    for (path, message) in [
         ("/nonexistent/place", "No such file or directory"),
         (
             env!("CARGO_MANIFEST_PATH"),
@@ -227,14 +231,14 @@ fn unsupported_input_is_an_error() {
         let (exit, out, err) = inspect(&[path]);
         assert_eq!((exit, out.as_str()), (Exit::BadInput, ""));
         assert!(
-            err.starts_with("error: ") && err.contains(path) && err.contains(found),
+            err.starts_with("error: ") && err.contains(path) && err.contains(message),
             "{err}"
         );
     }
 }
 
-/// The output and the exit status of `--diff` for two checkpoints with the same name.
-fn side_by_side(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
+/// Runs `--diff` on two checkpoints with the same name. Returns the exit status and the file's status in the report.
+fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let paths = [("left", left), ("right", right)].map(|(side, content)| {
         let path = folder.path().join(side).join(name);
@@ -250,54 +254,54 @@ fn side_by_side(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
 
 /// The checkpoints of real Kafka by cluster and name. Each node wrote its own.
 fn by_cluster_and_id() -> BTreeMap<(String, String), Vec<KafkaFile>> {
-    let mut written: BTreeMap<(String, String), Vec<KafkaFile>> = BTreeMap::new();
+    let mut checkpoints: BTreeMap<(String, String), Vec<KafkaFile>> = BTreeMap::new();
     for file in distinct() {
         let cluster = file.origin.split('/').next().unwrap_or_default().to_owned();
-        let is_later = file.name.ends_with(".checkpoint")
+        let is_snapshot = file.name.ends_with(".checkpoint")
             && file.name.starts_with('0')
             && !file.name.starts_with("00000000000000000000-");
-        if cluster.starts_with("l2-") && is_later {
+        if cluster.starts_with("l2-") && is_snapshot {
             let key = (cluster, file.name.clone());
-            written.entry(key).or_default().push(file);
+            checkpoints.entry(key).or_default().push(file);
         }
     }
-    written
+    checkpoints
 }
 
 #[test]
 fn checkpoints_of_one_id_by_two_nodes_hold_the_same_records_in_another_order() {
-    let written = by_cluster_and_id();
+    let checkpoints = by_cluster_and_id();
     let mut pairs = 0;
-    for ((cluster, name), files) in &written {
+    for ((cluster, name), files) in &checkpoints {
         for pair in files.windows(2) {
-            let found = side_by_side(name, &pair[0].content, &pair[1].content);
+            let actual = diff_checkpoints(name, &pair[0].content, &pair[1].content);
             let expected = (Exit::Held, "same-records".to_owned());
-            assert_eq!(found, expected, "{cluster} {name}");
+            assert_eq!(actual, expected, "{cluster} {name}");
             pairs += 1;
         }
     }
     assert!(pairs > 50, "{pairs} pairs");
-    let later: Vec<_> = written.values().map(|files| &files[0]).collect();
-    let (first, other) = (later[0], later[1]);
+    let snapshots: Vec<_> = checkpoints.values().map(|files| &files[0]).collect();
+    let (first, other) = (snapshots[0], snapshots[1]);
     let differs = (Exit::Failed, "differs".to_owned());
     assert_eq!(
-        side_by_side(&first.name, &first.content, &other.content),
+        diff_checkpoints(&first.name, &first.content, &other.content),
         differs,
         "another state under the same name"
     );
-    let (name, twins) = written
+    let (name, copies) = checkpoints
         .iter()
         .find(|(_, files)| files.len() > 1)
         .expect("pairs");
-    let cut = &twins[0].content[..twins[0].content.len() - 1];
+    let cut = &copies[0].content[..copies[0].content.len() - 1];
     assert_eq!(
-        side_by_side(&name.1, cut, &twins[1].content),
+        diff_checkpoints(&name.1, cut, &copies[1].content),
         differs,
         "a footer that is cut short"
     );
 }
 
-/// Changes a header field in all batches of the last segment, and corrects their checksums.
+/// Sets `lastOffsetDelta` in the last batch of a segment, and recomputes the batch's checksum.
 fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
     let bytes = Bytes::copy_from_slice(segment);
     let batches: Vec<_> = read_batches("", &bytes, 0).map_while(Result::ok).collect();
@@ -311,25 +315,25 @@ fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
 }
 
 #[test]
-fn offsets_with_which_no_server_starts_are_damage() {
-    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let path = work
+fn an_invalid_last_offset_delta_is_reported_as_damage() {
+    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let path = work_dir
         .path()
         .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
-    let intact = fs::read(&path).expect("a cell has a log");
+    let intact = fs::read(&path).expect("the log exists");
     let path = path.to_str().expect("a temporary folder is UTF-8");
-    let (exit, whole, _) = inspect(&[path, "--brief"]);
-    assert_eq!(exit, Exit::Held, "{whole}");
+    let (exit, intact_output, _) = inspect(&[path, "--brief"]);
+    assert_eq!(exit, Exit::Held, "{intact_output}");
     let offsets = |text: &str| {
-        let found = text.split("offsets ").nth(1).expect("offsets are said");
-        found.split(',').next().map(str::to_owned)
+        let actual = text.split("offsets ").nth(1).expect("offsets are printed");
+        actual.split(',').next().map(str::to_owned)
     };
     for delta in [-9, i32::MIN, i32::MAX, 1] {
-        fs::write(path, with_last_offset_delta(&intact, delta)).expect("it can be written");
+        fs::write(path, with_last_offset_delta(&intact, delta)).expect("the file is writable");
         let (exit, out, _) = inspect(&[path, "--brief"]);
         assert_eq!(exit, Exit::Failed, "{delta}: {out}");
         assert!(out.contains("damage at byte"), "{delta}: {out}");
-        assert_eq!(offsets(&out), offsets(&whole), "{delta}");
+        assert_eq!(offsets(&out), offsets(&intact_output), "{delta}");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The library fails when it should.
+//! Tests the library API, mainly that failed expectations, timeouts and violations are returned as errors.
 
 use std::time::Duration;
 
@@ -6,9 +6,9 @@ use kraftsim::upgrade::{self, Path, Scope};
 use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, Request, State, Target};
 use kraftsim_tests::cli::ask;
 
-const LIMIT: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
-fn running(seed: u64, quorum: QuorumKind) -> Cluster {
+fn running_cluster(seed: u64, quorum: QuorumKind) -> Cluster {
     let mut cluster = Cluster::new(seed, 3, quorum).unwrap();
     cluster
         .apply(Action::Format(Target::All, Release::V4_3_1))
@@ -16,33 +16,37 @@ fn running(seed: u64, quorum: QuorumKind) -> Cluster {
     cluster
         .apply(Action::Start(Target::All, Release::V4_3_1))
         .unwrap();
-    cluster.wait_until(State::Quiet, LIMIT).unwrap();
+    cluster.wait_until(State::Quiet, TIMEOUT).unwrap();
     cluster
 }
 
 #[test]
 fn false_expectations_and_timeouts_are_errors() {
-    let fresh = || running(1, QuorumKind::Static);
-    assert!(fresh().execute("expect running all").is_ok());
+    let new_cluster = || running_cluster(1, QuorumKind::Static);
+    assert!(new_cluster().execute("expect running all").is_ok());
     for command in [
         "expect down all",
         "run until down all within 1s",
         "run while down all for 1s",
         "never active\nrun 1s",
     ] {
-        let mut cluster = fresh();
+        let mut cluster = new_cluster();
         assert!(cluster.execute(command).is_err(), "{command}");
         assert!(cluster.check().is_err(), "{command}");
         assert!(kraftsim::verify(cluster.scenario()).is_err(), "{command}");
     }
-    assert!(fresh().run_until("down all", LIMIT).is_err());
-    assert_eq!(fresh().try_run_until("down all", LIMIT), Ok(false));
-    assert!(fresh().wait_until(State::Down(Target::All), LIMIT).is_err());
-    assert!(fresh().expect(State::Voter(NodeId(9))).is_err());
-    let refused = fresh().request(Request::UpgradeMetadataVersion("4.4-IV2"));
+    assert!(new_cluster().run_until("down all", TIMEOUT).is_err());
+    assert_eq!(new_cluster().try_run_until("down all", TIMEOUT), Ok(false));
+    assert!(
+        new_cluster()
+            .wait_until(State::Down(Target::All), TIMEOUT)
+            .is_err()
+    );
+    assert!(new_cluster().expect(State::Voter(NodeId(9))).is_err());
+    let refused = new_cluster().request(Request::UpgradeMetadataVersion("4.4-IV2"));
     assert!(matches!(refused, Err(Error::Refused(_))), "{refused:?}");
 
-    let mut cluster = fresh();
+    let mut cluster = new_cluster();
     cluster.execute("never down 1").unwrap();
     assert!(cluster.crash("1").is_err());
 }
@@ -51,7 +55,7 @@ fn false_expectations_and_timeouts_are_errors() {
 fn a_violation_is_an_error_of_the_typed_interface() {
     let mut cluster = Cluster::described("controllers 1 2 3\nwith MUTANT-VOTE-NOT-STORED").unwrap();
     cluster.execute("format all\nstart all").unwrap();
-    let result = cluster.wait_until(State::Quiet, LIMIT);
+    let result = cluster.wait_until(State::Quiet, TIMEOUT);
     assert!(
         matches!(&result, Err(Error::Violated(violation)) if violation.id == "DUR-2"),
         "{result:?}"
@@ -62,7 +66,7 @@ fn a_violation_is_an_error_of_the_typed_interface() {
 fn a_feature_can_be_upgraded_after_a_roll() {
     for quorum in [QuorumKind::Static, QuorumKind::Dynamic] {
         for seed in 1..=40 {
-            let mut cluster = running(seed, quorum);
+            let mut cluster = running_cluster(seed, quorum);
             cluster.apply(Action::Roll(Release::V4_4_0)).unwrap();
             cluster
                 .request(Request::UpgradeMetadataVersion("4.4-IV2"))
@@ -76,15 +80,15 @@ fn a_feature_can_be_upgraded_after_a_roll() {
 }
 
 #[test]
-fn errors_have_their_lines() {
+fn errors_carry_line_numbers() {
     let problem = kraftsim::play("controllers 1\nformat 1\nstrat 1\n").unwrap_err();
     assert_eq!(problem.line, Some(3));
-    let failed = running(1, QuorumKind::Static).execute("run 1s\nexpect down all");
+    let failed = running_cluster(1, QuorumKind::Static).execute("run 1s\nexpect down all");
     assert_eq!(failed.unwrap_err().line, Some(2));
 }
 
 #[test]
-fn a_kept_run_passes_as_a_scenario() {
+fn an_exported_run_passes_as_a_scenario() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder
         .path()
@@ -96,6 +100,6 @@ fn a_kept_run_passes_as_a_scenario() {
         &file,
     );
     assert!(message.ends_with(&format!("'{file}'")), "{message}");
-    let answer = ask(&["run", &file]);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&["run", &file]);
+    assert_eq!(output.code, 0, "{output:?}");
 }

@@ -59,10 +59,10 @@ fn constants() -> BTreeMap<&'static str, String> {
 }
 
 #[test]
-fn the_page_says_what_the_constants_say() {
+fn documented_limits_match_the_constants() {
     let page = fs::read_to_string(root().join("docs/limits.md")).unwrap();
     let constants = constants();
-    let mut seen = Vec::new();
+    let mut documented_names = Vec::new();
     for row in page
         .lines()
         .filter(|line| line.contains("MOST_") || line.contains("MAX_") || line.contains("GROWTH_"))
@@ -77,11 +77,13 @@ fn the_page_says_what_the_constants_say() {
             .unwrap_or_else(|| panic!("the page names {name}, which is none of the limits"));
         let digits: String = limit.chars().take_while(char::is_ascii_digit).collect();
         assert_eq!(digits, *value, "{row}");
-        seen.push(name);
+        documented_names.push(name);
     }
-    let unnamed = constants.keys().filter(|name| !seen.contains(name));
+    let undocumented_names = constants
+        .keys()
+        .filter(|name| !documented_names.contains(name));
     assert_eq!(
-        unnamed.collect::<Vec<_>>(),
+        undocumented_names.collect::<Vec<_>>(),
         Vec::<&&str>::new(),
         "the page leaves these out"
     );

@@ -1,5 +1,4 @@
-//! `load` must read exactly the requested directory completely, or fail. It must never read another one, and must
-//! never read nothing without an error.
+//! Tests that the scenario command `load` either reads the whole requested directory or fails with an error.
 
 use std::fs;
 use std::path::Path;
@@ -7,11 +6,11 @@ use std::path::Path;
 use kraftsim_tests::cli::{Answer, ask, unpack_golden};
 use tar::Builder;
 
-fn load(folder: &Path, named: &str) -> Answer {
+fn load(folder: &Path, source: &str) -> Answer {
     let scenario = folder.join("a.scenario");
     fs::write(
         &scenario,
-        format!("controllers 1\nload 1 from {named}\n| node 1: 6 files\n"),
+        format!("controllers 1\nload 1 from {source}\n| node 1: 6 files\n"),
     )
     .unwrap();
     ask(&["run", scenario.to_str().unwrap()])
@@ -25,9 +24,9 @@ fn pack(folder: &Path, from: &str) {
 }
 
 #[test]
-fn of_several_directories_none_is_chosen() {
-    let work = unpack_golden("c-restart-static-4.4.0");
-    let folder = work.path();
+fn an_ambiguous_source_is_refused() {
+    let work_dir = unpack_golden("c-restart-static-4.4.0");
+    let folder = work_dir.path();
     let node = folder.join("phase-2/node-1");
     assert_eq!(load(folder, "phase-2/node-1").code, 0);
     fs::create_dir(node.join("a")).unwrap();
@@ -37,41 +36,41 @@ fn of_several_directories_none_is_chosen() {
     )
     .unwrap();
     pack(folder, "phase-2");
-    for named in ["phase-2/node-1", "a.tar/phase-2/node-1", "a.tar"] {
-        let answer = load(folder, named);
+    for source in ["phase-2/node-1", "a.tar/phase-2/node-1", "a.tar"] {
+        let output = load(folder, source);
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{named}: {answer:?}"
+            "{source}: {output:?}"
         );
         for directory in ["a`", "data`", "name the one to load"] {
-            assert!(answer.err.contains(directory), "{named}: {answer:?}");
+            assert!(output.err.contains(directory), "{source}: {output:?}");
         }
     }
-    for named in ["phase-2/node-1/data", "a.tar/phase-2/node-1/data"] {
-        assert_eq!(load(folder, named).code, 0, "{named}");
+    for source in ["phase-2/node-1/data", "a.tar/phase-2/node-1/data"] {
+        assert_eq!(load(folder, source).code, 0, "{source}");
     }
 }
 
 #[test]
-fn a_directory_in_the_place_of_a_file_is_not_an_absent_file() {
-    for place in [
+fn a_directory_in_place_of_a_file_is_an_error() {
+    for file_name in [
         "__cluster_metadata-0/00000000000000000000.log",
         "__cluster_metadata-0/quorum-state",
         "bootstrap.checkpoint",
         "meta.properties",
     ] {
-        let work = unpack_golden("c-restart-static-4.4.0");
-        let folder = work.path();
-        let path = folder.join("phase-2/node-1/data").join(place);
+        let work_dir = unpack_golden("c-restart-static-4.4.0");
+        let folder = work_dir.path();
+        let path = folder.join("phase-2/node-1/data").join(file_name);
         let _ = fs::remove_file(&path);
         fs::create_dir(&path).unwrap();
         pack(folder, "phase-2");
-        for named in ["phase-2/node-1/data", "a.tar/phase-2/node-1/data"] {
-            let answer = load(folder, named);
-            assert_eq!(answer.code, 2, "{named}, {place}: {answer:?}");
-            let why = format!("{place}: a directory, not a regular file");
-            assert!(answer.err.contains(&why), "{named}: {answer:?}");
+        for source in ["phase-2/node-1/data", "a.tar/phase-2/node-1/data"] {
+            let output = load(folder, source);
+            assert_eq!(output.code, 2, "{source}, {file_name}: {output:?}");
+            let expected_error = format!("{file_name}: a directory, not a regular file");
+            assert!(output.err.contains(&expected_error), "{source}: {output:?}");
         }
     }
 }

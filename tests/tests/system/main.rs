@@ -1,4 +1,4 @@
-//! The tests of the whole system. They are one program, because linking one for each file takes minutes.
+//! The tests of the whole system. They are one binary, because linking a binary for each file takes minutes.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -12,6 +12,7 @@ mod chance;
 mod command_line;
 mod control_oracle;
 mod copied_bugs;
+mod copied_directories;
 mod crash_points;
 mod debugging;
 mod edges;
@@ -29,31 +30,30 @@ mod formats_page;
 mod fuzz_edges;
 mod fuzz_readers;
 mod gate;
-mod gathered;
-mod going_back;
+mod histories;
+mod history_directories;
 mod hostile_configurations;
 mod inspect;
-mod keeping;
 mod library;
 mod limits_page;
-mod lived;
-mod lived_directories;
 mod loading;
 mod metadata_requests;
 mod museum_page;
 mod mutants;
 mod new_releases;
-mod not_read;
 mod one_verdict;
 mod opened_by_kafka;
+mod output_files;
 mod pages;
 mod paths;
 mod preflight;
 mod readme;
 mod reads_only;
 mod recoveries;
+mod rehearsal_invariants;
 mod rehearsal_reports;
 mod releases_page;
+mod rewind;
 mod rpcs_page;
 mod rules_and_facts;
 mod scenario_pages;
@@ -65,15 +65,15 @@ mod strict;
 mod support;
 mod tool_tables;
 mod typos;
+mod unreadable_files;
 mod unsupported_configs;
 mod upgrade_paths;
 mod upgrade_properties;
 mod upgrades;
 mod verdicts;
-mod watched_rehearsals;
 mod workarounds;
 mod written_scenarios;
 
-/// The allocator of the program, whose commands these tests call.
+/// The tests run commands in process, so they use the same allocator as the kraftsim binary.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

@@ -1,4 +1,5 @@
-//! The commands about brokers, partitions, configs and security, and LIN-3, which judges them.
+//! Tests the scenario commands for brokers, partitions, configs and security, and the invariant LIN-3, which compares their
+//! responses and effects with a reference model.
 
 use determinism::Time;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, ReassignmentEnd};
@@ -12,10 +13,10 @@ use simulator::scenario::{Command, parse, parse_command};
 const SETUP: &str = "controllers 1\nstrict\nformat all\nstart all\nregister-broker 11\nregister-broker 12 directories 2\n\
     register-broker 13\nbroker-heartbeat 11\nbroker-heartbeat 12\nbroker-heartbeat 13\n";
 
-type Change = fn(&mut Rules);
+type RuleChange = fn(&mut Rules);
 
 /// Performs one command each second.
-fn run(commands: &str, change: Change) -> Run {
+fn run(commands: &str, change: RuleChange) -> Run {
     let (mut setting, mut actions) = (Setting::default(), Vec::new());
     for line in [SETUP, commands].concat().lines() {
         match parse_command(line).expect("a command") {
@@ -43,7 +44,7 @@ fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
 
 #[test]
 fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
-    let cases: [(&str, Change, Symptom); 4] = [
+    let cases: [(&str, RuleChange, Symptom); 4] = [
         (
             "create-topic a on 11 12\nbroker-heartbeat 12 fence\nreassign a 0 to 12 11 13\nalter-partition a 0 isr 11 13",
             |rules| rules.replication.reassignment_end = ReassignmentEnd::AllInSync,
@@ -71,10 +72,10 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
         ),
     ];
     for (commands, change, symptom) in cases {
-        let right = run(commands, |_| ());
-        assert_eq!(symptoms(&right), [], "{commands}");
+        let baseline = run(commands, |_| ());
+        assert_eq!(symptoms(&baseline), [], "{commands}");
         assert_eq!(
-            right.judged_requests(),
+            baseline.judged_requests(),
             6 + commands.lines().count() as u64,
             "{commands}"
         );
@@ -86,9 +87,9 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
     }
 }
 
-/// Otherwise the profile could pass because nothing is compared.
+/// LIN-3 must check most requests of the `metadata` profile, or the profile would pass vacuously.
 #[test]
-fn the_profile_has_most_of_its_requests_judged() {
+fn most_requests_of_the_metadata_profile_are_checked() {
     let releases = [Release::V4_4_0];
     let exploration = Exploration::new(
         Profile::Metadata,
@@ -96,22 +97,25 @@ fn the_profile_has_most_of_its_requests_judged() {
         BugOverrides::default().without_known_bugs(&releases),
     )
     .unwrap();
-    let (mut sent, mut judged) = (0, 0);
+    let (mut sent_count, mut checked_count) = (0, 0);
     for seed in 1..=10 {
         let outcome = exploration.seed(seed);
         let text = outcome.scenario().to_string();
-        sent += text.matches("run until answered").count() as u64;
-        let replayed = attempt(&outcome.scenario(), &Options::default(), &mut |_| {
+        sent_count += text.matches("run until answered").count() as u64;
+        let replay = attempt(&outcome.scenario(), &Options::default(), &mut |_| {
             Err(String::new())
         });
-        judged += replayed.unwrap().0.judged_requests();
+        checked_count += replay.unwrap().0.judged_requests();
         assert_eq!(parse(&text).unwrap().to_string(), text);
     }
-    assert!(sent > 600 && judged * 10 > sent * 8, "{judged} of {sent}");
+    assert!(
+        sent_count > 600 && checked_count * 10 > sent_count * 8,
+        "{checked_count} of {sent_count}"
+    );
 }
 
 #[test]
-fn a_run_warns_of_what_it_has_not_checked() {
+fn a_run_warns_about_skipped_checks() {
     let warned_lines = |first: &str, rest: &str| {
         let text = format!(
             "controllers 1\n{first}\nformat all\nstart all\nrun 1s\nregister-broker 11\nrun 1s\n{rest}\nrun 1s\n"
@@ -132,13 +136,13 @@ fn a_run_warns_of_what_it_has_not_checked() {
         warned_lines("strict", "register-broker 12\nregister-broker 13"),
         [6]
     );
-    let silent = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
-    assert_eq!(warned_lines("", silent), [10]);
-    assert!(warned_lines("brokers 21", silent).is_empty());
+    let manual_heartbeat = "broker-heartbeat 11\nrun 1s\nexpect partitions offline 0";
+    assert_eq!(warned_lines("", manual_heartbeat), [10]);
+    assert!(warned_lines("brokers 21", manual_heartbeat).is_empty());
 }
 
 #[test]
-fn each_option_is_printed_as_it_is_read() {
+fn commands_round_trip_through_the_parser() {
     for line in [
         "create-topic \"a b\" partitions 2 replication-factor -1 on 1 2 on 2 1 config k \"\" config on dry-run dry-run",
         "create-partitions a 3 on 1 dry-run",

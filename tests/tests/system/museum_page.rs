@@ -1,4 +1,5 @@
-//! `docs/generated/known-bugs.md` must name all scenarios of the museum, and no others. Each scenario must show its bug.
+//! Tests `simulations/museum`, which holds scenarios that reproduce known Kafka bugs. `docs/generated/known-bugs.md` must
+//! list exactly those scenarios.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,7 +11,7 @@ use kraftsim_tests::tier::sample_or_whole;
 use simulator::search::{Failure, Signature};
 
 /// The texts between backquotes.
-fn quoted(page: &str) -> impl Iterator<Item = &str> {
+fn code_spans(page: &str) -> impl Iterator<Item = &str> {
     page.split('`').skip(1).step_by(2)
 }
 
@@ -18,7 +19,7 @@ fn quoted(page: &str) -> impl Iterator<Item = &str> {
 fn the_page_and_the_folder_name_the_same_scenarios() {
     let root = repository::root();
     let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
-    let named: BTreeSet<&str> = quoted(&page)
+    let documented_names: BTreeSet<&str> = code_spans(&page)
         .filter_map(|name| name.strip_prefix("museum/"))
         .filter(|name| !name.is_empty())
         .collect();
@@ -27,7 +28,7 @@ fn the_page_and_the_folder_name_the_same_scenarios() {
         .iter()
         .filter_map(|path| path.file_name()?.to_str())
         .collect();
-    assert_eq!(named, on_disk);
+    assert_eq!(documented_names, on_disk);
 }
 
 #[test]
@@ -36,7 +37,7 @@ fn everything_that_the_page_names_exists() {
     let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let is_path =
         |name: &&str| name.contains('/') && name.contains('.') && !name.starts_with("museum/");
-    for name in quoted(&page).filter(is_path) {
+    for name in code_spans(&page).filter(is_path) {
         let path = match name.strip_suffix(".scenario") {
             Some(_) => root.join("simulations").join(name),
             None => root.join(name),
@@ -52,39 +53,38 @@ fn everything_that_the_page_names_exists() {
 #[test]
 fn the_page_lists_the_known_bugs() {
     let root = repository::root();
-    let old = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
+    let stored_page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     assert!(
-        old == page(&old, &read_searches(RESULTS).unwrap()),
-        "docs/generated/known-bugs.md is not what `museum` prints; .ci/renew writes it anew"
+        stored_page == page(&stored_page, &read_searches(RESULTS).unwrap()),
+        "docs/generated/known-bugs.md is not what `museum` prints; .ci/renew regenerates it"
     );
 }
 
 #[test]
-fn every_scenario_shows_its_bug_and_holds_without_it() {
+fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     let root = repository::root();
-    let wrong: Vec<String> = releases::KNOWN_BUGS
+    let errors: Vec<String> = releases::KNOWN_BUGS
         .iter()
         .filter_map(|bug| Some(format!("{}: {}", bug.id, shows(bug, &root).err()?)))
         .collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
-/// Bugs that no recorded seed finds, so that only their scenarios test them. A bug that random runs stop finding must not
-/// get here unnoticed.
+/// Bugs that no recorded seed triggers. The list is explicit, so that a test fails if random runs stop finding another bug.
 const ONLY_IN_SCENARIOS: &str =
     "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
-/// A stalled quorum retries for the whole time limit, and its attribution repeats that run many times.
+/// Whether the seed stalls the quorum. Attributing a stall is slow, because each rerun lasts until the time limit.
 fn is_stall(hit: &Hit) -> bool {
     hit.invariants.iter().any(|id| id == "LIVE-1")
 }
 
-/// Every seed must fail as recorded. The attribution repeats a run many times, so the first tier checks it only for a sample.
+/// Every seed must fail as recorded. The attribution repeats a run many times, so the quick tests attribute only a sample.
 #[test]
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
-    let (mut not_found, mut wrong) = (BTreeSet::new(), Vec::new());
+    let (mut not_found, mut errors) = (BTreeSet::new(), Vec::new());
     for (index, bug) in releases::KNOWN_BUGS.iter().enumerate() {
         let Some(hit) = searches
             .get(bug.id)
@@ -95,7 +95,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
         };
         if !sample_or_whole(index % 8 == 0 && !is_stall(hit), true) {
             if search_target(bug).violated_by(hit) != hit.invariants {
-                wrong.push(format!(
+                errors.push(format!(
                     "{}, {hit:?}: other invariants are violated",
                     bug.id
                 ));
@@ -107,17 +107,17 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .iter()
             .map(|(failure, _)| failure.id)
             .eq(&hit.invariants);
-        let is_named = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
+        let is_attributed = |(failure, causes): &(Failure, Vec<&str>)| match bug.id {
             // The waits of these seeds time out under other schedules even without the bug, so they are reported as new.
             "KAFKA-12181" | "KAFKA-14145" | "KAFKA-19354" | "KAFKA-20247" => {
                 Signature::of(bug).matches(failure)
             }
             id => causes.contains(&id),
         };
-        if !is_same || !failures.iter().all(is_named) {
-            wrong.push(format!("{}, {hit:?}: {failures:?}", bug.id));
+        if !is_same || !failures.iter().all(is_attributed) {
+            errors.push(format!("{}, {hit:?}: {failures:?}", bug.id));
         }
     }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
     assert_eq!(not_found, ONLY_IN_SCENARIOS.split_whitespace().collect());
 }

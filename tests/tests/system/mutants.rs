@@ -1,4 +1,4 @@
-//! Random runs must find mutants, and `docs/generated/mutants.md` must name all of them.
+//! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must name all of them.
 
 use std::fs;
 
@@ -13,11 +13,11 @@ fn the_page_names_every_mutant() {
     let stored = fs::read_to_string(root().join("docs/generated/mutants.md")).unwrap();
     assert!(
         stored == page(&read_searches(RESULTS).unwrap()),
-        "docs/generated/mutants.md is not what `mutants` prints; .ci/renew writes it anew"
+        "docs/generated/mutants.md is not what `mutants` prints; .ci/renew regenerates it"
     );
 }
 
-/// Each of these fails within a few seeds of any range.
+/// Each listed mutant fails within a few seeds of any range.
 #[test]
 fn some_mutants_are_found_soon() {
     for (mutant, invariant) in [
@@ -45,7 +45,7 @@ fn every_mutant_fails_as_recorded() {
 }
 
 #[test]
-fn every_invariant_catches_a_run_that_no_other_one_catches() {
+fn every_invariant_is_the_only_one_violated_in_some_run() {
     let searches = read_searches(RESULTS).unwrap();
     for (id, ..) in Invariants::catalogue()
         .into_iter()

@@ -7,39 +7,39 @@ use kraftsim_tests::agree::{Cell, Kraftsim, Verdict, cells_in, judge, judge_last
 use kraftsim_tests::cli::{ask, run_line};
 use kraftsim_tests::repository;
 
-fn cells(folder: &str) -> Vec<Cell> {
+fn cases(folder: &str) -> Vec<Cell> {
     cells_in(&repository::root().join("tests/releases").join(folder)).unwrap()
 }
 
 #[test]
 fn every_sample_agrees() {
-    let cells = cells("samples");
-    for cell in &cells {
-        let verdict = judge(&Kraftsim::in_process(), cell);
-        assert_eq!(verdict, Verdict::Agree, "{}", cell.id());
+    let cases = cases("samples");
+    for case in &cases {
+        let verdict = judge(&Kraftsim::in_process(), case);
+        assert_eq!(verdict, Verdict::Agree, "{}", case.id());
     }
     for release in ["3.7.2", "3.8.1", "3.9.0", "4.1.0", "4.2.2", "4.3.2"] {
-        let is_sampled = cells.iter().any(|cell| cell.id().contains(release));
+        let is_sampled = cases.iter().any(|case| case.id().contains(release));
         assert!(is_sampled, "{release}");
     }
 }
 
 #[test]
 fn a_restart_on_old_directories_agrees() {
-    let cells = cells("old-directories");
-    assert_eq!(cells.len(), 4, "one for each line from 3.3 to 3.6");
-    for cell in &cells {
-        let verdict = judge_last_phase(&Kraftsim::in_process(), &cell.unpack().unwrap());
-        assert_eq!(verdict, Verdict::Agree, "{}", cell.id());
+    let cases = cases("old-directories");
+    assert_eq!(cases.len(), 4, "one for each minor release from 3.3 to 3.6");
+    for case in &cases {
+        let verdict = judge_last_phase(&Kraftsim::in_process(), &case.unpack().unwrap());
+        assert_eq!(verdict, Verdict::Agree, "{}", case.id());
     }
 }
 
 #[test]
-fn a_lost_old_log_is_noticed() {
-    let cell = cells("old-directories")[0].unpack().unwrap();
+fn a_lost_old_log_is_detected() {
+    let case = cases("old-directories")[0].unpack().unwrap();
     let log = "phase-2/node-1/data/__cluster_metadata-0/00000000000000000000.log";
-    fs::remove_file(cell.work().join(log)).unwrap();
-    let verdict = judge_last_phase(&Kraftsim::in_process(), &cell);
+    fs::remove_file(case.work().join(log)).unwrap();
+    let verdict = judge_last_phase(&Kraftsim::in_process(), &case);
     assert!(matches!(verdict, Verdict::Differ(_)), "{verdict:?}");
 }
 
@@ -51,14 +51,14 @@ fn random_runs_need_no_dynamic_quorum_before_3_9() {
         run_line(&line)
     };
     for profile in ["bootstrap", "swarm", "upgrade"] {
-        let answer = explore(&format!("--profile {profile}"));
+        let output = explore(&format!("--profile {profile}"));
         // Status 1 means a violation. These releases have known bugs.
-        assert!(answer.code <= 1, "{profile}: {answer:?}");
+        assert!(output.code <= 1, "{profile}: {output:?}");
     }
     for options in ["--quorum dynamic", "--profile membership"] {
-        let answer = explore(options);
-        assert_eq!(answer.code, 2, "{answer:?}");
-        assert!(answer.err.contains("Kafka 3.7.2 has none"), "{answer:?}");
+        let output = explore(options);
+        assert_eq!(output.code, 2, "{output:?}");
+        assert!(output.err.contains("Kafka 3.7.2 has none"), "{output:?}");
     }
 }
 
@@ -69,8 +69,8 @@ fn a_leader_of_3_7_restarts_in_a_mixed_quorum() {
     let commands = "controllers 1 2 3\nrelease 3.7.2\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
                     upgrade 1 to 4.4.0\nrun 10s\nupgrade 2 to 3.8.1\nrun until quiet within 20s\n";
     fs::write(&path, commands).unwrap();
-    let answer = ask(&["run", "--bless", path.to_str().unwrap()]);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&["run", "--bless", path.to_str().unwrap()]);
+    assert_eq!(output.code, 0, "{output:?}");
     let printed = fs::read_to_string(path).unwrap();
     assert!(!printed.contains("VIOLATION"), "{printed}");
 }

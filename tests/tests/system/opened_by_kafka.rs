@@ -19,12 +19,12 @@ use crate::support::run_captured;
 const ADVICE: &str = "real Kafka has not seen these bytes: let it open them, which needs Java, by \
      `cargo build --release -p kraftsim && tests/opened-by-kafka/record target/release/kraftsim --write`";
 
-fn root() -> PathBuf {
+fn tests_dir() -> PathBuf {
     repository::root().join("tests")
 }
 
 fn fixtures() -> Vec<Value> {
-    let fixtures: Vec<Value> = files_below(&root().join("fixtures/opened-by-kafka"))
+    let fixtures: Vec<Value> = files_below(&tests_dir().join("fixtures/opened-by-kafka"))
         .into_iter()
         .map(|(_, path)| serde_json::from_str(&fs::read_to_string(path).unwrap()).unwrap())
         .collect();
@@ -41,8 +41,11 @@ fn number(value: &Value) -> i64 {
 }
 
 /// Size and SHA-256 of the files that the nodes leave, by node and name.
-fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String, String>> {
-    let path = root().join(format!("opened-by-kafka/{scenario}.scenario"));
+fn simulated_file_hashes(
+    scenario: &str,
+    release: &str,
+) -> BTreeMap<String, BTreeMap<String, String>> {
+    let path = tests_dir().join(format!("opened-by-kafka/{scenario}.scenario"));
     let recorded = fs::read_to_string(path).unwrap();
     let changed = recorded.lines().map(|line| match line {
         line if line.starts_with("release ") => format!("release {release}\n"),
@@ -51,13 +54,13 @@ fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String,
     let folder = tempfile::tempdir().unwrap();
     let copy = folder.path().join(format!("{scenario}.scenario"));
     fs::write(&copy, changed.collect::<String>()).unwrap();
-    let kept = folder.path().join("kept");
-    let (copy, kept) = (copy.display().to_string(), kept.display().to_string());
-    let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &kept]);
+    let output_dir = folder.path().join("kept");
+    let (copy, output_dir) = (copy.display().to_string(), output_dir.display().to_string());
+    let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &output_dir]);
     assert_eq!(exit, Exit::Held, "{out}");
 
     let mut nodes: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
-    for (name, path) in files_below(&Path::new(&kept).join(scenario)) {
+    for (name, path) in files_below(&Path::new(&output_dir).join(scenario)) {
         if let Some((node, name)) = name.split_once("/data/") {
             let bytes = fs::read(path).unwrap();
             let summary = format!("{} {}", bytes.len(), sha256(&bytes));
@@ -74,8 +77,8 @@ fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String,
 fn the_bytes_are_those_that_real_kafka_opened() {
     fixtures().par_iter().for_each(|fixture| {
         let (scenario, release) = (text(&fixture["scenario"]), text(&fixture["release"]));
-        let nodes = simulated(scenario, release);
-        let differing: Vec<String> = nodes
+        let nodes = simulated_file_hashes(scenario, release);
+        let changed_files: Vec<String> = nodes
             .iter()
             .flat_map(|(node, files)| {
                 files
@@ -86,8 +89,8 @@ fn the_bytes_are_those_that_real_kafka_opened() {
             .map(|(node, name, _)| format!("{node}/{name}"))
             .collect();
         assert!(
-            differing.is_empty(),
-            "{scenario} {release}: {differing:?}; {ADVICE}"
+            changed_files.is_empty(),
+            "{scenario} {release}: {changed_files:?}; {ADVICE}"
         );
         assert_eq!(
             fixture["simulated"],
@@ -97,19 +100,18 @@ fn the_bytes_are_those_that_real_kafka_opened() {
     });
 }
 
-/// Real Kafka must have read every batch like kraftsim, led in a higher epoch, kept every byte, and appended; and
-/// kraftsim after it too. The recording command stops if this is not the case, so this test finds fixtures that were
-/// changed by hand.
+/// Real Kafka must have elected a leader in a higher epoch, kept the simulated batches and appended more. So must kraftsim,
+/// when it restarted on the result. The recorder checks this too, so this test only catches hand-edited fixtures.
 #[test]
-fn real_kafka_continued() {
+fn real_kafka_continued_the_simulated_log() {
     for fixture in fixtures() {
         let name = format!("{} {}", fixture["scenario"], fixture["release"]);
         assert!(number(&fixture["dumped"]["batches"]) > 10, "{name}");
-        let alone = ["static", "one-voter"].contains(&text(&fixture["scenario"]));
-        assert_eq!(fixture.get("alone").is_some(), alone, "{name}");
+        let single_voter = ["static", "one-voter"].contains(&text(&fixture["scenario"]));
+        assert_eq!(fixture.get("alone").is_some(), single_voter, "{name}");
         for continuation in ["together", "taken_back"]
             .into_iter()
-            .chain(alone.then_some("alone"))
+            .chain(single_voter.then_some("alone"))
         {
             let recorded = &fixture[continuation];
             assert!(
@@ -125,39 +127,39 @@ fn real_kafka_continued() {
                 "{name} {continuation}"
             );
         }
-        let (real, back) = (&fixture["together"], &fixture["taken_back"]);
+        let (real, resimulated) = (&fixture["together"], &fixture["taken_back"]);
         assert!(
-            number(&back["epoch_before"]) >= number(&real["epoch"]),
+            number(&resimulated["epoch_before"]) >= number(&real["epoch"]),
             "{name}"
         );
     }
 }
 
-/// With the release that they name, the scenarios must print their expected output.
+/// Each scenario must print its expected output on the release that it declares.
 #[test]
 fn the_scenarios_pass() {
-    let folder = root().join("opened-by-kafka").display().to_string();
+    let folder = tests_dir().join("opened-by-kafka").display().to_string();
     let (exit, out, _) = run_captured(&["run", &folder]);
     assert_eq!(exit, Exit::Held, "{out}");
 }
 
 /// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` writes it again.
 #[test]
-fn the_page_says_what_was_recorded() {
+fn the_page_matches_the_fixtures() {
     let mut table = String::from(
         "| scenario | release | equal files, batches, records | last simulated epoch | epoch of the real leader | batches kept \
          | single voter | kraftsim afterwards |\n|---|---|--:|--:|--:|--:|---|--:|\n",
     );
     for fixture in fixtures() {
         let (dumped, real) = (&fixture["dumped"], &fixture["together"]);
-        let alone = match fixture.get("alone") {
+        let single_voter = match fixture.get("alone") {
             Some(recorded) => format!("epoch {}", recorded["epoch"]),
             None => String::new(),
         };
         let (scenario, release) = (text(&fixture["scenario"]), text(&fixture["release"]));
         writeln!(
             table,
-            "| {scenario} | {release} | {}, {}, {} | {} | {} | {} | {alone} | epoch {} |",
+            "| {scenario} | {release} | {}, {}, {} | {} | {} | {} | {single_voter} | epoch {} |",
             dumped["files"],
             dumped["batches"],
             dumped["records"],
@@ -170,24 +172,24 @@ fn the_page_says_what_was_recorded() {
     }
     let path = repository::root().join("docs/generated/opened-by-kafka.md");
     let page = fs::read_to_string(&path).unwrap();
-    let (above, found) = page.split_once("## Recorded results\n\n").unwrap();
+    let (above, actual) = page.split_once("## Recorded results\n\n").unwrap();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         fs::write(&path, format!("{above}## Recorded results\n\n{table}")).unwrap();
         return;
     }
-    assert_eq!(found, table);
+    assert_eq!(actual, table);
 }
 
 /// Existing files must not be changed.
 #[test]
 fn kept_files_are_not_overwritten() {
     let folder = tempfile::tempdir().unwrap();
-    let kept = folder.path().display().to_string();
-    let scenario = root()
+    let output_dir = folder.path().display().to_string();
+    let scenario = tests_dir()
         .join("opened-by-kafka/dynamic.scenario")
         .display()
         .to_string();
-    let run = || run_captured(&["run", &scenario, "--keep", &kept]).0;
+    let run = || run_captured(&["run", &scenario, "--keep", &output_dir]).0;
     assert_eq!(run(), Exit::Held);
     let config = folder.path().join("dynamic/node-1/server.properties");
     fs::write(&config, "mine").unwrap();

@@ -22,7 +22,7 @@ pub(crate) fn runs(page: &str) -> Vec<Value> {
 }
 
 /// The page's summary of all runs.
-fn about(page: &str) -> Value {
+fn summary(page: &str) -> Value {
     serde_json::from_str(element(page, "application/json", "about").unwrap()).unwrap()
 }
 
@@ -52,21 +52,24 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
     let file = file.to_str().unwrap();
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
     let args = ["run", scenario.to_str().unwrap(), "--report", file];
-    let answer = ask(&args);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&args);
+    assert_eq!(output.code, 0, "{output:?}");
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);
     let hash = runs[0]["hash"].as_str().unwrap();
-    assert!(answer.out.contains(&format!("hash {hash}")), "{answer:?}");
+    assert!(output.out.contains(&format!("hash {hash}")), "{output:?}");
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
     assert_eq!(events(&runs[0], "violation").len(), 1);
-    for place in ["src=", "href=\"http", "@import", "url(http", "fetch("] {
-        assert!(!page.contains(place), "the page loads something: {place}");
+    for pattern in ["src=", "href=\"http", "@import", "url(http", "fetch("] {
+        assert!(
+            !page.contains(pattern),
+            "the page loads something: {pattern}"
+        );
     }
 
-    let again = ask(&args);
-    assert_eq!(again.code, 2, "{again:?}");
-    assert_contains(&again.err, "--report creates a new file");
+    let second_output = ask(&args);
+    assert_eq!(second_output.code, 2, "{second_output:?}");
+    assert_contains(&second_output.err, "--report creates a new file");
     assert_eq!(fs::read_to_string(file).unwrap(), page);
 }
 
@@ -93,10 +96,10 @@ fn a_page_holds_no_secrets() {
 fn each_cell_of_the_matrix_opens_its_run() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("matrix.html");
-    let answer = ask(&["matrix", "--report", file.to_str().unwrap()]);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&["matrix", "--report", file.to_str().unwrap()]);
+    assert_eq!(output.code, 0, "{output:?}");
     let page = fs::read_to_string(file).unwrap();
-    let (runs, grids) = (runs(&page), &about(&page)["grids"]);
+    let (runs, grids) = (runs(&page), &summary(&page)["grids"]);
     let rows = grids.as_array().unwrap().iter();
     let rows = rows.flat_map(|grid| grid["rows"].as_array().unwrap());
     let cells: Vec<&Value> = rows
@@ -122,7 +125,7 @@ fn each_cell_of_the_matrix_opens_its_run() {
 }
 
 #[test]
-fn a_sweep_shows_the_first_run_of_each_ending() {
+fn a_sweep_shows_the_first_run_of_each_outcome() {
     let folder = tempfile::tempdir().unwrap();
     let (scenario, file) = (
         folder.path().join("a.scenario"),
@@ -134,11 +137,11 @@ fn a_sweep_shows_the_first_run_of_each_ending() {
     )
     .unwrap();
     let (scenario, file) = (scenario.to_str().unwrap(), file.to_str().unwrap());
-    let answer = ask(&[
+    let output = ask(&[
         "sweep", scenario, "--only", "crashes", "--json", "--report", file,
     ]);
-    let endings: Value = serde_json::from_str(&answer.out).unwrap();
-    let titles: Vec<&str> = endings["endings"]
+    let report: Value = serde_json::from_str(&output.out).unwrap();
+    let titles: Vec<&str> = report["endings"]
         .as_array()
         .unwrap()
         .iter()
@@ -148,16 +151,16 @@ fn a_sweep_shows_the_first_run_of_each_ending() {
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);
     assert!(!runs.is_empty());
-    let shown: Vec<&str> = runs
+    let page_titles: Vec<&str> = runs
         .iter()
         .map(|run| run["title"].as_str().unwrap())
         .collect();
-    assert_eq!(shown, titles);
+    assert_eq!(page_titles, titles);
 }
 
 #[test]
 fn several_seeds_show_each_distinct_failure_or_one_run() {
-    let explored = |options: &str| {
+    let explore = |options: &str| {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("a.html");
         let line = format!("explore --kafka 4.4.0 --no-failures {options} --report");
@@ -166,11 +169,11 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         (code, runs(&fs::read_to_string(&file).unwrap()))
     };
     for profile in ["bootstrap", "upgrade"] {
-        let (code, runs) = explored(&format!("--profile {profile} --seeds 1..3"));
+        let (code, runs) = explore(&format!("--profile {profile} --seeds 1..3"));
         assert_eq!((code, runs.len()), (0, 1));
     }
     let (code, runs) =
-        explored("--profile bootstrap --seeds 447..449 --with KAFKA-20839 --effort 1");
+        explore("--profile bootstrap --seeds 447..449 --with KAFKA-20839 --effort 1");
     assert_eq!(code, 1);
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
     assert!(
@@ -181,21 +184,21 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
     );
 }
 
-/// The build decides which of the two is right. `.ci/long` builds with the simulator.
+/// `playground` works only in a build that embeds the simulator, as `.ci/long` does. Other builds must print a hint.
 #[test]
-fn a_playground_has_scenarios_or_says_what_it_needs() {
+fn playground_embeds_scenarios_or_prints_a_build_hint() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("playground.html");
     let tour = root().join("simulations/tours/01-first-activation.scenario");
-    let answer = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
+    let output = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
     if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
-        assert_eq!(answer.code, 2, "{answer:?}");
-        assert_contains(&answer.err, "cargo xtask dist");
+        assert_eq!(output.code, 2, "{output:?}");
+        assert_contains(&output.err, "cargo xtask dist");
         assert!(!file.exists());
         return;
     }
-    assert_eq!(answer.code, 0, "{answer:?}");
+    assert_eq!(output.code, 0, "{output:?}");
     let page = fs::read_to_string(file).unwrap();
-    let text = about(&page)["runs"][0]["text"].clone();
+    let text = summary(&page)["runs"][0]["text"].clone();
     assert_eq!(text.as_str(), fs::read_to_string(tour).ok().as_deref());
 }

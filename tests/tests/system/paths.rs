@@ -10,18 +10,18 @@ use kraftsim_tests::upgrade_paths::{PathVerdict, judge, known_differences, page}
 use rayon::prelude::*;
 use records::NodeId;
 
-/// The number of seeds that the command uses.
-const TIMINGS: u64 = 32;
+/// The number of seeds that the page generator uses for each upgrade path.
+const SEED_COUNT: u64 = 32;
 
 fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cells = cells_in(&root().join("tests/paths")).unwrap();
-        let judged = cells.par_iter().map(|cell| {
-            let recording = Recording::read(cell.folder()).unwrap();
-            (cell.id(), judge(&recording, TIMINGS).unwrap())
+        let cases = cells_in(&root().join("tests/paths")).unwrap();
+        let verdicts = cases.par_iter().map(|case| {
+            let recording = Recording::read(case.folder()).unwrap();
+            (case.id(), judge(&recording, SEED_COUNT).unwrap())
         });
-        judged.collect()
+        verdicts.collect()
     })
 }
 
@@ -39,11 +39,11 @@ fn paths_match_their_prediction_or_a_known_difference() {
 }
 
 #[test]
-fn the_page_is_the_output_of_the_command() {
-    let found = fs::read_to_string(root().join("docs/generated/agreement-paths.md")).unwrap();
+fn the_generated_page_is_up_to_date() {
+    let stored_page = fs::read_to_string(root().join("docs/generated/agreement-paths.md")).unwrap();
     let expected = page(verdicts(), &known_differences());
     assert!(
-        expected == found,
+        expected == stored_page,
         "docs/generated/agreement-paths.md is out of date: .ci/renew writes it"
     );
 }

@@ -1,5 +1,6 @@
-//! Failures that the configuration decides: the simulation against real controllers (`tests/fixtures/preflight.json`,
-//! recorded by `oracle/kafka-oracle preflight`), the fixes, and secure setups that must raise no alarm.
+//! Tests failures that are caused by the configuration. The simulation must match real controllers
+//! (`tests/fixtures/preflight.json`, recorded by `oracle/kafka-oracle preflight`), proposed fixes must work, and valid
+//! secure setups must not be reported.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,16 +16,16 @@ use serde::Deserialize;
 use simulator::World;
 use storage_tool::{FormatRequest, SeededDraws};
 
-type Lines = BTreeMap<String, String>;
+type Properties = BTreeMap<String, String>;
 
 #[derive(Deserialize)]
 struct Case {
     id: String,
     release: String,
     nodes: i32,
-    config: Lines,
+    config: Properties,
     #[serde(default)]
-    node_config: BTreeMap<i32, Lines>,
+    node_config: BTreeMap<i32, Properties>,
     scram: Option<String>,
     problems: Vec<String>,
     kafka: Outcome,
@@ -43,14 +44,14 @@ fn cases() -> Vec<Case> {
     serde_json::from_str(&text).unwrap()
 }
 
-/// A recorded case with further lines.
-fn variant(id: &str, more: &str) -> Case {
+/// A recorded case with some properties overridden.
+fn variant(id: &str, overrides: &str) -> Case {
     let mut case = cases().into_iter().find(|case| case.id == id).unwrap();
-    case.config.extend(lines(more));
+    case.config.extend(parse_properties(overrides));
     case
 }
 
-fn lines(text: &str) -> Lines {
+fn parse_properties(text: &str) -> Properties {
     let pairs = text
         .lines()
         .map(|line| line.trim().split_once('=').unwrap());
@@ -64,14 +65,18 @@ impl Case {
         let voters: Vec<_> = (1..=self.nodes)
             .map(|id| format!("{id}@127.0.0.1:910{id}"))
             .collect();
-        let mut all = lines(&format!(
+        let mut properties = parse_properties(&format!(
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n\
              listeners=CONTROLLER://127.0.0.1:910{id}\ncontroller.quorum.voters={}",
             voters.join(",")
         ));
-        all.extend(self.config.clone());
-        all.extend(self.node_config.get(&id).cloned().unwrap_or_default());
-        ServerConfig::parse(&self.release.parse::<Release>().unwrap().rules(), all).unwrap()
+        properties.extend(self.config.clone());
+        properties.extend(self.node_config.get(&id).cloned().unwrap_or_default());
+        ServerConfig::parse(
+            &self.release.parse::<Release>().unwrap().rules(),
+            properties,
+        )
+        .unwrap()
     }
 
     fn run(&self) -> World {
@@ -120,30 +125,30 @@ fn states(world: &World) -> Vec<&'static str> {
     states.collect()
 }
 
-fn names(world: &World) -> Vec<&'static str> {
-    let mut names: Vec<_> = world
+fn problem_names(world: &World) -> Vec<&'static str> {
+    let mut problem_names: Vec<_> = world
         .configuration_problems()
         .iter()
         .map(Problem::name)
         .collect();
-    names.dedup();
-    names
+    problem_names.dedup();
+    problem_names
 }
 
-fn assert_healthy(world: &World, what: &str) {
-    assert_eq!(world.configuration_problems(), [], "{what}");
+fn assert_healthy(world: &World, context: &str) {
+    assert_eq!(world.configuration_problems(), [], "{context}");
     assert!(
         states(world).iter().all(|state| *state == "caught-up"),
-        "{what}"
+        "{context}"
     );
 }
 
 #[test]
-fn every_node_ends_as_on_real_kafka() {
+fn final_node_states_match_real_kafka() {
     for case in cases() {
         let world = case.run();
         assert_eq!(states(&world), case.kafka.states, "{}", case.id);
-        assert_eq!(names(&world), case.problems, "{}", case.id);
+        assert_eq!(problem_names(&world), case.problems, "{}", case.id);
         for problem in world.configuration_problems() {
             let shown = format!("{problem} {} {problem:?}", problem.fix);
             assert!(!shown.contains("example"), "a password is in: {shown}");
@@ -153,7 +158,7 @@ fn every_node_ends_as_on_real_kafka() {
 
 #[test]
 fn derived_fixes_work() {
-    let mut fixed = 0;
+    let mut fixed_count = 0;
     let default_mechanism = variant(
         "plain-super-user",
         "sasl.mechanism.controller.protocol=GSSAPI",
@@ -164,7 +169,8 @@ fn derived_fixes_work() {
             .values()
             .any(|value| value.ends_with("AclAuthorizer"))
         {
-            case.config.extend(lines("super.users=User:ANONYMOUS"));
+            case.config
+                .extend(parse_properties("super.users=User:ANONYMOUS"));
         }
         let before = case.node_config.clone();
         for problem in case.run().configuration_problems() {
@@ -182,16 +188,16 @@ fn derived_fixes_work() {
         }
         if case.node_config != before {
             assert_healthy(&case.run(), &case.id);
-            fixed += 1;
+            fixed_count += 1;
         }
     }
-    assert!(fixed >= 13, "{fixed}");
+    assert!(fixed_count >= 13, "{fixed_count}");
 }
 
 #[test]
-fn what_the_properties_do_not_decide_is_not_checked() {
+fn settings_that_depend_on_external_state_are_reported_as_not_checked() {
     let anonymous = "anonymous-not-super-user";
-    for (id, more, expected) in [
+    for (id, overrides, expected) in [
         (
             anonymous,
             "listener.security.protocol.map=CONTROLLER:SSL\nlistener.name.controller.ssl.client.auth=required",
@@ -245,19 +251,19 @@ fn what_the_properties_do_not_decide_is_not_checked() {
         ),
         ("anonymous-super-user", "", ""),
     ] {
-        let case = variant(id, more);
-        assert_healthy(&case.run(), more);
-        let open: Vec<_> = not_checked(&case.server(1))
+        let case = variant(id, overrides);
+        assert_healthy(&case.run(), overrides);
+        let skipped_checks: Vec<_> = not_checked(&case.server(1))
             .iter()
             .map(NotChecked::name)
             .collect();
-        assert_eq!(open.join(" "), expected, "{more}");
+        assert_eq!(skipped_checks.join(" "), expected, "{overrides}");
     }
 }
 
 #[test]
 fn variants_of_the_recorded_mistakes_are_found() {
-    for (id, more, expected) in [
+    for (id, overrides, expected) in [
         (
             "anonymous-not-super-user",
             "listener.security.protocol.map=CONTROLLER:SSL",
@@ -284,9 +290,9 @@ fn variants_of_the_recorded_mistakes_are_found() {
             "missing-class",
         ),
     ] {
-        let world = variant(id, more).run();
-        assert_eq!(names(&world), [expected], "{more}");
-        assert!(!states(&world).contains(&"caught-up"), "{more}");
+        let world = variant(id, overrides).run();
+        assert_eq!(problem_names(&world), [expected], "{overrides}");
+        assert!(!states(&world).contains(&"caught-up"), "{overrides}");
     }
 }
 
@@ -296,32 +302,32 @@ fn a_single_voter_needs_its_acl_or_credential_after_the_election() {
         "allow-everyone-single-voter",
         "allow.everyone.if.no.acl.found=false",
     );
-    assert_eq!(names(&denied.run()), ["cluster-action-denied"]);
+    assert_eq!(problem_names(&denied.run()), ["cluster-action-denied"]);
     let without_user = Case {
         scram: None,
         ..variant("scram-single-voter", "")
     };
-    assert_eq!(names(&without_user.run()), ["unknown-scram-user"]);
+    assert_eq!(problem_names(&without_user.run()), ["unknown-scram-user"]);
 }
 
 #[test]
 fn an_authorizer_can_survive_a_roll_and_block_the_next_full_restart() {
-    let three = |more| Case {
+    let three_nodes = |overrides| Case {
         nodes: 3,
-        ..variant("allow-everyone", more)
+        ..variant("allow-everyone", overrides)
     };
-    let rolled = |case: &Case| {
-        let mut world = three("authorizer.class.name=").run();
+    let roll_to = |case: &Case| {
+        let mut world = three_nodes("authorizer.class.name=").run();
         for id in 1..=3 {
             case.restart(&mut world, &[id]);
         }
         world
     };
-    let mut world = rolled(&three(""));
+    let mut world = roll_to(&three_nodes(""));
     assert_eq!(states(&world), ["caught-up"; 3]);
-    three("").restart(&mut world, &[1, 2, 3]);
+    three_nodes("").restart(&mut world, &[1, 2, 3]);
     assert_eq!(states(&world), ["waiting"; 3]);
-    let denied = rolled(&three("allow.everyone.if.no.acl.found=false"));
+    let denied = roll_to(&three_nodes("allow.everyone.if.no.acl.found=false"));
     assert!(states(&denied).contains(&"exited"), "{:?}", states(&denied));
 }
 
@@ -348,10 +354,12 @@ fn removed_properties_are_named_from_the_release_that_ignores_them() {
 #[test]
 fn different_voter_sets_are_a_problem_with_a_fix() {
     let mut case = variant("anonymous-super-user", "");
-    case.node_config
-        .insert(1, lines("controller.quorum.voters=1@127.0.0.1:9101"));
+    case.node_config.insert(
+        1,
+        parse_properties("controller.quorum.voters=1@127.0.0.1:9101"),
+    );
     let world = case.run();
-    assert_eq!(names(&world), ["voter-sets-differ"]);
+    assert_eq!(problem_names(&world), ["voter-sets-differ"]);
     assert_eq!(
         world.configuration_problems()[0].fix.to_string(),
         "set controller.quorum.voters=1@127.0.0.1:9101,2@127.0.0.1:9102 on node 1"

@@ -11,16 +11,16 @@ use regex::Regex;
 #[test]
 fn every_command_exists() {
     let readme = fs::read_to_string(root().join("README.md")).unwrap();
-    let named: BTreeSet<&str> = readme
+    let readme_names: BTreeSet<&str> = readme
         .split("`kraftsim ")
         .skip(1)
         .filter_map(|rest| rest.split([' ', '`']).next())
         .collect();
     assert!(
-        named.contains("rehearse") && named.contains("matrix"),
-        "{named:?}"
+        readme_names.contains("rehearse") && readme_names.contains("matrix"),
+        "{readme_names:?}"
     );
-    for command in named {
+    for command in readme_names {
         let mut session = Session::default();
         session.run(&[command, "--help"]);
         assert!(
@@ -35,11 +35,11 @@ fn page(path: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// What the first group of the pattern matches on a page, without separators of thousands.
+/// Returns the first capture group of `pattern` in the file at `path`, without thousands separators.
 fn figure(path: &str, pattern: &str) -> String {
     let text = page(path);
-    let found = Regex::new(pattern).unwrap().captures(&text);
-    found.unwrap_or_else(|| panic!("{path} lacks {pattern}"))[1].replace(',', "")
+    let captures = Regex::new(pattern).unwrap().captures(&text);
+    captures.unwrap_or_else(|| panic!("{path} lacks {pattern}"))[1].replace(',', "")
 }
 
 #[test]
@@ -99,6 +99,6 @@ fn the_sampled_releases_are_those_of_the_validation() {
         .captures_iter(section)
         .map(|row| row[1].to_owned())
         .collect();
-    let named = figure("README.md", r"\* ([\d., and]+) are \[only sampled");
-    assert_eq!(named.replace(" and", ""), sampled.join(" "));
+    let readme_names = figure("README.md", r"\* ([\d., and]+) are \[only sampled");
+    assert_eq!(readme_names.replace(" and", ""), sampled.join(" "));
 }

@@ -1,4 +1,4 @@
-//! The recovery procedures of `diagnose` against their results on real Kafka (`tests/recoveries`, recorded by
+//! Compares the recovery procedures of `diagnose` with their results on real Kafka (`tests/recoveries`, recorded by
 //! `oracle/kafka-oracle recover`).
 
 use std::fs;
@@ -29,7 +29,7 @@ fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
 }
 
 /// The starts, waits and requests of a procedure. Their order decides whether an empty broker can become a leader.
-fn sequence(procedure: &Value) -> Vec<String> {
+fn step_sequence(procedure: &Value) -> Vec<String> {
     let commands = procedure["commands"].as_array().unwrap().iter();
     let steps = commands
         .filter(|command| matches!(command["action"].as_str(), Some("start" | "wait" | "admin")));
@@ -39,8 +39,8 @@ fn sequence(procedure: &Value) -> Vec<String> {
 }
 
 #[test]
-fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
-    let mut claims = Vec::new();
+fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
+    let mut lossless_flags = Vec::new();
     for path in files(&root().join("tests/recoveries"), &["result.json"]) {
         let name = path.display();
         let recorded: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
@@ -58,17 +58,17 @@ fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
             now,
         ];
         args.extend(configs.iter().map(String::as_str));
-        let answer = ask(&args);
-        assert_eq!(answer.code, 1, "{name}: {answer:?}");
-        let report: Value = serde_json::from_str(&answer.out).unwrap();
+        let output = ask(&args);
+        assert_eq!(output.code, 1, "{name}: {output:?}");
+        let report: Value = serde_json::from_str(&output.out).unwrap();
         let mut procedures = report["ways_out"].as_array().unwrap().iter();
         let procedure =
             procedures.find(|procedure| procedure["kind"] == recorded["procedure"]["kind"]);
         let procedure =
-            procedure.unwrap_or_else(|| panic!("{name}: not proposed in {}", answer.out));
+            procedure.unwrap_or_else(|| panic!("{name}: not proposed in {}", output.out));
         assert_eq!(
-            sequence(procedure),
-            sequence(&recorded["procedure"]),
+            step_sequence(procedure),
+            step_sequence(&recorded["procedure"]),
             "{name}: record it again"
         );
 
@@ -90,7 +90,7 @@ fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
                 "{name}"
             );
         }
-        claims.push(is_intact);
+        lossless_flags.push(is_intact);
     }
-    assert!(claims.contains(&true) && claims.contains(&false));
+    assert!(lossless_flags.contains(&true) && lossless_flags.contains(&false));
 }

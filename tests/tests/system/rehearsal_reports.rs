@@ -1,4 +1,5 @@
-//! Reports on real directories: the verdict is the terminal's, secrets stay out, and the size is bounded.
+//! Tests HTML reports on existing directories. A report must show the same verdict as the terminal, omit secrets, and have a
+//! bounded size.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -22,11 +23,11 @@ use crate::pages::runs;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 const REHEARSE: &str = "rehearse -c @/server.properties --seeds 1 --on 4.3.1";
-const IN_FILES: [&str; 8] = [
+const SECRETS_IN_DATA_FILES: [&str; 8] = [
     "COMMENT", "CONFIG", "FORMAT", "SALT", "SERVER", "STORED", "STRAY", "TOKEN",
 ];
 
-/// One controller. Each of its secrets is `DUMMY` and a name.
+/// The files of one controller. Each secret in them is `DUMMY` followed by a name, such as `DUMMYSALT`.
 struct Node(TempDir);
 
 impl Node {
@@ -40,10 +41,10 @@ impl Node {
         );
         node.append("server.properties", config);
         let salt = BASE64_STANDARD.encode("DUMMYFORMAT");
-        let answer = node.ask(&format!(
+        let output = node.run(&format!(
             "format -c @/server.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1 -S SCRAM-SHA-256=[name=alice,password=x,salt=\"{salt}\"]"
         ));
-        assert_eq!(answer.code, 0, "{answer:?}");
+        assert_eq!(output.code, 0, "{output:?}");
         node.append("data/meta.properties", "# DUMMYCOMMENT\n");
         node.append("data/jaas.conf", "password=DUMMYSTRAY\n");
         node.append("data/keys.index", "DUMMYSTRAY");
@@ -77,19 +78,19 @@ impl Node {
         fs::write(path, [&before, content.as_ref()].concat()).unwrap();
     }
 
-    /// `@` stands for the folder of the node.
-    fn ask(&self, line: &str) -> Answer {
-        let words = line
+    /// Runs a command line in which `@` stands for the node's folder.
+    fn run(&self, line: &str) -> Answer {
+        let args = line
             .split(' ')
-            .map(|word| word.replace('@', self.0.path().to_str().unwrap()));
-        ask(&words.collect::<Vec<_>>())
+            .map(|arg| arg.replace('@', self.0.path().to_str().unwrap()));
+        ask(&args.collect::<Vec<_>>())
     }
 
     fn report(&self, line: &str) -> (Answer, String) {
         let _ = fs::remove_file(self.path("a.html"));
-        let answer = self.ask(&format!("{line} --report @/a.html"));
-        assert!(answer.code < 2, "{answer:?}");
-        (answer, fs::read_to_string(self.path("a.html")).unwrap())
+        let output = self.run(&format!("{line} --report @/a.html"));
+        assert!(output.code < 2, "{output:?}");
+        (output, fs::read_to_string(self.path("a.html")).unwrap())
     }
 }
 
@@ -129,7 +130,7 @@ fn records() -> [MetadataRecord; 5] {
             resource_type: 4,
             resource_name: "1".into(),
             name: "listener.name.a.ssl.key.password".into(),
-            // Its length needs two bytes.
+            // The value is long enough to need a two-byte length prefix.
             value: Some("DUMMYCONFIG ".repeat(20)),
             ..Default::default()
         }
@@ -140,19 +141,19 @@ fn records() -> [MetadataRecord; 5] {
 /// The names of the secrets in a page, whether they are text or base64.
 fn secrets_in(page: &str) -> Vec<String> {
     let pattern = Regex::new("DUMMY([A-Z]+)").unwrap();
-    let (mut open, mut found) = (runs(page), BTreeSet::new());
-    assert!(!open.is_empty());
-    open.push(page.into());
-    while let Some(value) = open.pop() {
+    let (mut pending_values, mut secret_names) = (runs(page), BTreeSet::new());
+    assert!(!pending_values.is_empty());
+    pending_values.push(page.into());
+    while let Some(value) = pending_values.pop() {
         match value {
-            Value::Array(items) => open.extend(items),
-            Value::Object(entries) => open.extend(entries.into_values()),
+            Value::Array(items) => pending_values.extend(items),
+            Value::Object(entries) => pending_values.extend(entries.into_values()),
             Value::String(text) => {
                 for bytes in [
                     BASE64_STANDARD.decode(&text).unwrap_or_default(),
                     text.into(),
                 ] {
-                    found.extend(
+                    secret_names.extend(
                         pattern
                             .captures_iter(&bytes)
                             .map(|name| String::from_utf8_lossy(&name[1]).into_owned()),
@@ -162,7 +163,7 @@ fn secrets_in(page: &str) -> Vec<String> {
             _ => {}
         }
     }
-    found.into_iter().collect()
+    secret_names.into_iter().collect()
 }
 
 fn mode(path: PathBuf) -> u32 {
@@ -173,18 +174,18 @@ fn mode(path: PathBuf) -> u32 {
 fn a_report_begins_with_the_verdict_of_the_terminal() {
     let node = Node::with_no_ops(0);
     for (release, code) in [("4.4.0", 0), ("3.9.2", 1)] {
-        let (answer, page) = node.report(&format!(
+        let (output, page) = node.report(&format!(
             "{REHEARSE} --then {release} --require active --write @/{release}"
         ));
-        assert_eq!(answer.code, code, "{answer:?}");
+        assert_eq!(output.code, code, "{output:?}");
         let written = fs::read_to_string(node.path(release).join("report.html")).unwrap();
         for page in [page, written] {
             let (_, body) = page.split_once("<body>").unwrap();
             let (top, _) = body.split_once("</h1>").unwrap();
             let (_, headline) = top.split_once("</strong> ").unwrap();
             assert!(
-                headline.len() > 5 && answer.out.lines().next().unwrap().contains(headline),
-                "{top}: {answer:?}"
+                headline.len() > 5 && output.out.lines().next().unwrap().contains(headline),
+                "{top}: {output:?}"
             );
             assert_eq!(top.contains("✗ Failed"), code == 1, "{top}");
             assert_eq!(runs(&page)[0]["held"], code == 0);
@@ -197,14 +198,14 @@ fn a_report_begins_with_the_verdict_of_the_terminal() {
 fn a_report_holds_secrets_only_on_request() {
     let node = Node::with_no_ops(0);
     for command in [REHEARSE, "run @/a.scenario"] {
-        let (answer, page) = node.report(command);
+        let (output, page) = node.report(command);
         assert_eq!(secrets_in(&page), [""; 0]);
-        assert!(!answer.err.contains("secrets"), "{answer:?}");
-        let (answer, page) = node.report(&format!("{command} --show-secrets"));
-        let mut found = secrets_in(&page);
-        found.retain(|name| name != "SET");
-        assert_eq!(found, IN_FILES);
-        assert!(answer.err.contains("can hold secrets"), "{answer:?}");
+        assert!(!output.err.contains("secrets"), "{output:?}");
+        let (output, page) = node.report(&format!("{command} --show-secrets"));
+        let mut secret_names = secrets_in(&page);
+        secret_names.retain(|name| name != "SET");
+        assert_eq!(secret_names, SECRETS_IN_DATA_FILES);
+        assert!(output.err.contains("can hold secrets"), "{output:?}");
         assert_eq!(mode(node.path("a.html")), 0o600);
     }
 }
@@ -235,7 +236,7 @@ fn the_redacted_files_give_the_same_events() {
 fn damage_reveals_no_secret() {
     let node = Node::with_no_ops(0);
     let log = fs::read(node.path(SEGMENT)).unwrap();
-    // With this length, the name of the user includes the salt.
+    // Corrupt the length of the user name, so that the name extends over the salt.
     let mut longer_name = log.clone();
     longer_name[log.windows(5).position(|bytes| bytes == b"alice").unwrap() - 1] += 11;
     let mut unknown = BatchBuilder::data(5, 1, 0);
@@ -261,8 +262,8 @@ fn copies_with_secrets_are_private() {
         &format!("{REHEARSE} --write"),
         "run @/a.scenario --keep",
     ] {
-        let answer = node.ask(&format!("{command} @/out"));
-        assert!(answer.err.contains("can hold secrets"), "{answer:?}");
+        let output = node.run(&format!("{command} @/out"));
+        assert!(output.err.contains("can hold secrets"), "{output:?}");
         let modes: BTreeSet<u32> = files(&node.path("out"), &[""])
             .into_iter()
             .map(mode)
@@ -284,7 +285,7 @@ fn a_report_does_not_grow_with_the_log() {
 
 /// Scenarios hold no passwords, so they cannot repeat a failed login.
 #[test]
-fn a_run_that_no_scenario_repeats_is_left_out() {
+fn a_run_that_cannot_be_exported_is_omitted() {
     for (password, is_shown) in [("DUMMYRIGHT", true), ("DUMMYWRONG", false)] {
         let node = Node(tempfile::tempdir().unwrap());
         for id in 1..=2 {
@@ -297,15 +298,15 @@ fn a_run_that_no_scenario_repeats_is_left_out() {
                 node.path(&id.to_string()).display()
             );
             node.append(&format!("{id}.properties"), config);
-            node.ask(&format!(
+            node.run(&format!(
                 "format -c @/{id}.properties -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.3.1"
             ));
         }
-        let (answer, page) =
+        let (output, page) =
             node.report("rehearse -c @/1.properties -c @/2.properties --seeds 1 --on 4.3.1");
-        assert_eq!(runs(&page).len(), usize::from(is_shown), "{answer:?}");
+        assert_eq!(runs(&page).len(), usize::from(is_shown), "{output:?}");
         for text in ["✗ Failed", "cannot be shown as a scenario"] {
-            assert_eq!(page.contains(text), !is_shown, "{text}: {answer:?}");
+            assert_eq!(page.contains(text), !is_shown, "{text}: {output:?}");
         }
         assert!(!page.contains("DUMMY"));
     }
@@ -315,7 +316,7 @@ fn a_run_that_no_scenario_repeats_is_left_out() {
 fn a_node_without_directories_can_be_written() {
     let node = Node::with_no_ops(0);
     fs::remove_dir_all(node.path("data")).unwrap();
-    let answer = node.ask(&format!("{REHEARSE} --unformatted 1 --write @/out"));
-    assert!(answer.code < 2, "{answer:?}");
-    assert_eq!(node.ask("run @/out").code, 0, "{answer:?}");
+    let output = node.run(&format!("{REHEARSE} --unformatted 1 --write @/out"));
+    assert!(output.code < 2, "{output:?}");
+    assert_eq!(node.run("run @/out").code, 0, "{output:?}");
 }

@@ -1,4 +1,4 @@
-//! `docs/generated/releases.md` must match the data. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
+//! `docs/generated/releases.md` must match `explain --page`. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
 //! writes it again.
 
 use kraftsim::Exit;
@@ -8,7 +8,7 @@ use snapbox::{Data, assert_data_eq};
 use crate::support::run_captured;
 
 #[test]
-fn the_page_is_printed_from_the_data() {
+fn the_page_matches_explain() {
     let (exit, out, err) = run_captured(&["explain", "--page"]);
     assert_eq!((exit, err.as_str()), (Exit::Held, ""));
     assert_data_eq!(

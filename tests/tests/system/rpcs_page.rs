@@ -15,7 +15,7 @@ fn page() -> String {
 }
 
 /// The name, key and server of each RPC that a page calls modelled.
-fn modelled(page: &str) -> Vec<[String; 3]> {
+fn documented_apis(page: &str) -> Vec<[String; 3]> {
     let rows = page
         .lines()
         .map(|line| line.split('|').map(str::trim).collect::<Vec<_>>());
@@ -25,7 +25,7 @@ fn modelled(page: &str) -> Vec<[String; 3]> {
         .collect()
 }
 
-fn in_code() -> Vec<[String; 3]> {
+fn implemented_apis() -> Vec<[String; 3]> {
     let row = |api: Api| {
         let server = if matches!(api, Api::Raft(_)) {
             "raft"
@@ -39,26 +39,26 @@ fn in_code() -> Vec<[String; 3]> {
 
 #[test]
 fn the_table_has_exactly_the_apis_of_the_code() {
-    assert_eq!(modelled(&page()), in_code());
+    assert_eq!(documented_apis(&page()), implemented_apis());
 }
 
 #[test]
-fn a_wrong_row_is_noticed() {
-    for (right, wrong) in [
+fn a_wrong_row_is_detected() {
+    for (correct_row, wrong_row) in [
         ("| 30 | controller | yes", "| 30 | controller | no"),
         ("| 33 | controller | no", "| 33 | controller | yes"),
         ("| 52 | raft", "| 25 | raft"),
     ] {
         assert_ne!(
-            modelled(&page().replace(right, wrong)),
-            in_code(),
-            "{wrong}"
+            documented_apis(&page().replace(correct_row, wrong_row)),
+            implemented_apis(),
+            "{wrong_row}"
         );
     }
 }
 
-/// The answers to a command on an active controller.
-fn answers(command: Value) -> String {
+/// Sends a `drive` command to an active controller, and returns all responses as JSON text.
+fn responses_to(command: Value) -> String {
     let schedule = [
         json!({ "cmd": "init", "nodes": [1], "trace": true }),
         json!({ "cmd": "run", "ms": 5000, "until": { "active": true } }),
@@ -73,18 +73,18 @@ fn answers(command: Value) -> String {
 fn the_example_creates_an_acl() {
     let page = page();
     let example = page.lines().find(|line| line.trim().starts_with('{'));
-    let responses = answers(serde_json::from_str(example.unwrap()).unwrap());
+    let responses = responses_to(serde_json::from_str(example.unwrap()).unwrap());
     assert_contains(&responses, "ACCESS_CONTROL_ENTRY_RECORD");
 }
 
 #[test]
-fn no_answer_repeats_a_salted_password() {
+fn no_response_echoes_a_salted_password() {
     for (password, expected) in [
         ("aHVudGVyMg==", "USER_SCRAM_CREDENTIAL_RECORD"),
         ("hunter2!", "`saltedPassword` has a wrong value"),
     ] {
         let upsertion = json!({ "name": "a", "mechanism": 1, "iterations": 4096, "salt": "", "saltedPassword": password });
-        let responses = answers(json!({
+        let responses = responses_to(json!({
             "cmd": "controller", "node": 1, "op": "alterUserScramCredentials",
             "request": { "deletions": [], "upsertions": [upsertion] },
         }));

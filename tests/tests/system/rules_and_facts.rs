@@ -22,7 +22,8 @@ fn rules(row: &BTreeMap<String, String>) -> Rules {
     row["release"].parse::<Release>().unwrap().rules()
 }
 
-fn lines() -> impl Iterator<Item = (RuleSet, Rules)> {
+/// The rules of the newest release of each minor version.
+fn release_lines() -> impl Iterator<Item = (RuleSet, Rules)> {
     let newest = |rule_set| {
         Release::ALL
             .into_iter()
@@ -52,12 +53,12 @@ fn the_model_uses_every_rule() {
 
 #[test]
 fn activation_on_an_empty_log() {
-    let yes = |text: &str| text.starts_with("yes");
+    let is_yes = |text: &str| text.starts_with("yes");
     let mut count = 0;
     for row in fact_table("metadata_versions.tsv") {
         let rules = rules(&row);
         let version = MetadataVersion(row["level"].parse().unwrap());
-        let at = format!("{} at {version}", row["release"]);
+        let context = format!("{} at {version}", row["release"]);
         let transaction = rules
             .features
             .supports(version, Capability::MetadataTransactions);
@@ -68,13 +69,17 @@ fn activation_on_an_empty_log() {
             } else {
                 "atomic batch"
             },
-            "{at}"
+            "{context}"
         );
         let zk = match rules.controller.zk_state_record {
             ZkStateRecord::InTransaction => transaction,
             ZkStateRecord::Never => false,
         };
-        assert_eq!(yes(&row["zk_state_record_at_activation"]), zk, "{at}");
+        assert_eq!(
+            is_yes(&row["zk_state_record_at_activation"]),
+            zk,
+            "{context}"
+        );
         let elr = rules.features.feature(ELIGIBLE_LEADER_REPLICAS_VERSION);
         let by_default = elr.is_some_and(|elr| elr.default_level(version) > 0);
         let min_isr = match rules.controller.elr_config_record {
@@ -82,9 +87,9 @@ fn activation_on_an_empty_log() {
             ElrConfigRecord::WhenElrEnabled => by_default,
         };
         assert_eq!(
-            yes(&row["min_isr_config_written_at_activation"]),
+            is_yes(&row["min_isr_config_written_at_activation"]),
             min_isr,
-            "{at}"
+            "{context}"
         );
         count += 1;
     }
@@ -92,31 +97,31 @@ fn activation_on_an_empty_log() {
 }
 
 #[test]
-fn settings_that_only_some_lines_have() {
+fn release_specific_settings_match_the_rules() {
     let settings = fact_table("config_defaults.tsv");
-    let has = |key: &str, line: RuleSet| {
+    let has_config = |key: &str, line: RuleSet| {
         let row = settings.iter().find(|row| row["config"] == key).unwrap();
         row[line.name()] != "-"
     };
-    for (line, rules) in lines() {
+    for (line, rules) in release_lines() {
         let auto_join = rules.raft.auto_join == AutoJoin::Configurable;
         assert_eq!(
-            has("controller.quorum.auto.join.enable", line),
+            has_config("controller.quorum.auto.join.enable", line),
             auto_join,
             "{line}"
         );
         let configured = rules.raft.fetch_limit == FetchLimit::Configured;
         assert_eq!(
-            has("controller.quorum.fetch.max.bytes", line),
+            has_config("controller.quorum.fetch.max.bytes", line),
             configured,
             "{line}"
         );
         assert_eq!(
-            has("controller.quorum.fetch.snapshot.max.bytes", line),
+            has_config("controller.quorum.fetch.snapshot.max.bytes", line),
             configured,
             "{line}"
         );
-        let zk = has("zookeeper.metadata.migration.enable", line);
+        let zk = has_config("zookeeper.metadata.migration.enable", line);
         assert_eq!(
             rules.controller.zk_state_record == ZkStateRecord::InTransaction,
             zk,
@@ -128,17 +133,17 @@ fn settings_that_only_some_lines_have() {
 #[test]
 fn defaults_of_a_configuration() {
     let settings = fact_table("config_defaults.tsv");
-    let mut compared = 0;
-    for (line, rules) in lines() {
+    let mut compared_count = 0;
+    for (line, rules) in release_lines() {
         for (key, value) in defaults(&rules) {
             let row = settings.iter().find(|row| row["config"] == key).unwrap();
             if row[line.name()] != "-" {
                 assert_eq!(row[line.name()], value.to_string(), "{key} of {line}");
-                compared += 1;
+                compared_count += 1;
             }
         }
     }
-    assert!(compared >= 100, "{compared} defaults");
+    assert!(compared_count >= 100, "{compared_count} defaults");
 }
 
 /// The values that a release uses if these keys are missing.
@@ -216,10 +221,10 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
 #[test]
 fn storage_tool_rules_match_the_facts() {
     for row in fact_table("features.tsv") {
-        let none = row["feature_dependencies_tool_says"].contains("no such command");
+        let lacks_command = row["feature_dependencies_tool_says"].contains("no such command");
         assert_eq!(
             rules(&row).storage.commands == ToolCommands::Basic,
-            none,
+            lacks_command,
             "{}",
             row["release"]
         );
@@ -238,13 +243,12 @@ fn storage_tool_rules_match_the_facts() {
     }
 }
 
-/// Checks the messages of the servers in the cells: the source without any file, and the bugs that an old file
-/// reveals.
+/// The rules must predict the bootstrap source that real servers logged in the recorded cases `b0-*` and `b3-*`.
 #[test]
 fn rules_match_the_golden_cases() {
     let mut sources = 0;
-    for cell in kraftsim_tests::agree::cells_in(&repository::golden()).unwrap() {
-        let id = cell.id();
+    for case in kraftsim_tests::agree::cells_in(&repository::golden()).unwrap() {
+        let id = case.id();
         if !id.starts_with("b0-") && !id.starts_with("b3-") {
             continue;
         }
@@ -272,30 +276,30 @@ fn rules_match_the_golden_cases() {
         assert!(source.contains(expected), "{id}: {source}");
         sources += 1;
     }
-    assert!(sources >= 8, "{sources} cells with a source");
+    assert!(sources >= 8, "{sources} cases with a source");
 }
 
 #[test]
-fn the_scenarios_that_quirks_name_are_there() {
-    for quirk in releases::KNOWN_BUGS {
-        if let Some(scenario) = quirk.scenario {
+fn each_known_bug_changes_one_rule_and_its_scenario_exists() {
+    for bug in releases::KNOWN_BUGS {
+        if let Some(scenario) = bug.scenario {
             assert!(
                 repository::root().join(scenario).is_file(),
                 "{}: {scenario}",
-                quirk.id
+                bug.id
             );
         }
         let all_rules = Release::V4_4_0.rules().rows();
         let is_rule = all_rules
             .iter()
-            .any(|row| quirk.field == format!("{}.{}", row.room, row.name));
+            .any(|row| bug.field == format!("{}.{}", row.room, row.name));
         assert!(
             is_rule,
             "{} decides {}, which is no rule",
-            quirk.id, quirk.field
+            bug.id, bug.field
         );
-        let injected = Release::V4_4_0.rules().with(quirk.id).unwrap().rows();
-        let fixed = Release::V4_4_0.rules().without(quirk.id).unwrap().rows();
+        let injected = Release::V4_4_0.rules().with(bug.id).unwrap().rows();
+        let fixed = Release::V4_4_0.rules().without(bug.id).unwrap().rows();
         let changed: Vec<String> = fixed
             .iter()
             .zip(&injected)
@@ -304,9 +308,9 @@ fn the_scenarios_that_quirks_name_are_there() {
             .collect();
         assert_eq!(
             changed,
-            [quirk.field],
+            [bug.field],
             "{} changes one rule, the one it names",
-            quirk.id
+            bug.id
         );
     }
 }

@@ -117,14 +117,14 @@ struct Block {
 }
 
 fn blocks(page: &str) -> Vec<Block> {
-    let mut found = Vec::new();
+    let mut blocks = Vec::new();
     for kind in ["scenario", "console"] {
         let fence = format!("\n```{kind}\n");
         let mut from = 0;
         while let Some(at) = page[from..].find(&fence) {
             let start = from + at + fence.len();
             let end = start + page[start..].find("\n```\n").expect("a block has an end") + 1;
-            found.push(Block {
+            blocks.push(Block {
                 kind,
                 span: start..end,
                 text: page[start..end].to_owned(),
@@ -132,18 +132,17 @@ fn blocks(page: &str) -> Vec<Block> {
             from = end;
         }
     }
-    found.sort_by_key(|block| block.span.start);
-    found
+    blocks.sort_by_key(|block| block.span.start);
+    blocks
 }
 
-/// Runs a scenario in the folder of the pages, so that relative paths are correct. Returns the error, and the correct
-/// text.
-fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
+/// Runs a scenario block in `docs/`, so that relative paths resolve. Returns the result and the block with updated output.
+fn check_scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
     let path = repository::root().join(format!(
         "docs/.example-{}-{number}.scenario",
         std::process::id()
     ));
-    let file = Scratch::new(&path, &block.text);
+    let file = TempFile::new(&path, &block.text);
     let (exit, out, err) = run_captured(&["run", &file.name()]);
     let result = if exit == Exit::Held {
         Ok(())
@@ -156,13 +155,13 @@ fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
     (result, fs::read_to_string(&path).expect("just written"))
 }
 
-/// A file that is removed together with the value.
-struct Scratch(PathBuf);
+/// A file that is removed on drop.
+struct TempFile(PathBuf);
 
-impl Scratch {
+impl TempFile {
     fn new(path: &Path, text: &str) -> Self {
         fs::write(path, text).expect("docs can be written");
-        Scratch(path.to_owned())
+        TempFile(path.to_owned())
     }
 
     fn name(&self) -> String {
@@ -170,44 +169,44 @@ impl Scratch {
     }
 }
 
-impl Drop for Scratch {
+impl Drop for TempFile {
     fn drop(&mut self) {
         let _ = fs::remove_file(&self.0);
     }
 }
 
-/// Runs the command lines of a block. Returns the error, and the correct text for blocks without `…`.
-fn console(block: &Block) -> (Result<(), String>, String) {
-    let (mut wrong, mut updated) = (Ok(()), String::new());
+/// Runs the command lines of a block. Returns the result and the block with updated output. Output with `…` is not updated.
+fn check_console(block: &Block) -> (Result<(), String>, String) {
+    let (mut result, mut updated) = (Ok(()), String::new());
     for part in block.text.split("$ kraftsim ").skip(1) {
-        let (line, shown) = part.split_once('\n').unwrap_or((part, ""));
+        let (line, documented) = part.split_once('\n').unwrap_or((part, ""));
         let args: Vec<&str> = line.split_whitespace().collect();
         let (_, out, _) = run_captured(&args);
-        let is_whole = !shown.lines().any(|line| line == "…");
-        let kept = if is_whole { &out } else { shown };
-        updated = format!("{updated}$ kraftsim {line}\n{kept}")
+        let has_no_ellipsis = !documented.lines().any(|line| line == "…");
+        let new_text = if has_no_ellipsis { &out } else { documented };
+        updated = format!("{updated}$ kraftsim {line}\n{new_text}")
             .trim_end()
             .to_owned()
             + "\n";
-        if !matches(shown.trim_end(), out.trim_end()) {
-            wrong = Err(format!("`kraftsim {line}` prints\n{out}"));
+        if !matches(documented.trim_end(), out.trim_end()) {
+            result = Err(format!("`kraftsim {line}` prints\n{out}"));
         }
     }
-    (wrong, updated)
+    (result, updated)
 }
 
-/// Whether `shown` matches `printed`. A line `…` matches any lines, and columns can have another width.
-fn matches(shown: &str, printed: &str) -> bool {
+/// Whether `documented` matches `printed`. A line `…` matches any lines, and columns can have another width.
+fn matches(documented: &str, printed: &str) -> bool {
     let lines = |text: &str| -> Vec<String> {
-        let tidy = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
-        text.lines().map(tidy).collect()
+        let normalize = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
+        text.lines().map(normalize).collect()
     };
-    let (shown, printed) = (lines(shown), lines(printed));
-    lines_match(&shown, &printed)
+    let (documented, printed) = (lines(documented), lines(printed));
+    lines_match(&documented, &printed)
 }
 
-fn lines_match(shown: &[String], printed: &[String]) -> bool {
-    match shown.split_first() {
+fn lines_match(documented: &[String], printed: &[String]) -> bool {
+    match documented.split_first() {
         None => printed.is_empty(),
         Some((line, rest)) if line == "…" => {
             (0..=printed.len()).any(|skip| lines_match(rest, &printed[skip..]))
@@ -235,7 +234,7 @@ fn every_example_prints_what_its_page_shows() {
     let original_dir = std::env::current_dir().unwrap();
     let folders = tempfile::tempdir().unwrap();
     let update = std::env::var_os("UPDATE_EXPECT").is_some();
-    let mut wrong = Vec::new();
+    let mut errors = Vec::new();
     let mut pages = repository::files(&repository::root().join("docs"), &[".md"]);
     pages.push(repository::root().join("README.md"));
     for (index, path) in pages.into_iter().enumerate() {
@@ -246,17 +245,17 @@ fn every_example_prints_what_its_page_shows() {
         for (number, block) in blocks(&page).into_iter().enumerate() {
             let line = page[..block.span.start].lines().count();
             let (result, blessed) = if block.kind == "console" {
-                console(&block)
+                check_console(&block)
             } else {
-                scenario(&block, number)
+                check_scenario(&block, number)
             };
             if update {
                 // Earlier replacements have moved the block, but not relative to the end of the page.
-                let moved = |at| updated.len() - (page.len() - at);
-                let span = moved(block.span.start)..moved(block.span.end);
+                let shift = |at| updated.len() - (page.len() - at);
+                let span = shift(block.span.start)..shift(block.span.end);
                 updated.replace_range(span, &blessed);
             } else if let Err(error) = result {
-                wrong.push(format!("{name}:{line}: {error}"));
+                errors.push(format!("{name}:{line}: {error}"));
             }
         }
         if updated != page {
@@ -264,7 +263,7 @@ fn every_example_prints_what_its_page_shows() {
         }
     }
     std::env::set_current_dir(original_dir).unwrap();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
@@ -299,11 +298,14 @@ fn every_command_has_an_example() {
         .map(str::trim_start)
         .collect();
     for command in COMMANDS {
-        let mut both = lines
+        let mut variants = lines
             .iter()
             .flat_map(|line| [*line, line.trim_start_matches("try ")]);
-        let shown = both.any(|line| format!("{line} ").starts_with(command));
-        assert!(shown, "`{command}` has no example on {LANGUAGE_PAGES:?}");
+        let documented = variants.any(|line| format!("{line} ").starts_with(command));
+        assert!(
+            documented,
+            "`{command}` has no example on {LANGUAGE_PAGES:?}"
+        );
     }
 }
 

@@ -12,13 +12,13 @@ use serde_json::Value;
 use crate::support::run_captured;
 
 fn scenarios() -> Vec<PathBuf> {
-    let found = repository::files(&repository::root().join("simulations"), &[".scenario"]);
+    let paths = repository::files(&repository::root().join("simulations"), &[".scenario"]);
     assert!(
-        found.len() > 50,
+        paths.len() > 50,
         "simulations/ holds only {} scenarios",
-        found.len()
+        paths.len()
     );
-    found
+    paths
 }
 
 /// Runs `kraftsim run --json` on a scenario. Returns the exit status and the document.
@@ -31,27 +31,27 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
 
 /// Encoding the messages must not change a run.
 #[test]
-fn every_scenario_holds_twice_with_and_without_encoded_messages() {
+fn every_scenario_passes_with_and_without_encoded_messages() {
     let differs = |(index, path): (usize, &PathBuf)| {
-        let (exit, on) = run(path, &["--wire", "on"]);
+        let (exit, encoded_run) = run(path, &["--wire", "on"]);
         let name = path.display();
         if exit != Exit::Held {
-            return Some(format!("{name} does not hold: {on:#}"));
+            return Some(format!("{name} does not hold: {encoded_run:#}"));
         }
         let is_repeated = index.is_multiple_of(sample_or_whole(4, 1));
-        (is_repeated && on != run(path, &["--wire", "off"]).1)
-            .then(|| format!("{name} is another run with messages as bytes"))
+        (is_repeated && encoded_run != run(path, &["--wire", "off"]).1)
+            .then(|| format!("{name} changes when messages are encoded"))
     };
-    let wrong: Vec<String> = scenarios()
+    let errors: Vec<String> = scenarios()
         .par_iter()
         .enumerate()
         .filter_map(differs)
         .collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
 
 #[test]
-fn every_scenario_says_in_words_what_it_shows_and_where_that_comes_from() {
+fn every_scenario_has_a_description_a_source_and_a_title() {
     for path in scenarios() {
         let name = path.display();
         let text = std::fs::read_to_string(&path).unwrap();
@@ -65,21 +65,21 @@ fn every_scenario_says_in_words_what_it_shows_and_where_that_comes_from() {
         );
         assert!(text.contains("# Source: "), "{name}: no source");
         assert!(text.contains("\ntitle \""), "{name}: no title");
-        for cell in text.split("tests/golden/").skip(1) {
-            let end = cell.find(|c: char| !(c.is_alphanumeric() || "-.".contains(c)));
-            let cell = cell[..end.unwrap_or(cell.len())].trim_end_matches(['.', '-']);
+        for case in text.split("tests/golden/").skip(1) {
+            let end = case.find(|c: char| !(c.is_alphanumeric() || "-.".contains(c)));
+            let case = case[..end.unwrap_or(case.len())].trim_end_matches(['.', '-']);
             assert!(
-                repository::golden().join(cell).is_dir(),
-                "{name}: no cell {cell}"
+                repository::golden().join(case).is_dir(),
+                "{name}: no recorded case {case}"
             );
         }
     }
 }
 
 #[test]
-fn a_known_bug_shows_where_it_is_and_nowhere_else() {
+fn a_known_bug_reproduces_only_on_affected_releases() {
     let museum = repository::root().join("simulations/museum/KAFKA-20839.scenario");
-    for (options, holds) in [
+    for (options, expected_exit) in [
         (&["--kafka", "3.9.1"][..], Exit::Held),
         (&["--kafka", "4.0.0"], Exit::Held),
         (&["--kafka", "4.0.2"], Exit::Held),
@@ -89,11 +89,11 @@ fn a_known_bug_shows_where_it_is_and_nowhere_else() {
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {
         let (exit, document) = run(&museum, options);
-        assert_eq!(exit, holds, "{options:?}: {document:#}");
+        assert_eq!(exit, expected_exit, "{options:?}: {document:#}");
     }
 }
 
-/// The sources of the bootstrap records must be those in the table of KIP-1170 and in the recorded cells, for each
+/// The sources of the bootstrap records must be those in the table of KIP-1170 and in the recorded cases, for each
 /// state.
 #[test]
 fn the_states_of_kip_1170_have_the_sources_of_its_table() {

@@ -18,12 +18,15 @@ const KEYS: [&str; 5] = [
 
 #[test]
 fn properties_that_no_release_knows_are_hidden_in_every_report() {
-    let work = unpack_golden("c-restart-static-4.4.0");
-    let config = work.config("phase-2/node-1");
-    let given = fs::read_to_string(&config).unwrap();
+    let work_dir = unpack_golden("c-restart-static-4.4.0");
+    let config = work_dir.config("phase-2/node-1");
+    let original_text = fs::read_to_string(&config).unwrap();
     let lines = |value: &str| KEYS.map(|key| format!("{key}={value}\n")).concat();
-    fs::write(&config, format!("{given}{}", lines(SECRET))).unwrap();
-    let other = work.write("other.properties", &format!("{given}{}", lines("x")));
+    fs::write(&config, format!("{original_text}{}", lines(SECRET))).unwrap();
+    let other = work_dir.write(
+        "other.properties",
+        &format!("{original_text}{}", lines("x")),
+    );
     for args in [
         &["inspect", &config][..],
         &["inspect", &config, "--json"],
@@ -32,17 +35,21 @@ fn properties_that_no_release_knows_are_hidden_in_every_report() {
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ] {
-        let answer = ask(args);
-        assert!(!answer.out.is_empty(), "{args:?}: {answer:?}");
-        assert!(!answer.out.contains(SECRET), "{args:?}: {answer:?}");
-        assert!(!answer.err.contains(SECRET), "{args:?}: {answer:?}");
+        let output = ask(args);
+        assert!(!output.out.is_empty(), "{args:?}: {output:?}");
+        assert!(!output.out.contains(SECRET), "{args:?}: {output:?}");
+        assert!(!output.err.contains(SECRET), "{args:?}: {output:?}");
     }
-    let shown = ask(&["inspect", &config, "--show-secrets"]).out;
-    assert_eq!(shown.matches(SECRET).count(), KEYS.len(), "{shown}");
-    assert!(shown.contains("process.roles = controller"));
+    let unredacted_output = ask(&["inspect", &config, "--show-secrets"]).out;
+    assert_eq!(
+        unredacted_output.matches(SECRET).count(),
+        KEYS.len(),
+        "{unredacted_output}"
+    );
+    assert!(unredacted_output.contains("process.roles = controller"));
 }
 
-/// Records of real Kafka, one of which sets a password of a broker. The scenario uses all commands that print.
+/// Replays a recorded config record that was changed to set a broker password, and prints the log and the image.
 #[test]
 fn records_of_configurations_are_hidden_in_scenarios() {
     let recorded = root().join("tests/lived/l3-autojoin-4.4.0/result.json");
@@ -62,10 +69,10 @@ fn records_of_configurations_are_hidden_in_scenarios() {
         fs::write(&scenario, text).unwrap();
         let scenario = scenario.to_str().unwrap();
         for options in [&[][..], &["--json", "--trace"], &["--bless"]] {
-            let answer = ask(&[&["run", scenario], options].concat());
+            let output = ask(&[&["run", scenario], options].concat());
             assert!(
-                !answer.out.contains(SECRET),
-                "{key}, {options:?}: {answer:?}"
+                !output.out.contains(SECRET),
+                "{key}, {options:?}: {output:?}"
             );
         }
         let blessed = fs::read_to_string(scenario).unwrap();
@@ -78,7 +85,7 @@ fn records_of_configurations_are_hidden_in_scenarios() {
 }
 
 #[test]
-fn a_mistake_does_not_print_the_password_beside_it() {
+fn an_error_message_does_not_echo_a_password() {
     let folder = tempfile::tempdir().unwrap();
     let scenario = folder.path().join("a.scenario");
     let path = scenario.to_str().unwrap();
@@ -91,9 +98,9 @@ fn a_mistake_does_not_print_the_password_beside_it() {
     ] {
         fs::write(&scenario, format!("controllers 1\n{line}\n")).unwrap();
         for options in [&[][..], &["--json"]] {
-            let answer = ask(&[&["run", path], options].concat());
-            assert_ne!(answer.code, 0, "{line}: {answer:?}");
-            let printed = answer.out + &answer.err;
+            let output = ask(&[&["run", path], options].concat());
+            assert_ne!(output.code, 0, "{line}: {output:?}");
+            let printed = output.out + &output.err;
             assert!(!printed.contains(SECRET), "{line}: {printed}");
         }
     }
@@ -105,8 +112,8 @@ fn a_mistake_does_not_print_the_password_beside_it() {
         &["--scram=SCRAM-SHA-256=[name=a,password=hunter2]"],
         &["--standalone=hunter2"],
     ] {
-        let answer = ask(&[&format, credential].concat());
-        assert_eq!(answer.code, 1, "{credential:?}: {answer:?}");
-        assert!(!answer.err.contains(SECRET), "{credential:?}: {answer:?}");
+        let output = ask(&[&format, credential].concat());
+        assert_eq!(output.code, 1, "{credential:?}: {output:?}");
+        assert!(!output.err.contains(SECRET), "{credential:?}: {output:?}");
     }
 }

@@ -1,4 +1,4 @@
-//! The frames of a live node, without sockets: the kafka-protocol crate as an independent client, and fuzzing.
+//! Tests the RPC handling of a live node without sockets. The kafka-protocol crate serves as an independent client.
 
 use bytes::{Bytes, BytesMut};
 use config::ServerConfig;
@@ -30,8 +30,8 @@ struct Harness {
 }
 
 impl Harness {
-    /// A sole voter is active after a second; a voter with absent peers never is.
-    fn of(voters: &str) -> Self {
+    /// Starts node 1 and runs it for a second. The node becomes active only if it is the sole voter.
+    fn new(voters: &str) -> Self {
         let mut disk = MemDisk::new();
         disk.create_dir_all("/data").unwrap();
         disk.create("/data/meta.properties").unwrap();
@@ -61,17 +61,18 @@ impl Harness {
     }
 
     fn leader() -> Self {
-        Harness::of("1@localhost:9093")
+        Harness::new("1@localhost:9093")
     }
 
-    /// Returns the responses. The node's own requests come back to it, with the number of their connection.
+    /// Runs the node for `duration`, and returns the responses on connection 0. Requests that an active node sends are
+    /// looped back to the node.
     fn run(
         &mut self,
         server: &mut Server,
         mut inputs: Vec<Input>,
-        length: Time,
+        duration: Time,
     ) -> Vec<Result<Bytes, Rejection>> {
-        let (end, mut responses) = (self.now + length, Vec::new());
+        let (end, mut responses) = (self.now + duration, Vec::new());
         loop {
             let (at, input) = match inputs.pop() {
                 Some(input) => (self.now, input),
@@ -88,11 +89,11 @@ impl Harness {
             for output in step.outputs {
                 match output {
                     Output::Respond(0, response) => responses.push(response),
-                    Output::Respond(number, response) => {
-                        inputs.push(Input::Response(number, response.unwrap().slice(4..)));
+                    Output::Respond(connection, response) => {
+                        inputs.push(Input::Response(connection, response.unwrap().slice(4..)));
                     }
-                    Output::Send(number, frame) if self.node.is_active() => {
-                        inputs.push(Input::Request(number, frame.slice(4..)));
+                    Output::Send(connection, frame) if self.node.is_active() => {
+                        inputs.push(Input::Request(connection, frame.slice(4..)));
                     }
                     _ => {}
                 }
@@ -110,8 +111,8 @@ impl Harness {
         responses.remove(0).map(|frame| frame.slice(4..))
     }
 
-    fn ask<R: Request>(&mut self, request: &R, version: i16) -> R::Response {
-        decoded::<R>(self.exchange(frame(request, version)).unwrap(), version)
+    fn send<R: Request>(&mut self, request: &R, version: i16) -> R::Response {
+        decode_response::<R>(self.exchange(frame(request, version)).unwrap(), version)
     }
 }
 
@@ -126,7 +127,7 @@ fn frame<R: Request>(request: &R, version: i16) -> Bytes {
     out.freeze()
 }
 
-fn decoded<R: Request>(mut frame: Bytes, version: i16) -> R::Response {
+fn decode_response<R: Request>(mut frame: Bytes, version: i16) -> R::Response {
     let header = ResponseHeader::decode(&mut frame, R::Response::header_version(version)).unwrap();
     let response = R::Response::decode(&mut frame, version).unwrap();
     assert_eq!((header.correlation_id, frame.len()), (7, 0));
@@ -161,7 +162,7 @@ fn envelope(inner: Bytes) -> theirs::EnvelopeRequest {
 #[test]
 fn api_versions_lists_exactly_what_is_served() {
     let harness = Harness::leader();
-    let listed = harness.clone().ask(&api_versions(), 4);
+    let advertised = harness.clone().send(&api_versions(), 4);
     for (key, version) in
         (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
     {
@@ -170,7 +171,7 @@ fn api_versions_lists_exactly_what_is_served() {
             harness.clone().exchange(prefix.into()),
             Err(Rejection::NotServed { .. })
         );
-        let is_listed = listed.api_keys.iter().any(|api| {
+        let is_listed = advertised.api_keys.iter().any(|api| {
             api.api_key == key && (api.min_version..=api.max_version).contains(&version)
         });
         assert_eq!(
@@ -180,11 +181,11 @@ fn api_versions_lists_exactly_what_is_served() {
         );
     }
     assert_eq!(
-        listed.api_keys.len(),
+        advertised.api_keys.len(),
         served_apis(harness.node.rules()).count()
     );
     assert!(
-        listed
+        advertised
             .finalized_features
             .iter()
             .any(|feature| &*feature.name == "metadata.version")
@@ -196,13 +197,14 @@ fn api_versions_lists_exactly_what_is_served() {
             .any(|feature| &*feature.name == "kraft.version")
     };
     assert!(
-        has_kraft_version(listed) && !has_kraft_version(harness.clone().ask(&api_versions(), 3))
+        has_kraft_version(advertised)
+            && !has_kraft_version(harness.clone().send(&api_versions(), 3))
     );
     let too_new = harness
         .clone()
         .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07\0\0\0"))
         .unwrap();
-    let too_new = decoded::<theirs::ApiVersionsRequest>(too_new, 0);
+    let too_new = decode_response::<theirs::ApiVersionsRequest>(too_new, 0);
     assert_eq!(
         (too_new.error_code, too_new.api_keys.len()),
         (UNSUPPORTED_VERSION, 1)
@@ -213,9 +215,9 @@ fn api_versions_lists_exactly_what_is_served() {
 fn tools_find_the_leader_and_brokers_forward_to_it() {
     let (mut leader, mut standby) = (
         Harness::leader(),
-        Harness::of("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
+        Harness::new("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
     );
-    let cluster = leader.ask(
+    let cluster = leader.send(
         &theirs::DescribeClusterRequest::default().with_endpoint_type(2),
         2,
     );
@@ -229,23 +231,23 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
     );
     assert_eq!(
         leader
-            .ask(&theirs::DescribeClusterRequest::default(), 1)
+            .send(&theirs::DescribeClusterRequest::default(), 1)
             .error_code,
         MISMATCHED_ENDPOINT_TYPE
     );
     let forwarded = envelope(frame(&create_topic(), 7));
-    let inner = leader.ask(&forwarded, 0).response_data.unwrap();
+    let inner = leader.send(&forwarded, 0).response_data.unwrap();
     assert_eq!(
-        decoded::<theirs::CreateTopicsRequest>(inner, 7).topics[0].error_code,
+        decode_response::<theirs::CreateTopicsRequest>(inner, 7).topics[0].error_code,
         38,
         "there is no broker"
     );
     assert_eq!(
-        standby.ask(&forwarded, 0).error_code,
+        standby.send(&forwarded, 0).error_code,
         41,
         "the broker must try another controller"
     );
-    assert_eq!(standby.ask(&create_topic(), 7).topics[0].error_code, 41);
+    assert_eq!(standby.send(&create_topic(), 7).topics[0].error_code, 41);
     for (inner, error) in [
         (
             frame(&theirs::BrokerHeartbeatRequest::default(), 0),
@@ -254,15 +256,15 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
         (frame(&create_topic(), 7).slice(..14), UNSUPPORTED_VERSION),
         (Bytes::new(), UNSUPPORTED_VERSION),
     ] {
-        assert_eq!(leader.ask(&envelope(inner), 0).error_code, error);
+        assert_eq!(leader.send(&envelope(inner), 0).error_code, error);
     }
 }
 
 #[test]
 fn a_broker_gets_the_results_of_its_requests() {
     let mut leader = Harness::leader();
-    let listed = leader.ask(&api_versions(), 4).supported_features;
-    let features = listed.into_iter().map(|feature| {
+    let advertised = leader.send(&api_versions(), 4).supported_features;
+    let features = advertised.into_iter().map(|feature| {
         theirs::broker_registration_request::Feature::default()
             .with_name(feature.name)
             .with_min_supported_version(feature.min_version)
@@ -277,25 +279,29 @@ fn a_broker_gets_the_results_of_its_requests() {
             "01234567-89ab-cdef-0123-456789abcdef".parse().unwrap(),
         ]);
     assert_eq!(
-        leader.ask(&registration, 4).error_code,
+        leader.send(&registration, 4).error_code,
         104,
         "another cluster id"
     );
     let registration = registration.with_cluster_id(text(CLUSTER_ID));
     assert_eq!(
         leader
-            .ask(&registration.clone().with_rack(Some(text("a"))), 4)
+            .send(&registration.clone().with_rack(Some(text("a"))), 4)
             .error_code,
         42,
         "racks are not modelled"
     );
-    let epoch = leader.ask(&registration, 4).broker_epoch;
+    let epoch = leader.send(&registration, 4).broker_epoch;
     let heartbeat = theirs::BrokerHeartbeatRequest::default()
         .with_broker_id(11.into())
         .with_current_metadata_offset(epoch);
-    assert_eq!(leader.ask(&heartbeat, 1).error_code, 77, "a stale epoch");
-    assert!(!leader.ask(&heartbeat.with_broker_epoch(epoch), 1).is_fenced);
-    let created = leader.ask(&create_topic(), 7).topics.remove(0);
+    assert_eq!(leader.send(&heartbeat, 1).error_code, 77, "a stale epoch");
+    assert!(
+        !leader
+            .send(&heartbeat.with_broker_epoch(epoch), 1)
+            .is_fenced
+    );
+    let created = leader.send(&create_topic(), 7).topics.remove(0);
     assert_eq!(
         (
             created.error_code,
@@ -314,11 +320,11 @@ fn a_broker_gets_the_results_of_its_requests() {
     let ids = theirs::AllocateProducerIdsRequest::default()
         .with_broker_id(11.into())
         .with_broker_epoch(epoch);
-    assert_eq!(leader.ask(&ids, 0).producer_id_len, 1_000);
+    assert_eq!(leader.send(&ids, 0).producer_id_len, 1_000);
     let delete = theirs::DeleteTopicsRequest::default()
         .with_topic_names(vec![text("orders").into(), text("absent").into()]);
     let mut errors: Vec<i16> = leader
-        .ask(&delete, 5)
+        .send(&delete, 5)
         .responses
         .iter()
         .map(|result| result.error_code)
@@ -327,7 +333,7 @@ fn a_broker_gets_the_results_of_its_requests() {
     assert_eq!(errors, [0, 3]);
 }
 
-/// A request of each API that the crate can write without arguments, in the newest version that both sides have.
+/// A request of each API that kafka-protocol can encode with default values, in the newest version that both sides have.
 fn valid_frames() -> Vec<Bytes> {
     macro_rules! defaults {
         ($($request:ident)*) => { vec![$(frame(&theirs::$request::default(), <theirs::$request as kafka_protocol::protocol::Message>::VERSIONS.max)),*] };
@@ -351,7 +357,7 @@ fn valid_frames() -> Vec<Bytes> {
 fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
     for harness in [
         Harness::leader(),
-        Harness::of("1@localhost:9093,2@localhost:9094"),
+        Harness::new("1@localhost:9093,2@localhost:9094"),
     ] {
         for frame in valid_frames() {
             assert!(harness.clone().exchange(frame.clone()).is_ok(), "{frame:?}");
@@ -382,7 +388,7 @@ fn fuzzed_streams() {
             while let Ok(Some(frame)) =
                 FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)
             {
-                let (mut server, waiting) = (Server::default(), harness.node.inbox_length());
+                let (mut server, inbox_length) = (Server::default(), harness.node.inbox_length());
                 let step = server.handle(
                     &mut harness.node,
                     harness.now,
@@ -391,7 +397,7 @@ fn fuzzed_streams() {
                 );
                 match &step.outputs[..] {
                     [Output::Respond(0, Err(_))] => {
-                        return assert_eq!(harness.node.inbox_length(), waiting);
+                        return assert_eq!(harness.node.inbox_length(), inbox_length);
                     }
                     [Output::Respond(0, Ok(_))] => {}
                     _ => assert_eq!(

@@ -1,4 +1,4 @@
-//! Compares `kraftsim drive` with recorded answers of real Kafka classes, step by step.
+//! Compares `kraftsim drive` with recorded responses of real Kafka classes, step by step.
 
 use std::path::PathBuf;
 
@@ -10,29 +10,38 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
+/// Asserts that kraftsim gives the recorded responses to a schedule, and returns their number.
 fn check(name: &str, recording: &Recording) -> usize {
-    let found = ours(recording.release, &recording.schedule);
-    let lacking = found.iter().position(is_unavailable);
-    assert_eq!(lacking.map(|at| &recording.schedule[at]), None, "{name}");
-    if let Some(difference) = first_difference(&recording.answers, &found) {
+    let actual = ours(recording.release, &recording.schedule);
+    let first_unsupported = actual.iter().position(is_unavailable);
+    assert_eq!(
+        first_unsupported.map(|index| &recording.schedule[index]),
+        None,
+        "{name}"
+    );
+    if let Some(difference) = first_difference(&recording.answers, &actual) {
         let command = &recording.schedule[difference.index];
         panic!("{name}, {command}\n{difference}");
     }
-    found.len()
+    actual.len()
 }
 
 #[test]
-fn the_answers_recorded_beside_the_driver() {
+fn oracle_schedules_match_their_recorded_responses() {
     let folder = repository::root().join("oracle").join("schedules");
-    let mut compared = 0;
-    for answers in repository::files(&folder.join("answers"), &[".jsonl"]) {
-        let name = answers.file_stem().unwrap().to_string_lossy().into_owned();
+    let mut compared_count = 0;
+    for responses in repository::files(&folder.join("answers"), &[".jsonl"]) {
+        let name = responses
+            .file_stem()
+            .unwrap()
+            .to_string_lossy()
+            .into_owned();
         let (schedule, _) = name.split_once('@').unwrap();
         let schedule = folder.join(format!("{schedule}.jsonl"));
-        let recording = Recording::of_files(&schedule, &answers).unwrap();
-        compared += check(&name, &recording);
+        let recording = Recording::of_files(&schedule, &responses).unwrap();
+        compared_count += check(&name, &recording);
     }
-    assert!(compared > 100, "{compared} answers compared");
+    assert!(compared_count > 100, "{compared_count} answers compared");
 }
 
 #[test]
@@ -58,15 +67,15 @@ fn random_schedules_recorded_from_real_kafka() {
 }
 
 #[test]
-fn one_changed_number_is_noticed() {
+fn one_changed_number_is_detected() {
     let path = repository::root().join("tests/fixtures/schedules/five@4.4.0.jsonl.gz");
     let mut recording = Recording::read(&path).unwrap();
-    let found = ours(recording.release, &recording.schedule);
-    assert!(first_difference(&recording.answers, &found).is_none());
-    let waits = |answer: &&mut Value| answer["next_poll_within"].as_i64() > Some(1);
-    let answer = recording.answers.iter_mut().find(waits).unwrap();
-    answer["next_poll_within"] = Value::from(1);
-    assert!(first_difference(&recording.answers, &found).is_some());
+    let actual = ours(recording.release, &recording.schedule);
+    assert!(first_difference(&recording.answers, &actual).is_none());
+    let has_poll_delay = |response: &&mut Value| response["next_poll_within"].as_i64() > Some(1);
+    let response = recording.answers.iter_mut().find(has_poll_delay).unwrap();
+    response["next_poll_within"] = Value::from(1);
+    assert!(first_difference(&recording.answers, &actual).is_some());
 }
 
 #[test]
@@ -75,10 +84,10 @@ fn the_controller_resigns_on_exactly_ten_thousand_records() {
     let schedule = std::fs::read_to_string(path).unwrap();
     let last_epoch = |schedule: &str| {
         let mut session = DrivenSchedule::new(Release::V4_4_0.rules());
-        let answers = schedule
+        let responses = schedule
             .lines()
             .filter_map(|line| session.line(&ScheduleLine::Whole(line.to_owned())));
-        answers.collect::<Vec<_>>().pop().unwrap()["nodes"][0]["epoch"].clone()
+        responses.collect::<Vec<_>>().pop().unwrap()["nodes"][0]["epoch"].clone()
     };
     assert!(last_epoch(&schedule).as_i64() > Some(1));
     assert_eq!(last_epoch(&schedule.replace("4999", "4998")), 1);
@@ -88,7 +97,7 @@ fn the_controller_resigns_on_exactly_ten_thousand_records() {
 fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
     let path = repository::root().join("oracle/schedules/kafka-20839.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();
-    let broken = |release: Release| {
+    let violated_invariants = |release: Release| {
         let mut session = DrivenSchedule::new(release.rules());
         for line in schedule.lines() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
@@ -96,37 +105,40 @@ fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
         let violations = session.violations().iter();
         violations.map(|violation| violation.id).collect::<Vec<_>>()
     };
-    assert_eq!(broken(Release::V3_9_2), ["BOOT-1"]);
-    assert!(broken(Release::V4_4_0).is_empty());
+    assert_eq!(violated_invariants(Release::V3_9_2), ["BOOT-1"]);
+    assert!(violated_invariants(Release::V4_4_0).is_empty());
 }
 
 #[test]
 fn the_clock_is_bounded() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;
-    let refused = [
+    let invalid_commands = [
         r#"{"cmd":"advance","ms":9223372036854775807}"#,
         r#"{"cmd":"advance","ms":-9223372036854775808}"#,
         r#"{"cmd":"run","ms":1000,"step":0}"#,
         r#"{"cmd":"run","ms":1000,"step":-1}"#,
     ];
-    for command in refused {
+    for command in invalid_commands {
         let schedule = [init, command, r#"{"cmd":"advance","ms":1}"#]
             .map(|line| serde_json::from_str(line).expect("a command is JSON"));
-        let answers = ours(Release::V4_4_0, &schedule);
-        assert_eq!(answers[1]["ok"], false, "{command}");
-        assert_eq!(answers[2]["now"], 1_700_000_000_001_i64, "{command}");
+        let responses = ours(Release::V4_4_0, &schedule);
+        assert_eq!(responses[1]["ok"], false, "{command}");
+        assert_eq!(responses[2]["now"], 1_700_000_000_001_i64, "{command}");
     }
 }
 
 #[test]
-fn a_clock_may_show_a_time_before_its_beginning() {
+fn the_clock_can_move_back_before_its_initial_time() {
     for release in Release::ALL {
         let mut session = DrivenSchedule::new(release.rules());
         let mut send = |command: Value| session.execute(&command);
         send(
             json!({ "cmd": "init", "nodes": [1], "quorum": "static", "seed": 1, "clock": 1_600_000_000_000_i64 }),
         );
-        let answer = send(json!({ "cmd": "advance", "ms": -3000 }));
-        assert_eq!(answer["now"], 1_599_999_997_000_i64, "{release}: {answer}");
+        let response = send(json!({ "cmd": "advance", "ms": -3000 }));
+        assert_eq!(
+            response["now"], 1_599_999_997_000_i64,
+            "{release}: {response}"
+        );
     }
 }

@@ -1,4 +1,5 @@
-//! Each strict property and each wait of the random runs fails with a bug, and holds in the same seed without it.
+//! Tests the invariants of `strict` mode and the liveness checks. Each must fail with an injected bug, and pass on the same
+//! seed without the bug.
 
 use kraftsim_tests::bug_search::{Bug, Hit};
 use kraftsim_tests::cli::{ask, run_line};
@@ -44,9 +45,9 @@ fn each_check_can_fail() {
 }
 
 fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
-    let scenario = parse(text).expect("it is a scenario");
+    let scenario = parse(text).expect("the scenario parses");
     let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
-    let violations = outcome.expect("it runs").violations;
+    let violations = outcome.expect("the scenario runs").violations;
     violations
         .iter()
         .map(|violation| (violation.id, violation.breach.symptom()))
@@ -68,7 +69,8 @@ fn a_log_that_is_not_cleaned_is_reported() {
     );
 }
 
-/// Otherwise `shrink` turns every stall into one without a start, or without a write.
+/// A stall needs a distinct symptom. Otherwise `shrink` would reduce it to a scenario that lacks a start or a write, and so
+/// times out trivially.
 #[test]
 fn a_stall_differs_from_an_impossible_wait() {
     for (fault, offset, symptom) in [
@@ -86,7 +88,7 @@ fn a_stall_differs_from_an_impossible_wait() {
 
 /// Each of these seeds shows correct behaviour, or a known bug, in a rare situation.
 #[test]
-fn rare_situations_are_no_new_failures() {
+fn rare_situations_are_not_reported_as_new_failures() {
     for (profile, seed, situation) in [
         (
             "admin",
@@ -134,39 +136,39 @@ fn rare_situations_are_no_new_failures() {
         ("membership", 21_747, "a leader has moved"),
         ("admin", 2_484_338, "a deposed controller accepts a dry run"),
     ] {
-        let answer = run_line(&format!(
+        let output = run_line(&format!(
             "explore --profile {profile} --new-only --no-failures --seeds {seed}"
         ));
-        assert_eq!(answer.code, 0, "{situation}: {}", answer.out);
+        assert_eq!(output.code, 0, "{situation}: {}", output.out);
     }
 }
 
 #[test]
 fn a_thread_that_never_waits_is_paused_and_reported() {
-    let busy = |setting: &str, start: &str| {
+    let violations_with = |setting: &str, start: &str| {
         let text = format!(
             "controllers 1 2 3\nstrict\nset {setting}\nset controller.quorum.retry.backoff.ms 0\nformat all\n{start}\nrun 1min\n"
         );
-        let scenario = parse(&text).expect("it is a scenario");
+        let scenario = parse(&text).expect("the scenario parses");
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
-        let violations = outcome.expect("it runs").violations.into_iter();
+        let violations = outcome.expect("the scenario runs").violations.into_iter();
         violations
             .map(|violation| (violation.id, violation.node.map(|node| node.0)))
             .collect::<Vec<_>>()
     };
     let election = |ms| {
-        busy(
+        violations_with(
             &format!("2 controller.quorum.election.timeout.ms {ms}"),
             "isolate 2\nstart all",
         )
     };
     assert_eq!(election(1000), []);
     assert_eq!(election(0), [("LIVE-5", Some(2))]);
-    let flood = busy("controller.quorum.request.timeout.ms 0", "start all");
+    let flood = violations_with("controller.quorum.request.timeout.ms 0", "start all");
     assert!(matches!(flood[..], [("LIVE-5", _)]), "{flood:?}");
 }
 
-/// Each seed is close to a limit of one of its releases, such as a level that only the others know.
+/// Each seed hits a difference between its releases, such as a feature level that only some of them support.
 #[test]
 fn mixed_releases_give_no_new_failures() {
     for (releases, seed) in [
@@ -181,8 +183,8 @@ fn mixed_releases_give_no_new_failures() {
         let line = format!(
             "explore --profile all --new-only --no-failures --kafka {releases} --seeds {seed}"
         );
-        let answer = run_line(&line);
-        assert_eq!(answer.code, 0, "{}", answer.out);
+        let output = run_line(&line);
+        assert_eq!(output.code, 0, "{}", output.out);
     }
 }
 
@@ -205,7 +207,7 @@ fn a_topic_that_only_a_snapshot_has_may_be_changed() {
     let folder = tempfile::tempdir().expect("a folder");
     let scenario = |name: &str, text: &str, options: &[&str]| {
         let file = folder.path().join(name);
-        std::fs::write(&file, text).expect("it is written");
+        std::fs::write(&file, text).expect("the file was written");
         ask(&[&["run", &file.to_string_lossy()], options].concat()).out
     };
     let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
@@ -223,10 +225,10 @@ fn a_topic_that_only_a_snapshot_has_may_be_changed() {
         out.contains("`delete-topic t`: NONE") && !out.contains("LIN-1"),
         "{out}"
     );
-    let early = scenario(
+    let mutant_output = scenario(
         "second.scenario",
         text,
         &["--with", "MUTANT-ANSWER-BEFORE-COMMIT"],
     );
-    assert!(early.contains("LIN-1 violated"), "{early}");
+    assert!(mutant_output.contains("LIN-1 violated"), "{mutant_output}");
 }

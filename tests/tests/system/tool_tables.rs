@@ -10,7 +10,7 @@ use crate::support::{assert_snapshot, fact_table, run_captured};
 
 /// Checks the feature levels for each metadata.version of each release.
 #[test]
-fn version_mapping_knows_every_default() {
+fn version_mapping_prints_the_recorded_defaults() {
     let mut count = 0;
     for row in fact_table("feature_defaults.tsv") {
         let (release, version) = (row["release"].as_str(), row["metadata_version"].as_str());
@@ -43,7 +43,7 @@ fn version_mapping_knows_every_default() {
 
 /// Checks the dependencies of each feature level against the release's own tool.
 #[test]
-fn feature_dependencies_says_what_the_tool_says() {
+fn feature_dependencies_matches_kafka_storage() {
     let mut count = 0;
     for row in fact_table("features.tsv")
         .iter()
@@ -88,12 +88,12 @@ fn table_output_matches_its_snapshot() {
 
 #[test]
 fn format_output_matches_its_snapshot() {
-    let work = unpack_golden("d-scram-dup-4.3.1");
-    let config = work.config("formatted/node-1");
-    let fresh = fs::read_to_string(&config)
+    let work_dir = unpack_golden("d-scram-dup-4.3.1");
+    let config = work_dir.config("formatted/node-1");
+    let unformatted = fs::read_to_string(&config)
         .unwrap()
         .replace("/data", "/fresh");
-    let fresh = work.write("fresh.properties", &fresh);
+    let unformatted = work_dir.write("fresh.properties", &unformatted);
     let ids = [
         "--directory-id",
         "rKbpSS2gSkUD5MsL3sIKaQ",
@@ -105,8 +105,8 @@ fn format_output_matches_its_snapshot() {
         let args = ["format", "-c", config, "-t", cluster_id, "--kafka", release];
         session.run(&[&args[..], options].concat());
     };
-    let mut session = Session::in_folder(&work);
-    session.run(&["info", "-c", &fresh, "--kafka", "4.3.1"]);
+    let mut session = Session::in_folder(&work_dir);
+    session.run(&["info", "-c", &unformatted, "--kafka", "4.3.1"]);
     format(&mut session, &config, "4.3.1", &[]);
     format(&mut session, &config, "4.3.1", &["--ignore-formatted"]);
     for options in [
@@ -116,12 +116,12 @@ fn format_output_matches_its_snapshot() {
         &["--directory-id", "/elsewhere=rKbpSS2gSkUD5MsL3sIKaQ"],
         &["-s", "-N"],
     ] {
-        format(&mut session, &fresh, "4.3.1", options);
+        format(&mut session, &unformatted, "4.3.1", options);
     }
     let scram = "SCRAM-SHA-256=[name=alice,iterations=8192,salt=\"MWx2NHBkbnc0ZndxN25vdGN4bTB5Y2o=\",password=alice-secret]";
     let options = [&ids[..], &["--add-scram", scram, "--json"]].concat();
-    format(&mut session, &fresh, "4.4.0", &options);
-    session.run(&["info", "-c", &fresh, "--kafka", "4.4.0"]);
+    format(&mut session, &unformatted, "4.4.0", &options);
+    session.run(&["info", "-c", &unformatted, "--kafka", "4.4.0"]);
     format(&mut session, &config, "4.3.9", &[]);
     assert_snapshot("format", session.finish());
 }

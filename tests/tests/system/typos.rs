@@ -29,14 +29,14 @@ fn ineffective_input_gets_a_warning() {
             "both are the disk of node 2: nothing changes",
         ),
     ] {
-        let answer = run_scenario(
+        let output = run_scenario(
             &format!("controllers 1 2 3\n{command}\n| warning: {warning}\n"),
             &[],
         );
-        assert_eq!(answer.code, 0, "{command}: {answer:?}");
+        assert_eq!(output.code, 0, "{command}: {output:?}");
         assert!(
-            answer.err.contains(&format!("warning: {warning}")),
-            "{answer:?}"
+            output.err.contains(&format!("warning: {warning}")),
+            "{output:?}"
         );
     }
     assert_eq!(
@@ -70,13 +70,13 @@ fn invalid_input_is_refused() {
             "declare it with `brokers 1`",
         ),
     ] {
-        let answer = run_scenario(&format!("controllers 1\n{command}\n"), &[]);
+        let output = run_scenario(&format!("controllers 1\n{command}\n"), &[]);
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{command}: {answer:?}"
+            "{command}: {output:?}"
         );
-        assert!(answer.err.contains(expected), "{command}: {answer:?}");
+        assert!(output.err.contains(expected), "{command}: {output:?}");
     }
     let bug = "controllers 1\nexpect violation KAFKA-20839\n";
     assert!(
@@ -87,13 +87,13 @@ fn invalid_input_is_refused() {
 }
 
 #[test]
-fn the_limit_of_commands_counts_commands() {
-    let repeated = |times: u64, body: &str| {
+fn the_command_limit_applies_after_expanding_repeats() {
+    let run_repeat = |times: u64, body: &str| {
         run_scenario(&format!("controllers 1\nrepeat {times}\n{body}end\n"), &[])
     };
-    assert_eq!(repeated(99_000, "heal\n").code, 0);
-    assert_eq!(repeated(50_001, "heal\nheal\n").code, 2);
-    assert_eq!(repeated(4_000_000_000, "").code, 2);
+    assert_eq!(run_repeat(99_000, "heal\n").code, 0);
+    assert_eq!(run_repeat(50_001, "heal\nheal\n").code, 2);
+    assert_eq!(run_repeat(4_000_000_000, "").code, 2);
 }
 
 #[test]
@@ -111,27 +111,27 @@ fn an_option_that_would_do_nothing_is_refused() {
             "cannot be used with",
         ),
     ] {
-        let answer = ask(&args);
+        let output = ask(&args);
         assert_eq!(
-            (answer.code, answer.out.as_str()),
+            (output.code, output.out.as_str()),
             (2, ""),
-            "{args:?}: {answer:?}"
+            "{args:?}: {output:?}"
         );
-        assert!(answer.err.contains(expected), "{args:?}: {answer:?}");
+        assert!(output.err.contains(expected), "{args:?}: {output:?}");
     }
 }
 
 #[test]
-fn a_situation_names_the_voters_that_it_takes() {
+fn an_unsupported_voter_count_lists_the_valid_counts() {
     let explore = "explore --profile quorum --kafka 4.4.0 --seeds 1";
     for (situation, voters, expected) in [
         ("leader-killed", "2", "needs 3, 4 or 5"),
         ("cut-while-led", "4", "needs 3 or 5"),
     ] {
-        let answer = run_line(&format!(
+        let output = run_line(&format!(
             "{explore} --situation {situation} --voters {voters}"
         ));
-        assert!(answer.err.contains(expected), "{answer:?}");
+        assert!(output.err.contains(expected), "{output:?}");
     }
 }
 
@@ -171,12 +171,12 @@ fn typos_in_a_schedule_are_refused() {
         ),
     ] {
         let mut session = DrivenSchedule::new(Release::V4_4_0.rules());
-        let answers = lines
+        let responses = lines
             .iter()
             .map(|line| session.line(&ScheduleLine::Whole((*line).to_owned())));
-        let answer = answers.last().flatten().unwrap();
-        assert_eq!(answer["ok"], false, "{answer}");
-        let error = answer["error"].as_str().unwrap();
+        let output = responses.last().flatten().unwrap();
+        assert_eq!(output["ok"], false, "{output}");
+        let error = output["error"].as_str().unwrap();
         assert!(error.contains(expected), "{lines:?}: {error}");
     }
 }

@@ -8,29 +8,30 @@ use kraftsim_tests::repository::{files, root};
 use regex::Regex;
 use releases::{Release, SupportedConfigs};
 
-fn case() -> PathBuf {
+fn fixture_dir() -> PathBuf {
     root().join("tests/operators/removed-topic-configs")
 }
 
 /// The names of the topics, features and configs in a checkpoint.
 fn names_in(checkpoint: &Path) -> BTreeSet<String> {
-    let answer = ask(&["inspect", "--json", checkpoint.to_str().unwrap()]);
+    let output = ask(&["inspect", "--json", checkpoint.to_str().unwrap()]);
     let name = Regex::new(r#""name": ?"([a-z.]+)""#).unwrap();
     let names = name
-        .captures_iter(&answer.out)
-        .map(|found| found[1].to_owned());
+        .captures_iter(&output.out)
+        .map(|captures| captures[1].to_owned());
     // Registrations list the features that their release supports.
     names
         .filter(|name| name.rsplit('.').next() != Some("version"))
         .collect()
 }
 
+/// Rehearses restarts from 3.9.2 through `releases`, and returns the names in the newest snapshot.
 fn names_after(releases: &[&str]) -> BTreeSet<String> {
     let folder = tempfile::tempdir().unwrap();
-    let kept = folder.path().join("kept");
+    let output_dir = folder.path().join("kept");
     let (config, data) = (
-        case().join("server.properties"),
-        format!("1={}", case().join("data").display()),
+        fixture_dir().join("server.properties"),
+        format!("1={}", fixture_dir().join("data").display()),
     );
     let mut args = vec![
         "rehearse",
@@ -42,14 +43,14 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
         "3.9.2",
     ];
     args.extend(releases.iter().flat_map(|release| ["--then", release]));
-    args.extend(["--seeds", "1", "--keep", kept.to_str().unwrap()]);
-    let answer = ask(&args);
-    assert!(answer.code < 2, "{answer:?}");
+    args.extend(["--seeds", "1", "--keep", output_dir.to_str().unwrap()]);
+    let output = ask(&args);
+    assert!(output.code < 2, "{output:?}");
     assert!(
-        !answer.out.contains("SNAP-3") && !answer.out.contains("BOOT-2"),
-        "{answer:?}"
+        !output.out.contains("SNAP-3") && !output.out.contains("BOOT-2"),
+        "{output:?}"
     );
-    let snapshots = files(&kept, &[".checkpoint"]).into_iter();
+    let snapshots = files(&output_dir, &[".checkpoint"]).into_iter();
     names_in(
         &snapshots
             .filter(|path| !path.ends_with("bootstrap.checkpoint"))
@@ -60,13 +61,13 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
 
 #[test]
 fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
-    let real = names_in(&case().join("real-4.4.0.checkpoint"));
+    let real_names = names_in(&fixture_dir().join("real-4.4.0.checkpoint"));
     for path in [&["4.2.1"][..], &["4.4.0"], &["4.4.0", "3.9.2"]] {
-        assert_eq!(names_after(path), real, "{path:?}");
+        assert_eq!(names_after(path), real_names, "{path:?}");
     }
     assert_eq!(
         names_after(&["4.2.0"])
-            .difference(&real)
+            .difference(&real_names)
             .collect::<Vec<_>>(),
         [
             "message.downconversion.enable",
@@ -78,11 +79,14 @@ fn a_snapshot_has_the_configs_that_real_kafka_keeps() {
 #[test]
 fn every_resource_type_but_brokers_is_filtered() {
     let releases = [Release::V4_2_0, Release::V4_2_1, Release::V4_3_0];
-    let kept =
+    let is_supported =
         |kind, name| releases.map(|release| SupportedConfigs::of(release).contains(kind, name));
-    assert_eq!(kept(4, "anything"), [true; 3]);
-    assert_eq!(kept(8, "anything"), [true, false, false]);
-    assert_eq!(kept(16, "interval.ms"), [true; 3]);
-    assert_eq!(kept(16, "anything"), [true, false, false]);
-    assert_eq!(kept(32, "share.delivery.count.limit"), [true, false, true]);
+    assert_eq!(is_supported(4, "anything"), [true; 3]);
+    assert_eq!(is_supported(8, "anything"), [true, false, false]);
+    assert_eq!(is_supported(16, "interval.ms"), [true; 3]);
+    assert_eq!(is_supported(16, "anything"), [true, false, false]);
+    assert_eq!(
+        is_supported(32, "share.delivery.count.limit"),
+        [true, false, true]
+    );
 }

@@ -1,4 +1,5 @@
-//! `docs/library.md`, `docs/random-testing.md` and `docs/findings` say what the library does.
+//! Tests that `docs/random-testing.md` and the bug reports in `docs/findings` match the library and the recorded runs of
+//! real Kafka.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,7 +9,7 @@ use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
 use simulator::upgrade::FINDINGS;
 
-/// Paths that a debug build tries; `.ci/long` tries 1,000 in release.
+/// The number of upgrade paths to test. `.ci/long` tests 1,000 with a release build.
 const SEEDS: u64 = 8;
 
 fn page(name: &str) -> String {
@@ -18,27 +19,31 @@ fn page(name: &str) -> String {
 /// The cells of a row of the table, without its name.
 fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let start = format!("| {name} |");
-    let found = page.lines().find_map(|line| line.strip_prefix(&start));
-    let cells = found.unwrap_or_else(|| panic!("no row `{name}`"));
+    let row = page.lines().find_map(|line| line.strip_prefix(&start));
+    let cells = row.unwrap_or_else(|| panic!("no row `{name}`"));
     let cells: Vec<&str> = cells.split('|').map(str::trim).collect();
     cells[..OutcomeKind::ALL.len()].to_vec()
 }
 
 #[test]
-fn the_page_states_the_endings_that_the_library_states() {
+fn documented_outcomes_match_the_library() {
     let page = page("random-testing.md");
     let columns = row(&page, "the operator");
     assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
     for operation in UnsupportedOperation::ALL {
         let cells = row(&page, operation.description());
-        for (ending, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
+        for (outcome_kind, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
             let is_expected = !cell.is_empty();
-            let what = format!("somebody {}: {}", operation.name(), ending.name());
-            assert_eq!(is_expected, operation.allows(ending), "{what}");
+            let context = format!("operation {}: {}", operation.name(), outcome_kind.name());
+            assert_eq!(is_expected, operation.allows(outcome_kind), "{context}");
         }
     }
-    for ending in OutcomeKind::ALL {
-        assert!(page.contains(ending.description()), "{}", ending.name());
+    for outcome_kind in OutcomeKind::ALL {
+        assert!(
+            page.contains(outcome_kind.description()),
+            "{}",
+            outcome_kind.name()
+        );
     }
 }
 
@@ -89,7 +94,7 @@ fn every_finding_has_a_page_with_a_scenario() {
     }
 }
 
-/// A page claims a release only as its recorded run of `reproduce` found it.
+/// A page must list each release as reproduced or not reproduced, according to the recorded run of `reproduce`.
 #[test]
 fn the_pages_of_findings_agree_with_their_recorded_runs() {
     let mut recorded = BTreeSet::new();
@@ -112,14 +117,20 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
         ] {
             assert!(field(key).len() > 2, "{name}: {key}");
         }
-        let tried = field("releases tried");
-        let (shown, absent) = tried.split_once("not reproduced").unwrap_or((tried, ""));
-        let listed = if run["verdict"] == "reproduced" {
-            shown
+        let releases_tried = field("releases tried");
+        let (reproduced_on, not_reproduced_on) = releases_tried
+            .split_once("not reproduced")
+            .unwrap_or((releases_tried, ""));
+        let listed_releases = if run["verdict"] == "reproduced" {
+            reproduced_on
         } else {
-            absent
+            not_reproduced_on
         };
-        assert!(listed.contains(release), "{}: {tried}", path.display());
+        assert!(
+            listed_releases.contains(release),
+            "{}: {releases_tried}",
+            path.display()
+        );
         recorded.insert(name.to_owned());
     }
     assert_eq!(
@@ -129,8 +140,8 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
 }
 
 /// Whether a process exited with a fatal fault, which every kind of recording has under `fatal`.
-fn has_fatal_exit(answer: &Value) -> bool {
-    match answer {
+fn has_fatal_exit(recording: &Value) -> bool {
+    match recording {
         Value::Object(fields) => fields
             .iter()
             .any(|(name, value)| (name == "fatal" && value.is_object()) || has_fatal_exit(value)),
@@ -141,12 +152,12 @@ fn has_fatal_exit(answer: &Value) -> bool {
 
 #[test]
 fn real_kafka_exits_in_the_recordings_of_findings() {
-    let answers = files(&root().join("tests/findings"), &["result.json"]);
-    assert!(answers.len() >= 5, "recordings are missing");
-    for path in answers {
-        let answer = fs::read_to_string(&path).unwrap();
-        let answer: Value = serde_json::from_str(&answer).unwrap();
-        assert!(has_fatal_exit(&answer), "{}", path.display());
+    let recordings = files(&root().join("tests/findings"), &["result.json"]);
+    assert!(recordings.len() >= 5, "recordings are missing");
+    for path in recordings {
+        let recording = fs::read_to_string(&path).unwrap();
+        let recording: Value = serde_json::from_str(&recording).unwrap();
+        assert!(has_fatal_exit(&recording), "{}", path.display());
         let name = path.parent().unwrap().file_name().unwrap();
         let page = format!("docs/findings/{}.md", name.to_string_lossy());
         let page = fs::read_to_string(root().join(page)).unwrap();

@@ -6,6 +6,6 @@ use kraftsim_tests::repository::root;
 #[test]
 fn every_workaround_passes() {
     let folder = root().join("tests/workarounds");
-    let answer = ask(&["run", folder.to_str().unwrap()]);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&["run", folder.to_str().unwrap()]);
+    assert_eq!(output.code, 0, "{output:?}");
 }

@@ -1,4 +1,5 @@
-//! Scenarios, pages and recordings that commands write: they work where they are written, and overwrite nothing.
+//! Tests the scenarios, reports and recordings that commands write. The files must work from their output folder, and must
+//! not overwrite existing files.
 
 use std::fs;
 use std::path::Path;
@@ -8,9 +9,9 @@ use tempfile::TempDir;
 
 use crate::support::assert_contains;
 
-/// A directory that 3.9.2 formatted, and a scenario in another folder that loads it. After a crash, the next process
-/// has nothing to write, so the last line does not hold.
-const LOADS: &str = "\
+/// A scenario that loads a directory that 3.9.2 formatted. After an injected crash, the restarted controller has no
+/// bootstrap records to write, so the last expectation fails.
+const LOAD_SCENARIO: &str = "\
 controllers 1
 quorum dynamic
 load 1 from \"../some data/make/node-1/data\" into /data
@@ -21,41 +22,44 @@ run 2s
 expect source legacy-file
 ";
 
-fn folders() -> TempDir {
-    let work = tempfile::tempdir().unwrap();
-    let root = work.path();
+fn create_fixture() -> TempDir {
+    let work_dir = tempfile::tempdir().unwrap();
+    let root = work_dir.path();
     let make = root.join("make.scenario");
     fs::write(
         &make,
         "controllers 1\nquorum dynamic\nformat 1 with 3.9.2 standalone\n",
     )
     .unwrap();
-    let kept = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
-    assert!(root.join("some data/make/node-1").is_dir(), "{kept:?}");
+    let setup_output = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
+    assert!(
+        root.join("some data/make/node-1").is_dir(),
+        "{setup_output:?}"
+    );
     for folder in ["one", "other/deep"] {
         fs::create_dir_all(root.join(folder)).unwrap();
     }
-    fs::write(root.join("one/loads.scenario"), LOADS).unwrap();
-    work
+    fs::write(root.join("one/loads.scenario"), LOAD_SCENARIO).unwrap();
+    work_dir
 }
 
-/// Runs a command line in which words that name something below `root` are paths from there.
+/// Runs a command line. An argument with a slash, a dot or a space is resolved as a path relative to `root`.
 fn run_in(root: &Path, line: &[&str]) -> Answer {
-    let word = |word: &&str| {
-        if word.contains('/') || word.contains('.') || word.contains(' ') {
-            root.join(word).display().to_string()
+    let arg = |arg: &&str| {
+        if arg.contains('/') || arg.contains('.') || arg.contains(' ') {
+            root.join(arg).display().to_string()
         } else {
-            (*word).to_owned()
+            (*arg).to_owned()
         }
     };
-    ask(&line.iter().map(word).collect::<Vec<_>>())
+    ask(&line.iter().map(arg).collect::<Vec<_>>())
 }
 
 #[test]
-fn a_written_scenario_finds_its_data_from_where_it_is() {
-    let work = folders();
-    let root = work.path();
-    let swept = run_in(
+fn an_exported_scenario_has_adjusted_relative_paths() {
+    let work_dir = create_fixture();
+    let root = work_dir.path();
+    let sweep_output = run_in(
         root,
         &[
             "sweep",
@@ -66,24 +70,24 @@ fn a_written_scenario_finds_its_data_from_where_it_is() {
             "other/deep/swept",
         ],
     );
-    assert_eq!(swept.code, 1, "{swept:?}");
+    assert_eq!(sweep_output.code, 1, "{sweep_output:?}");
     let text = fs::read_to_string(root.join("other/deep/swept/1.scenario")).unwrap();
     assert!(
         text.contains("load 1 from \"../../../one/../some data/make/node-1/data\""),
         "{text}"
     );
-    let again = run_in(root, &["run", "other/deep/swept/1.scenario"]);
-    assert_eq!(again.code, 1, "{again:?}");
-    let first = swept.out.lines().nth(2).unwrap();
-    let ending = first.trim_start().split_once("  ").unwrap().1;
-    assert!(again.out.contains(ending), "{ending}\n{again:?}");
+    let rerun = run_in(root, &["run", "other/deep/swept/1.scenario"]);
+    assert_eq!(rerun.code, 1, "{rerun:?}");
+    let first = sweep_output.out.lines().nth(2).unwrap();
+    let outcome = first.trim_start().split_once("  ").unwrap().1;
+    assert!(rerun.out.contains(outcome), "{outcome}\n{rerun:?}");
 }
 
-/// The scenario cannot be swept or shrunk, but the target is looked at first.
+/// The scenario cannot be swept or shrunk, but the output path is checked first.
 #[test]
 fn an_existing_target_is_refused_before_the_run() {
-    let work = tempfile::tempdir().unwrap();
-    let root = work.path();
+    let work_dir = tempfile::tempdir().unwrap();
+    let root = work_dir.path();
     fs::write(root.join("idle.scenario"), "controllers 1\nrun 1s\n").unwrap();
     fs::write(root.join("kept.txt"), "kept").unwrap();
     for (command, option) in [
@@ -91,25 +95,25 @@ fn an_existing_target_is_refused_before_the_run() {
         ("shrink", "--write"),
         ("run", "--report"),
     ] {
-        let answer = run_in(root, &[command, "idle.scenario", option, "kept.txt"]);
-        assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
+        let output = run_in(root, &[command, "idle.scenario", option, "kept.txt"]);
+        assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
         assert!(
-            answer.err.contains("kept.txt") && answer.err.contains("hint:"),
-            "{answer:?}"
+            output.err.contains("kept.txt") && output.err.contains("hint:"),
+            "{output:?}"
         );
     }
-    let nowhere = run_in(
+    let missing_folder = run_in(
         root,
         &["run", "idle.scenario", "--report", "no/such/page.html"],
     );
-    assert_contains(&nowhere.err, "create the folder first");
+    assert_contains(&missing_folder.err, "create the folder first");
     assert_eq!(fs::read_to_string(root.join("kept.txt")).unwrap(), "kept");
 }
 
 #[test]
 fn a_recording_of_another_scenario_is_refused() {
-    let work = tempfile::tempdir().unwrap();
-    let root = work.path();
+    let work_dir = tempfile::tempdir().unwrap();
+    let root = work_dir.path();
     let text = "controllers 1\nformat 1\nstart 1\nrun 2s\n";
     fs::write(root.join("one.scenario"), text).unwrap();
     fs::write(root.join("same.scenario"), format!("# The same.\n{text}")).unwrap();
@@ -125,8 +129,8 @@ fn a_recording_of_another_scenario_is_refused() {
 
 #[test]
 fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
-    let work = tempfile::tempdir().unwrap();
-    let root = work.path();
+    let work_dir = tempfile::tempdir().unwrap();
+    let root = work_dir.path();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
     fs::write(root.join("one.scenario"), text).unwrap();
     let mut counts = Vec::new();
@@ -144,10 +148,10 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
         let count: u64 = count.split(' ').next().unwrap().parse().unwrap();
         counts.push(count);
     }
-    let [usual, messages, disk, both] = counts[..] else {
+    let [default_count, messages, disk, both] = counts[..] else {
         panic!("{counts:?}");
     };
-    assert!(messages > usual && disk > usual && both > messages.max(disk));
+    assert!(messages > default_count && disk > default_count && both > messages.max(disk));
     let file = root.join("one.scenario").display().to_string();
     let other = ask(&["replay", &file, "--kafka", "4.3.1"]);
     assert_eq!(other.code, 0, "{other:?}");
@@ -157,8 +161,8 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
 
 #[test]
 fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
-    let work = tempfile::tempdir().unwrap();
-    let root = work.path();
+    let work_dir = tempfile::tempdir().unwrap();
+    let root = work_dir.path();
     let museum = kraftsim_tests::repository::root().join("simulations/museum");
     let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
     fs::write(root.join("given.scenario"), &text).unwrap();

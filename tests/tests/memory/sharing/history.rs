@@ -18,7 +18,7 @@ use simulator::SimDisk;
 use simulator::rehearse::PlannedNode;
 
 pub(super) const PARTITION_DIR: &str = "/data/__cluster_metadata-0";
-const VERSION: i16 = 21;
+const METADATA_VERSION: i16 = 21;
 const TIME_MS: i64 = 2_000_000_000_000;
 
 /// The batches of one log.
@@ -43,16 +43,16 @@ pub(super) fn isr_change(version: i16, topic: u8, isr: Vec<i32>) -> VersionedRec
 }
 
 impl History {
-    /// Three epochs, each with a new topic and `idle` further batches.
+    /// Creates a log of three epochs. Each epoch creates a topic, followed by `idle` filler batches.
     pub(super) fn new(idle: usize) -> Self {
         let mut history = History {
             batches: Vec::new(),
             epoch: 1,
         };
-        history.append(&[feature_record("metadata.version", VERSION)]);
+        history.append(&[feature_record("metadata.version", METADATA_VERSION)]);
         for number in 1..=3 {
             history.epoch = number.into();
-            history.create_topic(number).idle(idle);
+            history.create_topic(number).append_filler(idle);
         }
         history
     }
@@ -72,12 +72,12 @@ impl History {
         self
     }
 
-    /// Broker 11, which supports no newer metadata.version.
+    /// Registers broker 11, which supports metadata.version levels up to `METADATA_VERSION`.
     pub(super) fn register_broker(&mut self) -> &mut Self {
         let feature = BrokerFeature {
             name: "metadata.version".to_owned(),
             min_supported_version: 1,
-            max_supported_version: VERSION,
+            max_supported_version: METADATA_VERSION,
             ..Default::default()
         };
         let broker = RegisterBrokerRecord {
@@ -92,10 +92,14 @@ impl History {
     }
 
     pub(super) fn create_topic(&mut self, number: u8) -> &mut Self {
-        self.create_topic_with(number, 3)
+        self.create_topic_with_partitions(number, 3)
     }
 
-    pub(super) fn create_topic_with(&mut self, number: u8, partitions: i32) -> &mut Self {
+    pub(super) fn create_topic_with_partitions(
+        &mut self,
+        number: u8,
+        partitions: i32,
+    ) -> &mut Self {
         let (name, topic_id) = (format!("topic.{number}"), topic_id(number));
         let config = ConfigRecord {
             resource_type: 2,
@@ -135,8 +139,8 @@ impl History {
             .append(&[VersionedRecord::new(0, AbortTransactionRecord::default())])
     }
 
-    /// No-op batches, and a partition change as every hundredth batch.
-    pub(super) fn idle(&mut self, batches: usize) -> &mut Self {
+    /// Appends filler batches. Every hundredth batch is an ISR change, and the others are no-ops.
+    pub(super) fn append_filler(&mut self, batches: usize) -> &mut Self {
         for number in 1..=batches {
             self.append(&[match number % 200 {
                 0 => isr_change(0, 1, vec![11, 12]),
@@ -160,7 +164,7 @@ impl History {
         let last = &self.batches[count - 1];
         let id = OffsetAndEpoch::new(last.next_offset(), last.leader_epoch());
         let records = image
-            .snapshot_records(MetadataVersion(VERSION), &dialect)
+            .snapshot_records(MetadataVersion(METADATA_VERSION), &dialect)
             .expect("a known version");
         let mut writer =
             CheckpointWriter::new(id, TIME_MS, KRaftRecords::Absent, TIME_MS).expect("a header");
@@ -172,7 +176,8 @@ impl History {
         )
     }
 
-    /// One of three voters. Its segments begin at the batches `starts`, and a checkpoint covers `checkpoint` batches.
+    /// Creates one of three voters with this log. `starts` has the index of each segment's first batch. `checkpoint` is the
+    /// number of batches that the node's checkpoint covers, or `None` for no checkpoint.
     pub(super) fn node(&self, id: i32, starts: &[usize], checkpoint: Option<usize>) -> PlannedNode {
         let mut disk = SimDisk::new();
         let meta = format!("version=1\ncluster.id=a3JhZnRzaW0tb3JhY2xlMQ\nnode.id={id}\n");

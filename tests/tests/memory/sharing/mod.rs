@@ -1,4 +1,5 @@
-//! Sharing the given files changes the cost of a rehearsal, and none of its results.
+//! Tests that sharing parsed input files between runs and nodes lowers the cost of a rehearsal (a simulated restart or
+//! upgrade on existing directories), and does not change its results.
 
 mod history;
 
@@ -17,7 +18,7 @@ use simulator::rehearse::{
 };
 use simulator::run::action::Change;
 
-fn upgrade(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
+fn upgrade_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();
     let mut plan = Plan::new(nodes.into());
     plan.steps = vec![Step::Roll(
@@ -30,13 +31,13 @@ fn upgrade(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     plan
 }
 
-fn whole_logs(history: &History) -> [PlannedNode; 3] {
+fn nodes_with_full_log(history: &History) -> [PlannedNode; 3] {
     [1, 2, 3].map(|id| history.node(id, &[0], None))
 }
 
 /// Everything in a rehearsal as text, with the checksums of the files instead of the disks.
 fn describe(mut rehearsal: Rehearsal) -> String {
-    // Shared batches are not replayed one by one, and the remarks say so.
+    // The remarks differ, because they report that shared batches are not replayed one by one.
     rehearsal.remarks.skipped.clear();
     rehearsal.remarks.checked.clear();
     let nodes = rehearsal
@@ -67,8 +68,8 @@ fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
         let expected = run(&unshared);
         let text = describe(expected.clone());
         for shared in [plan, &deduplicated] {
-            for (found, expected) in describe(run(shared)).lines().zip(text.lines()) {
-                assert_eq!(found, expected, "{case}, seed {seed}");
+            for (actual, expected) in describe(run(shared)).lines().zip(text.lines()) {
+                assert_eq!(actual, expected, "{case}, seed {seed}");
             }
         }
         expected
@@ -76,7 +77,7 @@ fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
     last
 }
 
-fn violated(rehearsal: &Rehearsal) -> Vec<&'static str> {
+fn violated_invariants(rehearsal: &Rehearsal) -> Vec<&'static str> {
     rehearsal
         .violations
         .iter()
@@ -92,13 +93,23 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
     }
     match below(12) {
         0 => return history.node(id, &[], None),
-        1 => _ = history.create_topic(10 + id as u8).idle(below(300)),
+        1 => {
+            _ = history
+                .create_topic(10 + id as u8)
+                .append_filler(below(300))
+        }
         2 | 3 => {
             history.epoch += id;
-            history.create_topic(20 + id as u8).idle(below(1500));
+            history
+                .create_topic(20 + id as u8)
+                .append_filler(below(1500));
         }
-        4 => _ = history.append(&[isr_change(0, 77, vec![11])]).idle(5),
-        5 => _ = history.abort_transaction().idle(below(3)),
+        4 => {
+            _ = history
+                .append(&[isr_change(0, 77, vec![11])])
+                .append_filler(5)
+        }
+        5 => _ = history.abort_transaction().append_filler(below(3)),
         _ => {}
     }
     let first = below(2) * below(500);
@@ -121,11 +132,11 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
 #[test]
 fn damaged_and_diverged_logs_give_equal_results() {
     let history = History::new(1000);
-    let mut reached = BTreeSet::new();
+    let mut observed_outcomes = BTreeSet::new();
     // In case 97, a log that starts late hides the first difference between the other two.
     for case in (0..24).chain([97]) {
         let mut rng = Rng::from_seed(case);
-        let mut plan = upgrade([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
+        let mut plan = upgrade_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
             1 => plan.way_back = RollbackCheck::Tried,
@@ -133,20 +144,20 @@ fn damaged_and_diverged_logs_give_equal_results() {
         }
         let rehearsal = assert_sharing_is_neutral(&format!("case {case}"), &plan);
         let first = &rehearsal.phases[0];
-        reached.extend(violated(&rehearsal));
-        reached.extend(
+        observed_outcomes.extend(violated_invariants(&rehearsal));
+        observed_outcomes.extend(
             rehearsal
                 .phases
                 .iter()
                 .all(|phase| phase.leader.is_some())
                 .then_some("upgraded"),
         );
-        reached.insert(if first.losses.is_empty() {
+        observed_outcomes.insert(if first.losses.is_empty() {
             "no loss"
         } else {
             "loss"
         });
-        reached.extend(
+        observed_outcomes.extend(
             first
                 .nodes
                 .values()
@@ -154,14 +165,15 @@ fn damaged_and_diverged_logs_give_equal_results() {
         );
     }
     assert!(
-        reached.is_superset(&["LOG-1", "LOG-2", "exit", "loss", "no loss", "upgraded"].into()),
-        "{reached:?}"
+        observed_outcomes
+            .is_superset(&["LOG-1", "LOG-2", "exit", "loss", "no loss", "upgraded"].into()),
+        "{observed_outcomes:?}"
     );
 }
 
 #[test]
 fn mutants_are_found_after_a_correct_run_on_the_same_files() {
-    let mut plan = upgrade(whole_logs(&History::new(1000)));
+    let mut plan = upgrade_plan(nodes_with_full_log(&History::new(1000)));
     let healthy = assert_sharing_is_neutral("healthy", &plan);
     assert_eq!(healthy.violations, []);
     assert!(healthy.phases[1].leader.is_some());
@@ -171,7 +183,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
     ] {
         plan.quirks.with = vec![mutant.to_owned()];
         assert!(
-            violated(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
+            violated_invariants(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"
         );
     }
@@ -179,18 +191,30 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
 
 #[test]
 fn one_wrong_batch_deep_in_a_log_is_found() {
-    let with = |record| History::new(500).append(&[record]).idle(1500).clone();
-    let mut nodes = whole_logs(&with(isr_change(0, 1, vec![11])));
-    nodes[2] = with(isr_change(0, 2, vec![11])).node(3, &[0], None);
-    let found = violated(&assert_sharing_is_neutral("another batch", &upgrade(nodes)));
+    let history_with = |record| {
+        History::new(500)
+            .append(&[record])
+            .append_filler(1500)
+            .clone()
+    };
+    let mut nodes = nodes_with_full_log(&history_with(isr_change(0, 1, vec![11])));
+    nodes[2] = history_with(isr_change(0, 2, vec![11])).node(3, &[0], None);
+    let actual = violated_invariants(&assert_sharing_is_neutral(
+        "another batch",
+        &upgrade_plan(nodes),
+    ));
     assert!(
-        found.contains(&"LOG-1") && found.contains(&"LOG-2"),
-        "{found:?}"
+        actual.contains(&"LOG-1") && actual.contains(&"LOG-2"),
+        "{actual:?}"
     );
 
-    let too_new = upgrade(whole_logs(&with(isr_change(2, 1, vec![11]))));
+    let too_new = upgrade_plan(nodes_with_full_log(&history_with(isr_change(
+        2,
+        1,
+        vec![11],
+    ))));
     assert_eq!(
-        violated(&assert_sharing_is_neutral("record version", &too_new)),
+        violated_invariants(&assert_sharing_is_neutral("record version", &too_new)),
         ["FEAT-2"]
     );
 }
@@ -198,11 +222,11 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
 #[test]
 fn a_loss_excludes_the_no_op_records_around_it() {
     let mut history = History::new(500);
-    let (mut nodes, common_end) = (whole_logs(&history), history.end_offset());
+    let (mut nodes, common_end) = (nodes_with_full_log(&history), history.end_offset());
     nodes[2] = history
-        .idle(50)
+        .append_filler(50)
         .create_topic(9)
-        .idle(50)
+        .append_filler(50)
         .node(3, &[0], None);
     assert_eq!(
         majority_end(&nodes.each_ref().map(NodeFacts::of_planned)),
@@ -229,9 +253,9 @@ fn a_loss_excludes_the_no_op_records_around_it() {
 #[test]
 fn a_file_that_changes_after_a_run_is_read_again() {
     let mut history = History::new(500);
-    let mut plan = Plan::new(whole_logs(&history).into());
+    let mut plan = Plan::new(nodes_with_full_log(&history).into());
     assert_eq!(rehearse(&plan).phases[0].losses, []);
-    // Only the inventory knows the topic, because it is behind damage.
+    // The topic's records follow the corrupt bytes, so only the scan of the input files finds the topic.
     let longer = history
         .create_topic(9)
         .node(3, &[0], None)
@@ -249,10 +273,11 @@ fn a_file_that_changes_after_a_run_is_read_again() {
 }
 
 #[test]
-fn a_second_run_allocates_nothing_for_the_length_of_the_log() {
+fn allocations_of_a_second_run_do_not_grow_with_the_log() {
     let allocated = |idle: usize, disk: fn(&SimDisk) -> SimDisk| {
         let history = History::new(idle);
-        let mut plan = upgrade([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
+        let mut plan =
+            upgrade_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
         for node in &mut plan.nodes {
             node.disk = disk(&node.disk);
         }
@@ -269,8 +294,10 @@ fn a_second_run_allocates_nothing_for_the_length_of_the_log() {
 fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
     for partitions in [500, 5_001] {
         let mut history = History::new(0);
-        let mut plan = upgrade(whole_logs(
-            history.register_broker().create_topic_with(9, partitions),
+        let mut plan = upgrade_plan(nodes_with_full_log(
+            history
+                .register_broker()
+                .create_topic_with_partitions(9, partitions),
         ));
         plan.steps.push(Step::UpdateFeature {
             feature: "metadata.version".to_owned(),

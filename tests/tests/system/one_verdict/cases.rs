@@ -1,11 +1,11 @@
-//! Runs whose right verdict is known.
+//! Tests the verdicts of hand-written scenarios whose expected result is known.
 
 use kraftsim::judge::{CheckResult, NotChecked, Status};
 use serde_json::{Value, json};
 
-use super::entry_points::{File, command};
+use super::entry_points::{ScenarioFile, command};
 
-const THREE: &str = "controllers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
+const THREE_VOTERS: &str = "controllers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 const ROLLBACK: &str = "upgrade 3 to 4.0.2\nrun 5s\n";
 const SOLE_VOTER: &str = "controllers 1\nrelease 3.9.2\nset metadata.max.idle.interval.ms 0\nformat 1\nstart 1\nrun 5s\n";
 
@@ -21,18 +21,20 @@ fn counts(sweep: &Value) -> [u64; 2] {
 
 #[test]
 fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
-    let file = File::new(&format!("version 2\n{THREE}{ROLLBACK}"));
+    let file = ScenarioFile::new(&format!("version 2\n{THREE_VOTERS}{ROLLBACK}"));
     assert_eq!(
-        file.agreed_verdict().with_status(Status::Warning).count(),
+        file.cross_checked_verdict()
+            .with_status(Status::Warning)
+            .count(),
         1
     );
     assert_eq!(
-        ["run", "run --deny-warnings"].map(|line| file.ask(line).0),
+        ["run", "run --deny-warnings"].map(|line| file.run_json(line).0),
         [0, 1]
     );
     assert!(
-        !File::new(&format!("version 3\n{THREE}{ROLLBACK}"))
-            .agreed_verdict()
+        !ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{ROLLBACK}"))
+            .cross_checked_verdict()
             .passed()
     );
 }
@@ -40,17 +42,17 @@ fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
 #[test]
 fn an_expectation_covers_one_exit() {
     for line in ["expect exited 3", "expect violation EXIT-1"] {
-        let expected = format!("version 3\n{THREE}{ROLLBACK}{line}\n");
-        for (more, passes) in [
+        let expected = format!("version 3\n{THREE_VOTERS}{ROLLBACK}{line}\n");
+        for (extra_lines, passes) in [
             ("", true),
             ("start 3\nrun 5s\n", false),
             ("upgrade 2 to 4.0.2\nstart 3 on 4.4.0\nrun 9s\n", false),
         ] {
-            let judgement = kraftsim::judge(&format!("{expected}{more}")).unwrap();
+            let judgement = kraftsim::judge(&format!("{expected}{extra_lines}")).unwrap();
             assert_eq!(
                 judgement.first_failure().is_none(),
                 passes,
-                "{line}, {more}{judgement}"
+                "{line}, {extra_lines}{judgement}"
             );
         }
     }
@@ -62,7 +64,8 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
         "fail 3 at append 1 of *.log\nrun 5s\nexpect down 3\n",
         "stop 3\nwipe 3\nrefused start 3\n",
     ] {
-        let judgement = File::new(&format!("version 3\n{THREE}{lines}")).agreed_verdict();
+        let judgement =
+            ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{lines}")).cross_checked_verdict();
         assert!(
             judgement.passed() && judgement.exits().len() == 1,
             "{judgement}"
@@ -71,8 +74,8 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
 }
 
 #[test]
-fn a_check_without_its_input_has_not_passed() {
-    let checks = kraftsim::judge(&format!("version 2\n{THREE}"))
+fn a_check_without_input_is_reported_as_not_checked() {
+    let checks = kraftsim::judge(&format!("version 2\n{THREE_VOTERS}"))
         .unwrap()
         .checks();
     assert!(matches!(checks.result("LOG-1"), CheckResult::Passed { .. }));
@@ -89,16 +92,18 @@ fn a_check_without_its_input_has_not_passed() {
 #[test]
 fn a_failing_seed_names_its_finding_and_can_be_shrunk() {
     for version in [2, 3] {
-        let file = File::new(&format!(
+        let file = ScenarioFile::new(&format!(
             "version {version}\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\nrun until quiet within 10s\n\
              kill 3\nwipe 3\nformat 3 no-initial-controllers\nstart 3\nrun until caught-up 3 within 20s\n"
         ));
-        let failed = &file.ask("run --seeds 4..=4").1["scenarios"][0]["seeds"]["failed"][0];
+        let failed = &file.run_json("run --seeds 4..=4").1["scenarios"][0]["seeds"]["failed"][0];
         assert_eq!(failed["known_bugs"], json!(["leader-with-an-empty-disk"]));
-        let (_, shrunk) = file.ask("shrink --schedule 4 --effort 50000");
+        let (_, shrunk) = file.run_json("shrink --schedule 4 --effort 50000");
         assert_eq!(shrunk["known_bugs"], failed["known_bugs"]);
         assert_eq!(
-            File::new(shrunk["scenario"].as_str().unwrap()).ask("run").0,
+            ScenarioFile::new(shrunk["scenario"].as_str().unwrap())
+                .run_json("run")
+                .0,
             1
         );
     }
@@ -106,41 +111,41 @@ fn a_failing_seed_names_its_finding_and_can_be_shrunk() {
 
 #[test]
 fn a_sweep_fails_a_controller_that_stays_down() {
-    for (version, end) in [(1, ""), (2, ""), (3, ""), (2, "stop 1\n")] {
-        let file = File::new(&format!("version {version}\n{SOLE_VOTER}{end}"));
-        let written = file.folder.path().join("failed");
-        let (status, sweep) = file.ask(&format!(
+    for (version, last_lines) in [(1, ""), (2, ""), (3, ""), (2, "stop 1\n")] {
+        let file = ScenarioFile::new(&format!("version {version}\n{SOLE_VOTER}{last_lines}"));
+        let output_dir = file.folder.path().join("failed");
+        let (status, sweep) = file.run_json(&format!(
             "sweep --only crashes --write '{}'",
-            written.display()
+            output_dir.display()
         ));
         assert_eq!((status, counts(&sweep)[1]), (1, 6), "{sweep}");
         let row = &sweep["endings"][1];
         assert_eq!(row["known_bugs"], json!(["sole-voter-killed-while-voting"]));
-        for again in [
+        for rerun_command in [
             row["again"].as_str().unwrap(),
-            &format!("kraftsim run '{}'", written.display()),
+            &format!("kraftsim run '{}'", output_dir.display()),
         ] {
-            assert_eq!(command(again).0, 1, "{again}");
+            assert_eq!(command(rerun_command).0, 1, "{rerun_command}");
         }
     }
 }
 
 #[test]
-fn a_sweep_asks_for_no_more_than_the_run_without_a_fault() {
-    let ends = [
+fn a_sweep_requires_liveness_only_if_the_fault_free_run_is_live() {
+    let cases = [
         ("expect running all\n", "passed"),
         ("kill leader\n", "passed"),
         ("isolate follower\nrun 1s\n", "passed"),
         ("never log-end at-least 40\n", "passed"),
         ("run 2s\nkill 1 2\n", "not-checked"),
     ];
-    for (end, liveness) in ends {
-        let (status, sweep) =
-            File::new(&format!("version 3\n{THREE}{end}")).ask("sweep --only crashes");
+    for (last_lines, liveness) in cases {
+        let (status, sweep) = ScenarioFile::new(&format!("version 3\n{THREE_VOTERS}{last_lines}"))
+            .run_json("sweep --only crashes");
         assert_eq!(
             (status, &sweep["checks"]["LIVE-1"]["result"]),
             (0, &json!(liveness)),
-            "{end}{}",
+            "{last_lines}{}",
             sweep["endings"]
         );
     }
@@ -149,16 +154,16 @@ fn a_sweep_asks_for_no_more_than_the_run_without_a_fault() {
 #[test]
 fn a_sweep_may_lose_a_request_only_with_try() {
     for (prefix, status) in [("try ", 0), ("", 1)] {
-        let file = File::new(&format!(
+        let file = ScenarioFile::new(&format!(
             "version 3\n{SOLE_VOTER}{prefix}set-credential a SCRAM-SHA-256\nrun 1s\n"
         ));
-        assert_eq!(file.ask("sweep --only losses").0, status);
+        assert_eq!(file.run_json("sweep --only losses").0, status);
     }
 }
 
 #[test]
 fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
-    let text = format!("version 3\n{THREE}crash all\nformat all again\nstart all\nrun 5s\n");
+    let text = format!("version 3\n{THREE_VOTERS}crash all\nformat all again\nstart all\nrun 5s\n");
     let skipped = vec![kraftsim::judge::Skip::NewCluster];
     assert_eq!(
         kraftsim::judge(&text).unwrap().checks().result("LOG-1"),
@@ -168,20 +173,21 @@ fn the_loss_of_every_disk_leaves_log_1_partly_checked() {
 
 #[test]
 fn a_setting_of_brokers_needs_a_broker() {
-    for (end, passes) in [
+    for (last_lines, passes) in [
         ("", false),
         (
             "register-broker 11\nrun 1s\nstart-broker 11\nrun 1s\n",
             true,
         ),
     ] {
-        let text = format!("version 3\nset broker.heartbeat.interval.ms 100\n{THREE}{end}");
+        let text =
+            format!("version 3\nset broker.heartbeat.interval.ms 100\n{THREE_VOTERS}{last_lines}");
         assert_eq!(kraftsim::judge(&text).unwrap().passed(), passes, "{text}");
     }
 }
 
 #[test]
-fn exhaust_searches_a_pending_request_and_watches_never() {
+fn exhaust_explores_pending_requests_and_checks_never_assertions() {
     let request = "run until quiet within 5s\nset-credential a SCRAM-SHA-256\n";
     let cases = [
         ("never epoch at-least 2\n".to_owned(), [0, 1]),
@@ -196,14 +202,14 @@ fn exhaust_searches_a_pending_request_and_watches_never() {
             [2, 2],
         ),
     ];
-    for (end, statuses) in cases {
-        let file = File::new(&format!(
-            "version 3\ncontrollers 1\nformat 1\nstart 1\n{end}"
+    for (last_lines, statuses) in cases {
+        let file = ScenarioFile::new(&format!(
+            "version 3\ncontrollers 1\nformat 1\nstart 1\n{last_lines}"
         ));
         let status = |crashes| {
-            file.ask(&format!("exhaust --drops 0 --crashes {crashes}"))
+            file.run_json(&format!("exhaust --drops 0 --crashes {crashes}"))
                 .0
         };
-        assert_eq!([0, 1].map(status), statuses, "{end}");
+        assert_eq!([0, 1].map(status), statuses, "{last_lines}");
     }
 }

@@ -1,4 +1,5 @@
-//! The entry points that give a verdict, with their results in a common form.
+//! Runs a scenario through each command and library function that gives a verdict, and converts the results to a common
+//! type.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -29,7 +30,7 @@ pub(super) fn results(checks: &Checks) -> Results {
 }
 
 /// The results under the key `checks` of a document.
-pub(super) fn printed(document: &Value) -> Results {
+pub(super) fn results_from_json(document: &Value) -> Results {
     let results = document["checks"]
         .as_object()
         .unwrap()
@@ -45,43 +46,44 @@ pub(super) fn printed(document: &Value) -> Results {
 }
 
 #[track_caller]
-pub(super) fn assert_same(found: &Results, wanted: &Results, context: &str) {
-    let differences: Vec<_> = found
+pub(super) fn assert_same(actual: &Results, expected: &Results, context: &str) {
+    let differences: Vec<_> = actual
         .iter()
-        .zip(wanted)
-        .filter(|(found, wanted)| found != wanted)
+        .zip(expected)
+        .filter(|(actual, expected)| actual != expected)
         .collect();
     assert!(
-        differences.is_empty() && found.len() == wanted.len(),
+        differences.is_empty() && actual.len() == expected.len(),
         "{differences:?}\n{context}"
     );
 }
 
-/// Runs a command line as a shell would split it. The document is null after bad input.
+/// Runs a shell-quoted command line with `--json`. Returns the exit status and the JSON output, which is null after bad
+/// input.
 pub(super) fn command(line: &str) -> (u8, Value) {
-    let words = shlex::split(line).unwrap();
-    let words: Vec<&str> = words[1..]
+    let args = shlex::split(line).unwrap();
+    let args: Vec<&str> = args[1..]
         .iter()
         .map(String::as_str)
         .chain(["--json"])
         .collect();
-    let answer = ask(&words);
-    eprint!("{}", answer.err);
+    let output = ask(&args);
+    eprint!("{}", output.err);
     (
-        answer.code,
-        serde_json::from_str(&answer.out).unwrap_or_default(),
+        output.code,
+        serde_json::from_str(&output.out).unwrap_or_default(),
     )
 }
 
 /// A scenario in a temporary folder.
-pub(super) struct File {
+pub(super) struct ScenarioFile {
     pub(super) folder: tempfile::TempDir,
     pub(super) text: String,
 }
 
-impl File {
+impl ScenarioFile {
     pub(super) fn new(text: &str) -> Self {
-        let file = File {
+        let file = ScenarioFile {
             folder: tempfile::tempdir().unwrap(),
             text: text.to_owned(),
         };
@@ -93,7 +95,7 @@ impl File {
         self.folder.path().join("given.scenario")
     }
 
-    pub(super) fn ask(&self, line: &str) -> (u8, Value) {
+    pub(super) fn run_json(&self, line: &str) -> (u8, Value) {
         command(&format!(
             "kraftsim {line} --jobs 1 '{}'",
             self.path().display()
@@ -101,32 +103,41 @@ impl File {
     }
 
     /// The verdict of the library, after comparing it with those of `run`, `step`, `shrink`, `verify` and `Cluster`.
-    pub(super) fn agreed_verdict(&self) -> Judgement {
+    pub(super) fn cross_checked_verdict(&self) -> Judgement {
         let text = &self.text;
         let judgement = kraftsim::judge(text).unwrap();
-        let compare = |name: &str, passed: bool, found: Results| {
+        let compare = |name: &str, passed: bool, actual: Results| {
             let context = format!("{name}\n{text}{judgement}");
             assert_eq!(passed, judgement.passed(), "{context}");
-            assert_same(&found, &results(&judgement.checks()), &context);
+            assert_same(&actual, &results(&judgement.checks()), &context);
         };
-        let (status, run) = self.ask("run");
-        compare("run", status == 0, printed(&run["scenarios"][0]));
-        let stepped = tui::judge(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
-        compare("step", stepped.passed(), results(&stepped.checks()));
-        let driven = driven(&parse(text).unwrap(), judgement.policy.clone());
-        compare("Cluster", driven.passed(), results(&driven.checks()));
+        let (status, run) = self.run_json("run");
+        compare("run", status == 0, results_from_json(&run["scenarios"][0]));
+        let step_judgement =
+            tui::judge(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
+        compare(
+            "step",
+            step_judgement.passed(),
+            results(&step_judgement.checks()),
+        );
+        let cluster_judgement = run_via_cluster(&parse(text).unwrap(), judgement.policy.clone());
+        compare(
+            "Cluster",
+            cluster_judgement.passed(),
+            results(&cluster_judgement.checks()),
+        );
         assert_eq!(kraftsim::verify(text).is_ok(), judgement.passed(), "{text}");
         if judgement.first_failure().is_some() {
-            let (status, shrunk) = self.ask("shrink --effort 0");
+            let (status, shrunk) = self.run_json("shrink --effort 0");
             assert_eq!(status, 0, "{text}");
-            compare("shrink", false, printed(&shrunk));
+            compare("shrink", false, results_from_json(&shrunk));
         }
         judgement
     }
 }
 
 /// Gives the declarations of a scenario to a `Cluster`, and then its other commands.
-fn driven(scenario: &Scenario, policy: Policy) -> Judgement {
+fn run_via_cluster(scenario: &Scenario, policy: Policy) -> Judgement {
     let is_command = |line: &ScenarioLine| matches!(line, ScenarioLine::Statement(statement) if !matches!(statement.command.value, Command::Declaration(_)));
     let (header, commands) = scenario
         .lines
@@ -139,7 +150,7 @@ fn driven(scenario: &Scenario, policy: Policy) -> Judgement {
     };
     let mut cluster = Cluster::described(&text(header)).unwrap();
     for line in commands.chunks(1) {
-        // A failed line is a part of the judgement.
+        // The error can be ignored, because the judgement also records a failed line.
         let _ = cluster.execute(&text(line));
     }
     cluster.judge(policy)

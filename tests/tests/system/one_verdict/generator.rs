@@ -5,8 +5,8 @@ use proptest::sample::{select, subsequence};
 use proptest::strategy::ValueTree as _;
 use proptest::test_runner::TestRunner;
 
-/// Any cluster survives these.
-const HARMLESS: &[&str] = &[
+/// Steps that never make a scenario fail.
+const HARMLESS_STEPS: &[&str] = &[
     "run 1s",
     "restart 1\nrun 8s",
     "crash 1\nstart 1\nrun 8s",
@@ -18,8 +18,8 @@ const HARMLESS: &[&str] = &[
     "audit",
 ];
 
-/// These can make a process exit, lose records, or leave a line without effect.
-const RISKY: &[&str] = &[
+/// Steps that can make a process exit, lose records, or have no effect.
+const RISKY_STEPS: &[&str] = &[
     "upgrade 1 to 4.4.0\nrun 3s",
     "upgrade 1 to 4.0.2\nrun 3s",
     "upgrade 1 to 3.9.2\nrun 3s\nexpect exited 1",
@@ -33,7 +33,7 @@ const RISKY: &[&str] = &[
     "try drop vote-request next 1\nheal\nrun 1s",
 ];
 
-/// Two spellings with the same meaning.
+/// Pairs of scenario text and an equivalent replacement.
 const RESPELLINGS: &[(&str, &str)] = &[
     (
         " metadata-version",
@@ -55,20 +55,21 @@ const RESPELLINGS: &[(&str, &str)] = &[
 ];
 
 #[derive(Clone, Debug)]
-pub(super) struct Generated {
+pub(super) struct GeneratedScenario {
     pub(super) text: String,
-    /// The same scenario in other words.
+    /// The same scenario with some of [`RESPELLINGS`] applied.
     pub(super) respelled: String,
-    /// Whether it has only harmless steps, and so must pass.
+    /// Whether the scenario has only harmless steps, and so must pass.
     pub(super) is_healthy: bool,
 }
 
-/// The same scenarios in every run, for a number of voters and a maximum number of steps.
+/// Generates `count` scenarios deterministically. Each has one of the node lists in `voters`, up to `steps` harmless steps,
+/// and at most one risky step.
 pub(super) fn scenarios(
     count: usize,
     voters: &'static [&'static str],
     steps: usize,
-) -> Vec<Generated> {
+) -> Vec<GeneratedScenario> {
     let versions = select(&["version 3", "version 3", "version 2\nstrict", "version 2"][..]);
     let releases = select(
         &[
@@ -88,8 +89,8 @@ pub(super) fn scenarios(
             )
         },
     );
-    let harmless = prop::collection::vec(select(HARMLESS), 0..=steps);
-    let risky = prop::option::weighted(0.6, select(RISKY));
+    let harmless = prop::collection::vec(select(HARMLESS_STEPS), 0..=steps);
+    let risky = prop::option::weighted(0.6, select(RISKY_STEPS));
     let respellings = subsequence(RESPELLINGS, 4..RESPELLINGS.len());
     let strategy = (header, harmless, risky, respellings).prop_map(
         |(header, harmless, risky, respellings)| {
@@ -101,7 +102,7 @@ pub(super) fn scenarios(
             let respelled = respellings
                 .iter()
                 .fold(text.clone(), |text, (old, new)| text.replace(old, new));
-            Generated {
+            GeneratedScenario {
                 text,
                 respelled,
                 is_healthy: risky.is_none(),

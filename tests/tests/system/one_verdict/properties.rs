@@ -1,4 +1,5 @@
-//! Generated runs, healthy and with each mutant, through every entry point that can run them.
+//! Tests that all entry points give the same verdict for generated runs, with and without mutants (deliberately injected
+//! bugs).
 
 use std::collections::BTreeSet;
 
@@ -14,13 +15,13 @@ use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::search::{Given, Sweep};
 
-use super::entry_points::{File, assert_same, command, printed, results};
-use super::generator::{Generated, scenarios};
+use super::entry_points::{ScenarioFile, assert_same, command, results, results_from_json};
+use super::generator::{GeneratedScenario, scenarios};
 
-const ANY_SIZE: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
+const NODE_LISTS: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
 
 /// The last lines of a scenario for `exhaust`, and whether they hold on the path without faults.
-const ENDS: [(&str, bool); 4] = [
+const SCENARIO_SUFFIXES: [(&str, bool); 4] = [
     ("never epoch at-least 2", true),
     ("expect records RegisterBrokerRecord 0", true),
     (
@@ -33,14 +34,18 @@ const ENDS: [(&str, bool); 4] = [
     ),
 ];
 
-fn size(usual: usize) -> usize {
-    tier::sample_or_whole(usual, 10 * usual)
+fn case_count(quick_count: usize) -> usize {
+    tier::sample_or_whole(quick_count, 10 * quick_count)
 }
 
 /// Scenarios without a mutant, and then one with each mutant.
-fn with_mutants(plain: usize, voters: &'static [&'static str], steps: usize) -> Vec<Generated> {
-    let mut all = scenarios(plain + Mutant::ALL.len(), voters, steps);
-    for (generated, mutant) in all[plain..].iter_mut().zip(Mutant::ALL) {
+fn with_mutants(
+    unmutated_count: usize,
+    voters: &'static [&'static str],
+    steps: usize,
+) -> Vec<GeneratedScenario> {
+    let mut all = scenarios(unmutated_count + Mutant::ALL.len(), voters, steps);
+    for (generated, mutant) in all[unmutated_count..].iter_mut().zip(Mutant::ALL) {
         for text in [&mut generated.text, &mut generated.respelled] {
             *text = text.replace("format all", &format!("with {}\nformat all", mutant.name()));
         }
@@ -50,14 +55,17 @@ fn with_mutants(plain: usize, voters: &'static [&'static str], steps: usize) -> 
 }
 
 /// Compares `explore` with the other entry points on the scenario of a seed, under a policy that accepts nothing.
-fn agreed_with_explore(exploration: Exploration, seed: u64) -> Judgement {
+fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
     let text = exploration
         .seed(seed)
         .scenario_with_all_violations()
         .to_string();
     let campaign =
         Campaign::of_faults(exploration, false).accepting(Accepted::Only(BTreeSet::new()));
-    let (result, judgement) = (campaign.seed(seed, &[]), File::new(&text).agreed_verdict());
+    let (result, judgement) = (
+        campaign.seed(seed, &[]),
+        ScenarioFile::new(&text).cross_checked_verdict(),
+    );
     assert_eq!(
         result.has_failed(),
         !judgement.passed(),
@@ -72,14 +80,14 @@ fn agreed_with_explore(exploration: Exploration, seed: u64) -> Judgement {
 }
 
 #[test]
-fn every_mutant_fails_alike_everywhere() {
+fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
     for mutant in searched().into_iter().step_by(tier::sample_or_whole(8, 1)) {
         let search = &searches[mutant.name()];
         let hits = search.median.iter().chain(search.alone.values());
         let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
         let exploration = injected(mutant).exploration(&hit.profile, Some(mutant.name()));
-        let judgement = agreed_with_explore(exploration, hit.seed);
+        let judgement = cross_check_with_explore(exploration, hit.seed);
         assert!(
             !judgement.passed() && judgement.causes().is_empty(),
             "{}: {judgement}",
@@ -95,13 +103,13 @@ fn random_runs_of_releases_have_one_verdict() {
         ("bootstrap", Release::V3_9_2),
         ("membership", Release::V4_4_0),
     ] {
-        for seed in 1..=size(15) as u64 {
+        for seed in 1..=case_count(15) as u64 {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
                 BugOverrides::default(),
             );
-            let judgement = agreed_with_explore(exploration.unwrap(), seed);
+            let judgement = cross_check_with_explore(exploration.unwrap(), seed);
             passed += u32::from(judgement.passed());
             causes.extend(judgement.causes());
         }
@@ -112,12 +120,12 @@ fn random_runs_of_releases_have_one_verdict() {
 #[test]
 fn written_scenarios_have_one_verdict() {
     let mut causes = BTreeSet::new();
-    for Generated {
+    for GeneratedScenario {
         text, is_healthy, ..
-    } in with_mutants(size(80), ANY_SIZE, 2)
+    } in with_mutants(case_count(80), NODE_LISTS, 2)
     {
-        let file = File::new(&text);
-        let judgement = file.agreed_verdict();
+        let file = ScenarioFile::new(&text);
+        let judgement = file.cross_checked_verdict();
         assert!(judgement.passed() || !is_healthy, "{text}{judgement}");
         causes.extend(judgement.causes());
 
@@ -125,9 +133,14 @@ fn written_scenarios_have_one_verdict() {
             .lines()
             .find_map(|line| line.strip_prefix("seed "))
             .unwrap();
-        let seeds = &file.ask(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
+        let seeds =
+            &file.run_json(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
         assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
-        assert_same(&printed(seeds), &results(&judgement.checks()), &text);
+        assert_same(
+            &results_from_json(seeds),
+            &results(&judgement.checks()),
+            &text,
+        );
 
         // A known bug is a cause only if its fix changes the run.
         let outcome = kraftsim::play(&text).unwrap();
@@ -142,7 +155,7 @@ fn written_scenarios_have_one_verdict() {
             assert_ne!(fixed.hash, outcome.hash, "{bug}\n{text}");
         }
 
-        // The journal is independent of the judge.
+        // Cross-check the verdict with the event journal: an unexpected exit must cause a failure or a warning.
         let journal = outcome.journal;
         let has_exit = journal
             .iter()
@@ -167,13 +180,15 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
     let (mut recovered, mut stayed_down) = (0, 0);
     for (
         number,
-        Generated {
+        GeneratedScenario {
             text, is_healthy, ..
         },
-    ) in with_mutants(size(60), ANY_SIZE, 1).into_iter().enumerate()
+    ) in with_mutants(case_count(60), NODE_LISTS, 1)
+        .into_iter()
+        .enumerate()
     {
-        let (scenario, given) = (parse(&text).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
+        let (scenario, input_files) = (parse(&text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &input_files).unwrap();
         assert_eq!(
             sweep.judgement.checks(),
             kraftsim::judge(&text).unwrap().checks(),
@@ -182,36 +197,36 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
         let step = sweep.points.len() / if is_healthy { 12 } else { 2 } + 1;
         for point in sweep.points.iter().skip(number % step).step_by(step) {
             let trial = sweep.judge(point);
-            let Some(swept) = trial.outcome.map(|outcome| outcome.judgement) else {
+            let Some(sweep_judgement) = trial.outcome.map(|outcome| outcome.judgement) else {
                 continue;
             };
             let text = trial.scenario.to_string();
             let mut judgement = kraftsim::judge(&text).unwrap();
             judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
             assert_eq!(trial.run.ending.is_failure(), !judgement.passed(), "{text}");
-            assert_eq!(swept.causes(), judgement.causes(), "{text}");
+            assert_eq!(sweep_judgement.causes(), judgement.causes(), "{text}");
             if is_healthy {
-                assert_eq!(swept.checks(), judgement.checks(), "{text}");
+                assert_eq!(sweep_judgement.checks(), judgement.checks(), "{text}");
                 // Only a request or an assertion may fail in a cluster that recovers, and no command may be skipped.
-                let later = format!("{text}run 20s\nexpect running all and writable\n");
-                let failures = kraftsim::play(&later).unwrap().failures;
+                let extended_text = format!("{text}run 20s\nexpect running all and writable\n");
+                let failures = kraftsim::play(&extended_text).unwrap().failures;
                 let has_failed = |verb| {
                     failures
                         .iter()
-                        .any(|failure| later[failure.span.clone()].starts_with(verb))
+                        .any(|failure| extended_text[failure.span.clone()].starts_with(verb))
                 };
                 let is_up = !has_failed("expect running");
-                if swept.passed() {
+                if sweep_judgement.passed() {
                     assert!(
                         is_up && !["roll", "restart", "stop"].into_iter().any(has_failed),
                         "{text}{failures:?}"
                     );
                 } else {
                     assert!(
-                        !swept.causes().is_empty()
+                        !sweep_judgement.causes().is_empty()
                             || has_failed("alter-config")
                             || has_failed("expect working"),
-                        "{text}{swept}"
+                        "{text}{sweep_judgement}"
                     );
                 }
                 *(if is_up {
@@ -231,17 +246,18 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
 #[test]
 fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
     let mut statuses = BTreeSet::new();
-    for (number, Generated { text, .. }) in
-        with_mutants(size(10), &["1"], 0).into_iter().enumerate()
+    for (number, GeneratedScenario { text, .. }) in with_mutants(case_count(10), &["1"], 0)
+        .into_iter()
+        .enumerate()
     {
-        let (end, holds) = ENDS[number % ENDS.len()];
+        let (end, holds) = SCENARIO_SUFFIXES[number % SCENARIO_SUFFIXES.len()];
         let start = format!("{}{end}\n", text.split("start all").next().unwrap());
-        let crashes = u32::from(number < size(10));
-        let file = File::new(&start);
-        let (status, searched) = file.ask(&format!("exhaust --drops 0 --crashes {crashes}"));
+        let crashes = u32::from(number < case_count(10));
+        let file = ScenarioFile::new(&start);
+        let (status, report) = file.run_json(&format!("exhaust --drops 0 --crashes {crashes}"));
         if crashes > 0 {
             assert_eq!(
-                file.ask("exhaust --drops 0 --crashes 0").0,
+                file.run_json("exhaust --drops 0 --crashes 0").0,
                 u8::from(!holds),
                 "{start}"
             );
@@ -251,15 +267,19 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
             assert!(!kraftsim::judge(&start).unwrap().passed(), "{start}");
             continue;
         }
-        for outcome in searched["outcomes"].as_array().unwrap() {
+        for outcome in report["outcomes"].as_array().unwrap() {
             let (status, run) = command(outcome["again"].as_str().unwrap());
             assert_eq!(
                 status,
                 u8::from(!outcome["failures"][0].is_null()),
                 "{start}{outcome}"
             );
-            if searched["paths"] == 1 && searched["result"] == "violation" {
-                assert_same(&printed(&searched), &printed(&run["scenarios"][0]), &start);
+            if report["paths"] == 1 && report["result"] == "violation" {
+                assert_same(
+                    &results_from_json(&report),
+                    &results_from_json(&run["scenarios"][0]),
+                    &start,
+                );
             }
         }
     }
@@ -269,9 +289,9 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
 #[test]
 fn the_spelling_does_not_change_the_verdict() {
     let mut exits = 0;
-    for Generated {
+    for GeneratedScenario {
         text, respelled, ..
-    } in with_mutants(size(120), ANY_SIZE, 2)
+    } in with_mutants(case_count(120), NODE_LISTS, 2)
     {
         let [first, second] = [&text, &respelled].map(|text| {
             let judgement = kraftsim::judge(text).unwrap();
@@ -289,27 +309,35 @@ fn the_spelling_does_not_change_the_verdict() {
 }
 
 #[test]
-fn no_search_passes_a_broker_that_a_fault_has_stalled() {
+fn sweep_and_exhaust_detect_a_stalled_broker() {
     let mut stalled = 0;
-    for Generated { text, .. } in scenarios(size(3), &["1\nbrokers 11"], 0) {
+    for GeneratedScenario { text, .. } in scenarios(case_count(3), &["1\nbrokers 11"], 0) {
         let start = text.split("run until").next().unwrap();
         let healthy = format!("{start}run until unfenced 11 within 60s\nrun 3s\n");
         let text = healthy.replace(
             "format all",
             "with MUTANT-HEARTBEAT-NOT-REPEATED\nformat all",
         );
-        let (scenario, given) = (parse(&text).unwrap(), Given::new());
-        let sweep = Sweep::of(&scenario, &given).unwrap();
+        let (scenario, input_files) = (parse(&text).unwrap(), Given::new());
+        let sweep = Sweep::of(&scenario, &input_files).unwrap();
         for point in sweep.points.iter().rev().take(40) {
-            let later = format!(
+            let extended_text = format!(
                 "{}run 40s\nexpect unfenced 11\n",
                 sweep.with(point).without_demands()
             );
-            let is_stalled = kraftsim::verify(&later).is_err();
-            assert_eq!(sweep.run(point).ending.is_failure(), is_stalled, "{later}");
+            let is_stalled = kraftsim::verify(&extended_text).is_err();
+            assert_eq!(
+                sweep.run(point).ending.is_failure(),
+                is_stalled,
+                "{extended_text}"
+            );
             stalled += u32::from(is_stalled);
         }
-        let status = |text| File::new(text).ask("exhaust --crashes 0 --window 3s").0;
+        let status = |text| {
+            ScenarioFile::new(text)
+                .run_json("exhaust --crashes 0 --window 3s")
+                .0
+        };
         assert_eq!([status(&healthy), status(&text)], [0, 1], "{text}");
     }
     assert!(stalled > 0);

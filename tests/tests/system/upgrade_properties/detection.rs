@@ -1,4 +1,4 @@
-//! What generated paths reach and find.
+//! Tests that generated upgrade paths cover all releases and features, and detect injected bugs and known upgrade hazards.
 
 use std::collections::BTreeSet;
 
@@ -8,8 +8,8 @@ use kraftsim_tests::mutants::needs_upgrade;
 use kraftsim_tests::tier;
 use releases::Mutant;
 
-/// A path takes about 40 ms in a debug build, so these fit into 30 CPU-seconds.
-const PATHS: u64 = 600;
+/// The maximum number of paths in a search. A path takes about 40 ms in a debug build.
+const MAX_PATHS: u64 = 600;
 
 /// The known problems that a supported upgrade or rollback triggers, each with two releases and the first seed that shows it.
 const HAZARDS: &[(&str, Release, Release, u64)] = &[
@@ -32,12 +32,12 @@ const HAZARDS: &[(&str, Release, Release, u64)] = &[
     ("voter-of-a-lost-directory", V4_1_2, V4_4_0, 37),
 ];
 
-fn between_any() -> Generator {
+fn any_release_generator() -> Generator {
     Generator::new(Generator::all_releases(), Generator::all_releases())
 }
 
-fn shrunk(checker: &Checker, path: &UpgradePath) -> Verdict {
-    // The long tier shrinks as the program does.
+fn shrink(checker: &Checker, path: &UpgradePath) -> Verdict {
+    // The full test suite uses the same shrinking budget as the command line.
     checker.shrink(
         checker.verdict(path).unwrap(),
         tier::sample_or_whole(60_000, 15_000_000),
@@ -47,19 +47,19 @@ fn shrunk(checker: &Checker, path: &UpgradePath) -> Verdict {
 
 #[test]
 fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
-    let released = Checker::accepting_known_hazards();
+    let baseline_checker = Checker::accepting_known_hazards();
     for mutant in Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant)) {
-        let checker = released.clone().with_bug(mutant.name());
-        let mut paths = (1..=PATHS).map(|seed| between_any().generate(seed).unwrap());
+        let checker = baseline_checker.clone().with_bug(mutant.name());
+        let mut paths = (1..=MAX_PATHS).map(|seed| any_release_generator().generate(seed).unwrap());
         let path = paths
             .find(|path| checker.check(path).is_err())
             .unwrap_or_else(|| panic!("{mutant:?}"));
-        let verdict = shrunk(&checker, &path);
+        let verdict = shrink(&checker, &path);
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
             "{mutant:?}: {verdict}"
         );
-        released.check(&verdict.path).unwrap();
+        baseline_checker.check(&verdict.path).unwrap();
         assert!(
             !kraftsim::judge(&verdict.scenario().to_string())
                 .unwrap()
@@ -72,7 +72,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
 #[test]
 fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
     for (name, from, to, seed) in HAZARDS {
-        assert!(*seed <= PATHS);
+        assert!(*seed <= MAX_PATHS);
         let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
         let hazards = Checker::accepting_known_hazards()
             .check(&path)
@@ -83,7 +83,7 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
             .map(|hazard| hazard.name)
             .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
             .filter(|other| other != name);
-        let verdict = shrunk(&others.fold(Checker::strict(), Checker::accept), &path);
+        let verdict = shrink(&others.fold(Checker::strict(), Checker::accept), &path);
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
             "{name}: {verdict}"
@@ -105,9 +105,9 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
 }
 
 #[test]
-fn paths_have_every_release_and_move_every_feature() {
+fn paths_cover_every_release_and_feature() {
     let paths: Vec<_> = (1..=1_000)
-        .map(|seed| between_any().generate(seed).unwrap())
+        .map(|seed| any_release_generator().generate(seed).unwrap())
         .collect();
     assert_eq!(
         paths
@@ -141,12 +141,12 @@ fn paths_have_every_release_and_move_every_feature() {
     }
 }
 
-/// The scenario is an independent witness: it is judged by `run`, and its journal shows what the nodes really did.
+/// Replays the exported scenario of each path, and checks in the journal that the nodes started on the intended releases.
 #[test]
-fn a_path_does_what_it_says_and_its_scenario_agrees() {
+fn a_path_executes_its_steps_and_matches_its_scenario() {
     let mut faults = Vec::new();
     for seed in 1..=tier::sample_or_whole(60, 1_000) {
-        let path = between_any().generate(seed).unwrap();
+        let path = any_release_generator().generate(seed).unwrap();
         let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
         faults.extend(
             verdict
@@ -154,16 +154,16 @@ fn a_path_does_what_it_says_and_its_scenario_agrees() {
                 .iter()
                 .filter_map(|report| Some(report.fault?.has_fired)),
         );
-        let played = kraftsim::play(&verdict.scenario().to_string()).unwrap();
+        let replay = kraftsim::play(&verdict.scenario().to_string()).unwrap();
         assert_eq!(
-            (played.hash, played.judgement.passed()),
+            (replay.hash, replay.judgement.passed()),
             (verdict.hash, verdict.outcome() == Outcome::Passed),
             "{path:?}"
         );
         if verdict.outcome() == Outcome::Passed {
             assert_eq!(verdict.steps.len(), path.steps().len() + 1);
             let last = path.steps().into_iter().rev().find_map(Step::release);
-            let releases = played.journal.iter().filter_map(|entry| match entry.data {
+            let releases = replay.journal.iter().filter_map(|entry| match entry.data {
                 kraftsim::EventData::Start(release) => Some((entry.node, Some(release))),
                 _ => None,
             });
@@ -186,7 +186,7 @@ fn a_path_does_what_it_says_and_its_scenario_agrees() {
 }
 
 #[test]
-fn a_cluster_has_the_past_that_it_claims() {
+fn the_initial_cluster_has_the_requested_history() {
     const ENTITIES: &str = "topic orders and no topic obsolete and scram-user alice and no scram-user bob and acl allow User:alice read topic orders";
     for release in [V3_7_2, V4_4_0] {
         for history in [History::None, History::Metadata, History::DeletedLogStart] {
@@ -226,10 +226,10 @@ fn every_known_bug_runs_or_is_refused() {
 }
 
 #[test]
-fn a_rule_set_fails_every_path_that_a_release_with_its_defect_fails() {
+fn a_rule_override_fails_the_same_paths_as_the_buggy_release() {
     let (checker, mut hits) = (Checker::accepting_known_hazards(), 0);
-    let changed: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
-    for seed in 1..=tier::sample_or_whole(40, PATHS) {
+    let modified_release: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
+    for seed in 1..=tier::sample_or_whole(40, MAX_PATHS) {
         let check = |to| {
             checker.check(
                 &Generator::new([V3_9_2], [to])
@@ -243,7 +243,7 @@ fn a_rule_set_fails_every_path_that_a_release_with_its_defect_fails() {
             .hazards()
             .iter()
             .any(|hazard| hazard.name == "KAFKA-19192");
-        assert_eq!(check(changed).is_err(), is_hit, "seed {seed}");
+        assert_eq!(check(modified_release).is_err(), is_hit, "seed {seed}");
         hits += u32::from(is_hit);
     }
     assert!(hits > 0);

@@ -1,4 +1,4 @@
-//! The builder, the checker and the strategy.
+//! Tests the upgrade path builder, the checker and the proptest strategy of `kraftsim::property`.
 
 use kraftsim::Release::{V3_7_2, V3_9_2, V4_0_2, V4_4_0};
 use kraftsim::property::{
@@ -10,10 +10,11 @@ use proptest::test_runner::{TestError, TestRunner};
 
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
+/// A custom invariant that counts elections, and fails on the second.
 #[derive(Clone, Debug)]
-struct OneLeader(u32);
+struct SingleElection(u32);
 
-impl Invariant for OneLeader {
+impl Invariant for SingleElection {
     fn id(&self) -> &'static str {
         "OWN-1"
     }
@@ -26,10 +27,10 @@ impl Invariant for OneLeader {
         "this test"
     }
 
-    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        self.0 += u32::from(matches!(seen.what, Observed::Leads(_)));
+    fn observe(&mut self, _: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        self.0 += u32::from(matches!(observation.what, Observed::Leads(_)));
         if self.0 > 1 {
-            Err("there are two".to_owned())
+            Err("a second leader was elected".to_owned())
         } else {
             Ok(())
         }
@@ -53,7 +54,7 @@ fn the_strategy_shrinks_an_injected_bug() {
 }
 
 #[test]
-fn a_built_path_shrinks_for_an_invariant_of_the_caller() {
+fn a_path_shrinks_for_a_custom_invariant() {
     let path = UpgradePath::builder(V3_9_2)
         .brokers(Brokers::Combined)
         .roll(V4_4_0)
@@ -63,7 +64,7 @@ fn a_built_path_shrinks_for_an_invariant_of_the_caller() {
         .unwrap();
     Checker::strict().check(&path).unwrap();
     let Err(Error::Failed(verdict)) = Checker::accepting_known_hazards()
-        .with_invariant(OneLeader(0))
+        .with_invariant(SingleElection(0))
         .check_and_shrink(&path)
     else {
         panic!("{path}");
@@ -77,11 +78,11 @@ fn a_built_path_shrinks_for_an_invariant_of_the_caller() {
 
 #[test]
 fn an_unsupported_step_is_an_error() {
-    let old = || UpgradePath::builder(V3_9_2);
-    let dynamic = old().quorum(QuorumKind::Dynamic);
+    let from_3_9 = || UpgradePath::builder(V3_9_2);
+    let dynamic = from_3_9().quorum(QuorumKind::Dynamic);
     for (builder, number, expected) in [
         (
-            old()
+            from_3_9()
                 .roll(V4_4_0)
                 .finalize()
                 .downgrade("metadata.version", "3.9"),
@@ -89,12 +90,12 @@ fn an_unsupported_step_is_an_error() {
             Unsupported::LossyDowngrade,
         ),
         (
-            old().roll(V4_0_2).upgrade("kraft.version", "1"),
+            from_3_9().roll(V4_0_2).upgrade("kraft.version", "1"),
             2,
             Unsupported::ReleaseTooOld(V4_0_2),
         ),
         (
-            old().step(Step::AddController),
+            from_3_9().step(Step::AddController),
             1,
             Unsupported::StaticQuorum,
         ),
@@ -104,7 +105,7 @@ fn an_unsupported_step_is_an_error() {
             Unsupported::Indispensable(NodeId(4)),
         ),
         (
-            old()
+            from_3_9()
                 .roll(V4_4_0)
                 .step(Step::ReplaceController(NodeId(1)))
                 .roll(V3_9_2),
@@ -134,7 +135,7 @@ fn an_unsupported_step_is_an_error() {
         strict().with_bug(MUTANT).without_bug(MUTANT),
     ] {
         assert!(matches!(
-            checker.check(&old().build().unwrap()),
+            checker.check(&from_3_9().build().unwrap()),
             Err(Error::InvalidArgument(_))
         ));
     }
@@ -142,9 +143,9 @@ fn an_unsupported_step_is_an_error() {
 
 #[test]
 fn a_path_of_the_profile_fails_for_an_injected_bug() {
-    let released = Checker::accepting_known_hazards();
+    let baseline_checker = Checker::accepting_known_hazards();
     for bug in [MUTANT, "KAFKA-20839"] {
-        let checker = released.clone().with_bug(bug);
+        let checker = baseline_checker.clone().with_bug(bug);
         let seed = (1..=200)
             .find(|seed| {
                 Path::generate(*seed, Scope::Supported)
@@ -153,7 +154,7 @@ fn a_path_of_the_profile_fails_for_an_injected_bug() {
             })
             .expect(bug);
         Path::generate(seed, Scope::Supported)
-            .verify(seed, &released)
+            .verify(seed, &baseline_checker)
             .unwrap();
     }
 }

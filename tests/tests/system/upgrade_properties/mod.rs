@@ -1,4 +1,4 @@
-//! The paths of `explore --from … --to …` and of `kraftsim::property`.
+//! Tests the generated upgrade paths of `explore --from … --to …` and of `kraftsim::property`.
 
 mod detection;
 mod library;

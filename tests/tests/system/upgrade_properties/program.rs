@@ -1,4 +1,4 @@
-//! `explore --from … --to …`.
+//! Tests `kraftsim explore --from … --to …`, which checks generated upgrade paths.
 
 use kraftsim::Release::{V3_9_2, V4_4_0};
 use kraftsim::property::{Checker, Generator, Outcome};
@@ -12,23 +12,26 @@ fn command(line: &str) -> Answer {
     ask(&shlex::split(line).unwrap())
 }
 
-fn document(line: &str) -> (u8, Value) {
-    let answer = command(&format!("{line} --json"));
+fn run_json(line: &str) -> (u8, Value) {
+    let output = command(&format!("{line} --json"));
     (
-        answer.code,
-        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}")),
+        output.code,
+        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}")),
     )
 }
 
 #[test]
 fn the_program_and_the_library_agree_on_every_path() {
-    let usual = Checker::accepting_known_hazards;
+    let default_checker = Checker::accepting_known_hazards;
     for (options, checker) in [
-        (String::new(), usual()),
-        (format!("--with {MUTANT}"), usual().with_bug(MUTANT)),
+        (String::new(), default_checker()),
+        (
+            format!("--with {MUTANT}"),
+            default_checker().with_bug(MUTANT),
+        ),
         (
             "--with KAFKA-19192".to_owned(),
-            usual().with_bug("KAFKA-19192"),
+            default_checker().with_bug("KAFKA-19192"),
         ),
     ] {
         let mut failed = 0;
@@ -41,19 +44,19 @@ fn the_program_and_the_library_agree_on_every_path() {
                     Err(error) => failures.push(json!([seed, format!("{error}\n")])),
                 }
             }
-            let (status, result) = document(&format!(
+            let (status, result) = run_json(&format!(
                 "explore --from 3.9.2 --to 4.4.0 --seeds {first}..{} --no-failures {options}",
                 first + 20
             ));
-            let mut listed: Vec<_> = result["failures"]
+            let mut reported_failures: Vec<_> = result["failures"]
                 .as_array()
                 .unwrap()
                 .iter()
                 .map(|failure| json!([failure["seed"], failure["outcome"]]))
                 .collect();
-            listed.sort_by_key(|failure| failure[0].as_u64());
+            reported_failures.sort_by_key(|failure| failure[0].as_u64());
             assert_eq!(
-                (status, &listed, &result["passed_count"]),
+                (status, &reported_failures, &result["passed_count"]),
                 (u8::from(!failures.is_empty()), &failures, &json!(passed))
             );
             failed += failures.len();
@@ -74,7 +77,7 @@ fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
             Value::Null,
         ),
     ] {
-        let (_, result) = document(&format!(
+        let (_, result) = run_json(&format!(
             "explore {options} --seeds 1..41 --voters 1 --no-failures"
         ));
         assert_eq!(
@@ -87,17 +90,17 @@ fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
 
 #[test]
 fn a_failed_path_is_shrunk_printed_once_and_written() {
-    for runs in [
+    for args in [
         "--from 3.9.2 --to 4.4.0 --seeds 1..6",
         "--profile upgrade --seeds 3",
     ] {
         let folder = tempfile::tempdir().unwrap();
         let line = format!(
-            "explore {runs} --with {MUTANT} --effort 2000000 --failures '{}'",
+            "explore {args} --with {MUTANT} --effort 2000000 --failures '{}'",
             folder.path().display()
         );
         assert_eq!(command(&line).out.matches(" quorum of 1").count(), 1);
-        let (status, result) = document(&line);
+        let (status, result) = run_json(&line);
         let failure = &result["distinct"][0];
         assert!(
             status == 1
@@ -122,31 +125,34 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
 #[test]
 fn shards_and_the_page_have_the_same_table() {
     let folder = tempfile::tempdir().unwrap();
-    let (runs, folder) = (
+    let (args, folder) = (
         "explore --from 3.8.1,3.9.2 --to kip-1170 --seeds 1..9",
         folder.path().display(),
     );
     for shard in [1, 2] {
         assert_eq!(
             command(&format!(
-                "{runs} --shard {shard}/2 --out '{folder}/{shard}'"
+                "{args} --shard {shard}/2 --out '{folder}/{shard}'"
             ))
             .code,
             0
         );
     }
-    let whole = command(&format!(
-        "{runs} --no-failures --report '{folder}/page.html'"
+    let unsharded_output = command(&format!(
+        "{args} --no-failures --report '{folder}/page.html'"
     ))
     .out;
     assert_eq!(
         command(&format!("merge --no-failures '{folder}/1' '{folder}/2'")).out,
-        whole
+        unsharded_output
     );
     let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
     assert!(
-        whole.lines().take(8).all(|line| page.contains(line)),
-        "{whole}"
+        unsharded_output
+            .lines()
+            .take(8)
+            .all(|line| page.contains(line)),
+        "{unsharded_output}"
     );
 }
 
@@ -157,7 +163,7 @@ fn the_profile_counts_its_unfired_faults() {
         kraftsim::upgrade::run(&path, seed).unfired_faults().len()
     });
     assert_eq!(
-        document("explore --profile upgrade --seeds 1..11 --no-failures").1["faults"]["unfired"],
+        run_json("explore --profile upgrade --seeds 1..11 --no-failures").1["faults"]["unfired"],
         unfired.sum::<usize>()
     );
 }
@@ -172,10 +178,10 @@ fn impossible_options_are_refused() {
         "--to any --profile all",
         "--to any --kafka 4.4.0",
     ] {
-        let answer = command(&format!("explore {options}"));
+        let output = command(&format!("explore {options}"));
         assert!(
-            answer.code == 2 && answer.out.is_empty(),
-            "{options}: {answer:?}"
+            output.code == 2 && output.out.is_empty(),
+            "{options}: {output:?}"
         );
     }
 }

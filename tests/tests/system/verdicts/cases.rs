@@ -1,71 +1,79 @@
-//! The folders of `tests/operators` that test a verdict or its advice.
+//! Tests the verdicts and recovery procedures for the cases in `tests/operators`. Most tests are named after their case.
 
-use super::site::{Site, assert_output, get, list, set, strings_at};
+use super::fixture::{Fixture, assert_output, get, list, set, strings_at};
 
-/// Follows the procedure at this index, after which nothing may be wrong.
-fn assert_repairs(case: &str, release: &str, at: usize) -> Site {
-    let (site, line) = (Site::case(case), format!("diagnose --on {release}"));
-    site.apply_procedure(&site.json(&line)["ways_out"][at]);
-    assert_output(&site.run(&line), 0, &["no problem found", "not checked: "]);
-    site
+/// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
+fn assert_repairs(case: &str, release: &str, index: usize) -> Fixture {
+    let (fixture, line) = (Fixture::from_case(case), format!("diagnose --on {release}"));
+    fixture.apply_procedure(&fixture.json(&line)["ways_out"][index]);
+    assert_output(
+        &fixture.run(&line),
+        0,
+        &["no problem found", "not checked: "],
+    );
+    fixture
 }
 
 #[test]
 fn moved_metadata_dir() {
-    let procedures = &Site::case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
+    let procedures =
+        &Fixture::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
     assert_eq!(
         strings_at(procedures, "kind"),
         ["change-config", "move-directory"]
     );
-    for (at, dir) in ["data-1", "meta"].into_iter().enumerate() {
+    for (index, dir) in ["data-1", "meta"].into_iter().enumerate() {
         assert_eq!(
-            strings_at(&procedures[at]["commands"], "action")[..2],
+            strings_at(&procedures[index]["commands"], "action")[..2],
             ["stop", "backup"]
         );
-        let site = assert_repairs("moved-metadata-dir", "3.9.2", at);
-        assert!(site.log(0).starts_with(site.path(dir)));
-        assert_eq!(site.json("diagnose --on 3.9.2")["nodes"][0]["log_end"], 14);
+        let fixture = assert_repairs("moved-metadata-dir", "3.9.2", index);
+        assert!(fixture.log(0).starts_with(fixture.path(dir)));
+        assert_eq!(
+            fixture.json("diagnose --on 3.9.2")["nodes"][0]["log_end"],
+            14
+        );
     }
 }
 
 #[test]
 fn changed_node_id() {
-    let site = Site::case("changed-node-id");
+    let fixture = Fixture::from_case("changed-node-id");
     assert_eq!(
-        strings_at(&site.json("diagnose --on 3.9.2")["ways_out"], "kind"),
+        strings_at(&fixture.json("diagnose --on 3.9.2")["ways_out"], "kind"),
         ["change-config"]
     );
     assert_output(
-        &site.run("diagnose --on 3.9.2"),
+        &fixture.run("diagnose --on 3.9.2"),
         1,
         &["set node.id back to 1"],
     );
-    let site = assert_repairs("changed-node-id", "3.9.2", 0);
-    assert_eq!(get(&site.configs[0], "node.id").unwrap(), "1");
+    let fixture = assert_repairs("changed-node-id", "3.9.2", 0);
+    assert_eq!(get(&fixture.configs[0], "node.id").unwrap(), "1");
 }
 
 #[test]
 fn a_property_over_several_lines_is_replaced_whole() {
-    let site = Site::case("changed-node-id");
+    let fixture = Fixture::from_case("changed-node-id");
     set(
-        &site.configs[0],
+        &fixture.configs[0],
         "controller.quorum.voters",
         "\\\n  2@127.0.0.1:17101",
     );
-    site.apply_procedure(&site.json("diagnose --on 3.9.2")["ways_out"][0]);
+    fixture.apply_procedure(&fixture.json("diagnose --on 3.9.2")["ways_out"][0]);
     assert_eq!(
-        site.shell("grep @ 1.properties"),
+        fixture.shell("grep @ 1.properties"),
         "controller.quorum.voters=1@127.0.0.1:17101\n"
     );
 }
 
 #[test]
-fn damaged_log_is_green() {
-    let site = Site::case("damaged-log-is-green");
+fn a_damaged_log_is_reported_as_loss() {
+    let fixture = Fixture::from_case("damaged-log-is-green");
     for command in ["rehearse", "diagnose"] {
-        let answer = site.run(&format!("{command} --on 3.9.2"));
+        let output = fixture.run(&format!("{command} --on 3.9.2"));
         assert_output(
-            &answer,
+            &output,
             1,
             &[
                 "LOSS",
@@ -75,28 +83,28 @@ fn damaged_log_is_green() {
                 "before any start",
             ],
         );
-        assert_output(&answer, 1, &["is damaged"]);
-        assert!(!answer.out.contains("nothing is"), "{}", answer.out);
+        assert_output(&output, 1, &["is damaged"]);
+        assert!(!output.out.contains("nothing is"), "{}", output.out);
     }
 }
 
 #[test]
 fn bootstrap_dropped() {
-    let site = Site::case("bootstrap-dropped");
+    let fixture = Fixture::from_case("bootstrap-dropped");
     let format = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0 -r 4.3 -S SCRAM-SHA-256=[name=alice,password=dummy]";
-    assert_eq!(site.run(format).code, 0);
+    assert_eq!(fixture.run(format).code, 0);
     assert_output(
-        &site.run("rehearse --on 4.3.1"),
+        &fixture.run("rehearse --on 4.3.1"),
         1,
         &["LOSS", "the SCRAM user alice; 5 feature levels"],
     );
     assert_output(
-        &site.run("diagnose --on 4.3.1"),
+        &fixture.run("diagnose --on 4.3.1"),
         1,
         &["LOSS", "start all nodes on 4.4.0"],
     );
     assert_output(
-        &site.run("rehearse --on 4.4.0"),
+        &fixture.run("rehearse --on 4.4.0"),
         0,
         &["starts as a new cluster"],
     );
@@ -104,16 +112,20 @@ fn bootstrap_dropped() {
 
 #[test]
 fn removed_topic_configs() {
-    let site = Site::case("removed-topic-configs");
-    let named = [
+    let fixture = Fixture::from_case("removed-topic-configs");
+    let phrases = [
         "LOSS",
         "message.downconversion.enable of topic",
         "message.timestamp.difference.max.ms of topic",
         "step 2",
     ];
-    assert_output(&site.run("rehearse --on 3.9.2 --then 4.4.0"), 1, &named);
     assert_output(
-        &site.run("rehearse --on 3.9.2 --then 4.1.2"),
+        &fixture.run("rehearse --on 3.9.2 --then 4.4.0"),
+        1,
+        &phrases,
+    );
+    assert_output(
+        &fixture.run("rehearse --on 3.9.2 --then 4.1.2"),
         0,
         &["metadata is kept"],
     );
@@ -121,22 +133,22 @@ fn removed_topic_configs() {
 
 #[test]
 fn live_copies() {
-    let mut site = Site::case("live-copies");
-    site.shell("tar xf live-copies.tar.xz && mv live/node-* .");
-    (1..=3).for_each(|id| site.add_configs(&format!("node-{id}")));
+    let mut fixture = Fixture::from_case("live-copies");
+    fixture.shell("tar xf live-copies.tar.xz && mv live/node-* .");
+    (1..=3).for_each(|id| fixture.add_configs(&format!("node-{id}")));
     let phrases = [
         "LOSS",
         "prefixes of each other in one epoch",
         "3 minutes apart",
         "add --live-copies",
     ];
-    assert_output(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
+    assert_output(&fixture.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    assert_output(&site.run(live), 0, &["metadata is kept", "catch up"]);
-    // The option does not excuse logs that are gone.
-    site.shell("rm -r node-[12]/data/__cluster_metadata-0");
+    assert_output(&fixture.run(live), 0, &["metadata is kept", "catch up"]);
+    // `--live-copies` tolerates lagging logs, but not missing logs.
+    fixture.shell("rm -r node-[12]/data/__cluster_metadata-0");
     assert_output(
-        &site.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
+        &fixture.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
         1,
         &["--live-copies extends no metadata log"],
     );
@@ -144,28 +156,28 @@ fn live_copies() {
 
 #[test]
 fn two_voters() {
-    let answer =
-        Site::case("two-voters").run("rehearse --on 3.9.2 --kill 1 --roll 4.0.2 --require active");
+    let output = Fixture::from_case("two-voters")
+        .run("rehearse --on 3.9.2 --kill 1 --roll 4.0.2 --require active");
     let phrases = [
         "the quorum is unavailable during step 2",
         "no quorum while node 1 is down",
         "no quorum while any one of nodes 1 and 2 is down",
     ];
-    assert_output(&answer, 0, &phrases);
-    let three = Site::lived("l4-upgrade-static", "at-3.9.2")
+    assert_output(&output, 0, &phrases);
+    let three_voter_report = Fixture::from_history("l4-upgrade-static", "at-3.9.2")
         .json("rehearse --on 3.9.2 --kill 1 --roll 4.0.2");
-    assert_eq!(three["verdict"]["status"], "passed");
+    assert_eq!(three_voter_report["verdict"]["status"], "passed");
 }
 
 #[test]
 fn a_procedure_must_not_crash_nodes() {
-    let site = Site::case("way-out-kills-nodes");
-    let answer = site.run("diagnose --on 3.9.1 --verbose --seeds 32");
-    assert_output(&answer, 1, &["copy __cluster_metadata-0 of node 1"]);
-    for wrong in ["are missing", "with --verbose"] {
-        assert!(!answer.out.contains(wrong), "{}", answer.out);
+    let fixture = Fixture::from_case("way-out-kills-nodes");
+    let output = fixture.run("diagnose --on 3.9.1 --verbose --seeds 32");
+    assert_output(&output, 1, &["copy __cluster_metadata-0 of node 1"]);
+    for unexpected_text in ["are missing", "with --verbose"] {
+        assert!(!output.out.contains(unexpected_text), "{}", output.out);
     }
-    let procedures = &site.json("diagnose --on 3.9.1")["ways_out"];
+    let procedures = &fixture.json("diagnose --on 3.9.1")["ways_out"];
     assert!(
         list(procedures)
             .iter()
@@ -181,9 +193,9 @@ fn a_procedure_must_not_crash_nodes() {
 
 #[test]
 fn authorizer_blocks_votes() {
-    let answer = Site::case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
+    let output = Fixture::from_case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
     assert_output(
-        &answer,
+        &output,
         1,
         &["there is no leader", "ANONYMOUS", "super.users"],
     );
@@ -192,15 +204,15 @@ fn authorizer_blocks_votes() {
 
 #[test]
 fn scram_between_controllers() {
-    let answer = Site::case("scram-between-controllers").run("diagnose --on 4.0.2");
-    assert_output(&answer, 1, &["there is no leader", "why: ", "SCRAM"]);
+    let output = Fixture::from_case("scram-between-controllers").run("diagnose --on 4.0.2");
+    assert_output(&output, 1, &["there is no leader", "why: ", "SCRAM"]);
 }
 
 #[test]
 fn voters_share_an_address() {
-    let answer = Site::case("voters-share-an-address").run("diagnose --on 3.9.2");
+    let output = Fixture::from_case("voters-share-an-address").run("diagnose --on 3.9.2");
     assert_output(
-        &answer,
+        &output,
         1,
         &["there is no leader", "why: ", "127.0.0.1:9093", "own"],
     );
@@ -208,10 +220,10 @@ fn voters_share_an_address() {
 
 #[test]
 fn removed_class() {
-    let answer =
-        Site::case("removed-class").run("rehearse --on 3.9.2 --roll 4.0.2 --require active");
+    let output = Fixture::from_case("removed-class")
+        .run("rehearse --on 3.9.2 --roll 4.0.2 --require active");
     assert_output(
-        &answer,
+        &output,
         1,
         &[
             "no controller is active at the end",
@@ -231,30 +243,34 @@ fn old_broker_feature() {
         "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
-    assert_output(&Site::case("old-broker-feature").run(line), 0, &phrases);
+    assert_output(
+        &Fixture::from_case("old-broker-feature").run(line),
+        0,
+        &phrases,
+    );
 }
 
 #[test]
 fn small_segments_upgrade() {
-    let answer = Site::case("small-segments-upgrade")
+    let output = Fixture::from_case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
     let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";
-    assert_output(&answer, 1, &["2. roll to 4.4.0", phrases]);
+    assert_output(&output, 1, &["2. roll to 4.4.0", phrases]);
 }
 
 #[test]
-fn a_value_that_can_stop_a_real_start_is_no_pass() {
+fn a_config_value_that_can_prevent_startup_fails() {
     for (key, value, codes) in [
         ("metrics.recording.level", "WARN", [1, 1]),
         ("log.flush.interval.ms", "-2", [1, 1]),
         ("socket.request.max.bytes", "100", [1, 0]),
         ("socket.send.buffer.bytes", "-1", [0, 0]),
     ] {
-        let site = Site::combined();
-        set(&site.configs[0], key, value);
+        let fixture = Fixture::combined();
+        set(&fixture.configs[0], key, value);
         let line = "rehearse --on 3.9.2 --require healthy";
-        let found =
-            ["", " --assume low-limits"].map(|more| site.run(&format!("{line}{more}")).code);
-        assert_eq!(found, codes, "{key}");
+        let actual = ["", " --assume low-limits"]
+            .map(|extra_args| fixture.run(&format!("{line}{extra_args}")).code);
+        assert_eq!(actual, codes, "{key}");
     }
 }

@@ -1,9 +1,9 @@
-//! The first line and the procedures claim no more than the given metadata logs show.
+//! Tests that a verdict or a recovery procedure is called lossless only if the input metadata logs prove it.
 
-use super::site::{Site, assert_output, list, strings_at};
+use super::fixture::{Fixture, assert_output, list, strings_at};
 
 /// Only node 3 has the user bob. The others were restored from a backup, and their logs begin after that of node 3 ends.
-const FORK_BEHIND_A_GAP: &str = "version 2
+const DIVERGED_LOGS_WITH_GAP: &str = "version 2
     seed 2
     controllers 1 2 3
     set metadata.log.max.record.bytes.between.snapshots 1000
@@ -28,15 +28,15 @@ const FORK_BEHIND_A_GAP: &str = "version 2
 
 #[test]
 fn a_gap_between_logs_is_not_called_lossless() {
-    let site = Site::after(FORK_BEHIND_A_GAP);
+    let fixture = Fixture::from_scenario(DIVERGED_LOGS_WITH_GAP);
     for command in ["rehearse --require no-loss", "diagnose"] {
-        let answer = site.run(&format!("{command} --on 4.4.0 --seeds 2"));
-        assert_output(&answer, 0, &["a loss cannot be ruled out"]);
-        assert!(!answer.out.contains("nothing is lost"), "{}", answer.out);
+        let output = fixture.run(&format!("{command} --on 4.4.0 --seeds 2"));
+        assert_output(&output, 0, &["a loss cannot be ruled out"]);
+        assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }
     // With this seed, the two histories have different leaders in one epoch, so a node exits.
-    let site = Site::after(&FORK_BEHIND_A_GAP.replace("seed 2", "seed 6"));
-    let procedures = &site.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
+    let fixture = Fixture::from_scenario(&DIVERGED_LOGS_WITH_GAP.replace("seed 2", "seed 6"));
+    let procedures = &fixture.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
     assert!(
         strings_at(procedures, "kind").contains(&"start-later"),
         "{procedures}"
@@ -49,13 +49,15 @@ fn a_gap_between_logs_is_not_called_lossless() {
 }
 
 #[test]
-fn nothing_is_lost_only_if_every_voter_is_given() {
-    let site = Site::after("version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nkill all");
+fn a_lossless_verdict_requires_the_logs_of_all_voters() {
+    let fixture = Fixture::from_scenario(
+        "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nkill all",
+    );
     for command in ["rehearse --require no-loss", "diagnose"] {
         let line = format!("{command} --on 4.4.0 --seeds 2");
-        assert_output(&site.run(&line), 0, &["nothing is lost"]);
-        let answer = site.run_with(&line, &site.configs[..2], &[]);
-        assert_output(&answer, 0, &["the given logs are kept"]);
-        assert!(!answer.out.contains("nothing is lost"), "{}", answer.out);
+        assert_output(&fixture.run(&line), 0, &["nothing is lost"]);
+        let output = fixture.run_with(&line, &fixture.configs[..2], &[]);
+        assert_output(&output, 0, &["the given logs are kept"]);
+        assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }
 }

@@ -1,10 +1,10 @@
-//! What counts as loss or damage, and what does not.
+//! Tests which states of the input files `rehearse` and `diagnose` report as data loss or as damage.
 
 use std::fs;
 
 use raft_log::batch::read_batches;
 
-use super::site::{Site, assert_output, change, files, set, strings_at};
+use super::fixture::{Fixture, assert_output, edit_file, files, set, strings_at};
 
 #[test]
 fn recorded_clusters_lose_nothing() {
@@ -22,7 +22,7 @@ fn recorded_clusters_lose_nothing() {
     ] {
         let release = name.rsplit('-').next().unwrap();
         let line = format!("rehearse --on {release} --then {release} --seeds 1");
-        let verdict = &Site::lived(name, "final").json(&line)["verdict"];
+        let verdict = &Fixture::from_history(name, "final").json(&line)["verdict"];
         assert!(
             verdict["lossless"] == true && verdict["exit_status"] == 0,
             "{name}: {verdict}"
@@ -31,10 +31,10 @@ fn recorded_clusters_lose_nothing() {
 }
 
 #[test]
-fn truncated_logs_are_no_new_cluster() {
-    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
-    site.shell("for f in node-*/data/__cluster_metadata-0/*.log; do : > $f; done; rm -f node-*/data/*/*.snapshot");
-    let verdict = &site.json("rehearse --on 3.9.2 --seeds 1")["verdict"];
+fn emptied_logs_are_not_mistaken_for_a_new_cluster() {
+    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
+    fixture.shell("for f in node-*/data/__cluster_metadata-0/*.log; do : > $f; done; rm -f node-*/data/*/*.snapshot");
+    let verdict = &fixture.json("rehearse --on 3.9.2 --seeds 1")["verdict"];
     assert!(
         verdict["lossless"] == false && verdict["exit_status"] == 1,
         "{verdict}"
@@ -42,11 +42,11 @@ fn truncated_logs_are_no_new_cluster() {
 }
 
 #[test]
-fn every_kind_of_entity_is_found_behind_damage() {
-    let site = Site::lived("l1-rich-4.4.0", "final");
-    site.shell("rm node-1/data/*/*-0000000001.checkpoint");
-    change(&files(&site.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
-    let document = site.json("rehearse --on 4.4.0 --seeds 1");
+fn every_entity_kind_after_a_corrupt_batch_is_reported_missing() {
+    let fixture = Fixture::from_history("l1-rich-4.4.0", "final");
+    fixture.shell("rm node-1/data/*/*-0000000001.checkpoint");
+    edit_file(&files(&fixture.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
+    let document = fixture.json("rehearse --on 4.4.0 --seeds 1");
     let kinds = strings_at(&document["verdict"]["missing"], "kind");
     for kind in [
         "topic",
@@ -61,22 +61,22 @@ fn every_kind_of_entity_is_found_behind_damage() {
     }
 }
 
-/// Each field of the last batch's header, with or without the protection of the CRC.
+/// Flips a bit in several fields of the last batch, both inside and outside the range that the CRC covers.
 #[test]
 fn a_changed_byte_is_never_taken_for_a_torn_write() {
     for field in [7, 10, 15, 16, 18, 62] {
-        let site = Site::combined();
-        site.shell("rm data-1/__cluster_metadata-0/*.snapshot");
-        change(&files(&site.log(0), ".log")[0], |bytes| {
+        let fixture = Fixture::combined();
+        fixture.shell("rm data-1/__cluster_metadata-0/*.snapshot");
+        edit_file(&files(&fixture.log(0), ".log")[0], |bytes| {
             let last = read_batches("", &bytes.clone().into(), 0)
                 .last()
                 .unwrap()
                 .unwrap();
-            let at = bytes.len() - last.size() + field;
-            bytes[at] ^= 1;
+            let index = bytes.len() - last.size() + field;
+            bytes[index] ^= 1;
         });
         assert_output(
-            &site.run("rehearse --on 3.9.2 --seeds 1"),
+            &fixture.run("rehearse --on 3.9.2 --seeds 1"),
             1,
             &["is damaged"],
         );
@@ -85,12 +85,12 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
 
 #[test]
 fn a_torn_append_is_a_warning() {
-    let site = Site::combined();
-    change(&files(&site.log(0), ".log")[0], |bytes| {
+    let fixture = Fixture::combined();
+    edit_file(&files(&fixture.log(0), ".log")[0], |bytes| {
         bytes.extend_from_within(..70);
     });
     assert_output(
-        &site.run("diagnose --on 3.9.2"),
+        &fixture.run("diagnose --on 3.9.2"),
         0,
         &["the quorum works, but", "incomplete batch"],
     );
@@ -98,10 +98,12 @@ fn a_torn_append_is_a_warning() {
 
 #[test]
 fn damage_that_the_leader_repairs_still_fails() {
-    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
-    change(&files(&site.log(1), ".log")[0], |bytes| bytes[1_000] ^= 1);
+    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
+    edit_file(&files(&fixture.log(1), ".log")[0], |bytes| {
+        bytes[1_000] ^= 1
+    });
     assert_output(
-        &site.run("diagnose --on 3.9.2"),
+        &fixture.run("diagnose --on 3.9.2"),
         1,
         &["DAMAGE in the files of node 2", "copy __cluster_metadata-0"],
     );
@@ -109,10 +111,10 @@ fn damage_that_the_leader_repairs_still_fails() {
 
 #[test]
 fn a_deleted_segment_is_loss() {
-    let site = Site::lived("l4-upgrade-static", "final");
-    site.shell("rm node-*/data/*/*.log");
+    let fixture = Fixture::from_history("l4-upgrade-static", "final");
+    fixture.shell("rm node-*/data/*/*.log");
     assert_output(
-        &site.run("rehearse --on 4.4.0"),
+        &fixture.run("rehearse --on 4.4.0"),
         1,
         &["LOSS", "shows that it reached"],
     );
@@ -120,23 +122,23 @@ fn a_deleted_segment_is_loss() {
 
 #[test]
 fn partition_folders_need_their_topic_and_their_broker() {
-    let wiped = Site::combined();
+    let wiped = Fixture::combined();
     fs::remove_dir_all(wiped.log(0)).unwrap();
-    let renumbered = Site::case("changed-node-id");
+    let renumbered = Fixture::from_case("changed-node-id");
     set(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
     // The renumbered broker has the directory id that its old id has registered.
-    for (site, at_last) in [
+    for (fixture, final_message) in [
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
         assert_output(
-            &site.run("rehearse --on 3.9.2"),
+            &fixture.run("rehearse --on 3.9.2"),
             1,
             &["LOSS", "partition folder orders-0"],
         );
-        site.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        assert_output(&site.run("rehearse --on 3.9.2"), 0, &[at_last]);
+        fixture.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
+        assert_output(&fixture.run("rehearse --on 3.9.2"), 0, &[final_message]);
     }
 }
 
@@ -146,23 +148,24 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
         (1, 1, "the SCRAM user bob"),
         (2, 0, "starts as a new cluster"),
     ] {
-        let site = Site::case("two-voters");
-        site.shell("rm -r data-1 data-2");
-        for (at, config) in site.configs.chunks(1).enumerate() {
-            let user = (at < formatted_with_user)
+        let fixture = Fixture::from_case("two-voters");
+        fixture.shell("rm -r data-1 data-2");
+        for (index, config) in fixture.configs.chunks(1).enumerate() {
+            let user = (index < formatted_with_user)
                 .then_some("--add-scram=SCRAM-SHA-512=[name=bob,password=x]");
             assert_eq!(
-                site.run_with(
-                    "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0",
-                    config,
-                    user.as_slice()
-                )
-                .code,
+                fixture
+                    .run_with(
+                        "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0",
+                        config,
+                        user.as_slice()
+                    )
+                    .code,
                 0
             );
         }
         assert_output(
-            &site.run("rehearse --on 4.4.0 --seeds 8"),
+            &fixture.run("rehearse --on 4.4.0 --seeds 8"),
             code,
             &[headline],
         );
@@ -171,21 +174,21 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
 
 #[test]
 fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
-    let site = Site::case("way-out-kills-nodes");
-    let lucky = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
-    assert_output(&site.run(lucky), 1, &["loss is possible: nodes 2 and 3"]);
+    let fixture = Fixture::from_case("way-out-kills-nodes");
+    let line = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
+    assert_output(&fixture.run(line), 1, &["loss is possible: nodes 2 and 3"]);
     assert_output(
-        &site.run(&format!("{lucky} --start-order 1,2,+20s,3")),
+        &fixture.run(&format!("{line} --start-order 1,2,+20s,3")),
         0,
         &["metadata is kept"],
     );
 }
 
-/// Metadata and messages that Kafka does not look at are still the user's.
+/// Kafka ignores renamed files, but they still hold user data, so `diagnose` must report them.
 #[test]
-fn renamed_and_forgotten_files_are_never_green() {
+fn renamed_log_files_fail_the_diagnosis() {
     let log = "data-1/__cluster_metadata-0";
-    for (mistake, words) in [
+    for (mistake, expected_text) in [
         (
             format!(
                 "rm {log}/*.snapshot {log}/leader-epoch-checkpoint; for f in {log}/*.log; do mv $f $f.bak; done"
@@ -203,52 +206,56 @@ fn renamed_and_forgotten_files_are_never_green() {
             "renamed metadata log",
         ),
     ] {
-        let site = Site::combined();
-        site.shell(&mistake);
-        assert_output(&site.run("diagnose --on 3.9.2 --seeds 1"), 1, &[words]);
+        let fixture = Fixture::combined();
+        fixture.shell(&mistake);
+        assert_output(
+            &fixture.run("diagnose --on 3.9.2 --seeds 1"),
+            1,
+            &[expected_text],
+        );
     }
 }
 
 #[test]
-fn a_log_directory_that_the_configuration_forgets_is_found_in_a_copy() {
-    let site = Site::combined();
-    site.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
-    site.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
-    set(&site.configs[0], "log.dirs", "/data-1");
+fn an_unconfigured_log_directory_is_found_in_a_copy() {
+    let fixture = Fixture::combined();
+    fixture.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
+    fixture.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
+    set(&fixture.configs[0], "log.dirs", "/data-1");
     for copy in ["host", "host.tar"] {
-        let data = format!("1={}", site.path(copy).display());
-        let answer = site.run_with(
+        let data = format!("1={}", fixture.path(copy).display());
+        let output = fixture.run_with(
             "rehearse --on 3.9.2 --seeds 1",
-            &site.configs,
+            &fixture.configs,
             &["--data", &data],
         );
-        assert_output(&answer, 1, &["orders-0"]);
+        assert_output(&output, 1, &["orders-0"]);
     }
 }
 
 #[test]
-fn stray_folders_are_named() {
-    let site = Site::combined();
-    site.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
+fn stray_folders_are_reported() {
+    let fixture = Fixture::combined();
+    fixture.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
     assert_output(
-        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
         0,
         &["not checked: the messages in folders named -stray"],
     );
 }
 
 /// A healthy quorum of three combined nodes, on hosts of their own.
-fn three_hosts() -> Site {
-    let mut site = Site::combined();
+fn three_hosts() -> Fixture {
+    let mut fixture = Fixture::combined();
     let input = kraftsim_tests::repository::root()
         .join("tests/recoveries/corrupt-checkpoints/input.tar.gz");
-    site.shell(&format!(
+    fixture.shell(&format!(
         "rm -r ./* && tar -xzf '{}' && rm data-*/*/*-*.checkpoint",
         input.display()
     ));
-    site.configs.clear();
-    site.add_configs("");
-    for (id, config) in (1..).zip(&site.configs) {
+    fixture.configs.clear();
+    fixture.add_configs("");
+    for (id, config) in (1..).zip(&fixture.configs) {
         set(
             config,
             "listeners",
@@ -266,17 +273,17 @@ fn three_hosts() -> Site {
         );
     }
     assert_output(
-        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
         0,
         &["no problem found"],
     );
-    site
+    fixture
 }
 
 #[test]
 fn voters_must_lead_to_the_controller_listener_of_their_node() {
-    let site = three_hosts();
-    for config in &site.configs {
+    let fixture = three_hosts();
+    for config in &fixture.configs {
         set(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
         set(
             config,
@@ -285,53 +292,57 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
         );
     }
     assert_output(
-        &site.run("diagnose --on 3.9.2 --seeds 1"),
+        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
         1,
         &["no leader"],
     );
 
-    let mut site = three_hosts();
-    for (config, host) in site.configs.iter().zip([2, 1]) {
+    let mut fixture = three_hosts();
+    for (config, host) in fixture.configs.iter().zip([2, 1]) {
         set(
             config,
             "listeners",
             &format!("PLAINTEXT://kafka-{host}:9092,CONTROLLER://kafka-{host}:9093"),
         );
     }
-    // Each of the two reaches itself at the address of the other.
-    site.configs.pop();
-    assert_eq!(site.run("rehearse --on 3.9.2 --require healthy").code, 1);
+    // Nodes 1 and 2 have swapped listeners, so each connects to itself when it dials the other.
+    fixture.configs.pop();
+    assert_eq!(fixture.run("rehearse --on 3.9.2 --require healthy").code, 1);
 }
 
 #[test]
 fn partitions_need_a_broker_among_their_replicas() {
-    let site = three_hosts();
-    site.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
-    assert_output(&site.run("rehearse --on 3.9.2 --seeds 1"), 1, &["orders-0"]);
+    let fixture = three_hosts();
+    fixture.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
+    assert_output(
+        &fixture.run("rehearse --on 3.9.2 --seeds 1"),
+        1,
+        &["orders-0"],
+    );
 }
 
 #[test]
 fn logs_that_are_all_torn_may_hide_a_loss() {
-    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
     for (node, code) in [(0, 0), (1, 0), (2, 1)] {
-        change(&files(&site.log(node), ".log")[0], |bytes| {
+        edit_file(&files(&fixture.log(node), ".log")[0], |bytes| {
             bytes.extend_from_within(..70);
         });
-        let answer = site.run("rehearse --on 3.9.2 --seeds 2 --require no-loss");
-        assert_output(&answer, code, &["incomplete batch"]);
+        let output = fixture.run("rehearse --on 3.9.2 --seeds 2 --require no-loss");
+        assert_output(&output, code, &["incomplete batch"]);
     }
 }
 
 #[test]
 fn every_verdict_says_that_all_logs_are_torn() {
-    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
+    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
     for node in 0..3 {
-        change(&files(&site.log(node), ".log")[0], |bytes| {
+        edit_file(&files(&fixture.log(node), ".log")[0], |bytes| {
             bytes.extend_from_within(..70);
         });
     }
     let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
-    let run = |line: &str| site.run(&format!("{line} --on 3.9.2 --seeds 2"));
+    let run = |line: &str| fixture.run(&format!("{line} --on 3.9.2 --seeds 2"));
     assert_output(&run("diagnose"), 1, &[headline]);
     assert_output(&run("rehearse"), 0, &[headline]);
     for name in ["healthy", "no-loss"] {
@@ -340,80 +351,84 @@ fn every_verdict_says_that_all_logs_are_torn() {
     }
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 
-    fs::write(site.log(2).join("quorum-state"), "garbage").unwrap();
-    let diagnosis = site.json("diagnose --on 3.9.2 --seeds 2");
+    fs::write(fixture.log(2).join("quorum-state"), "garbage").unwrap();
+    let diagnosis = fixture.json("diagnose --on 3.9.2 --seeds 2");
     assert_eq!(diagnosis["procedures"][0]["lossless"], false, "{diagnosis}");
 }
 
 #[test]
 fn an_emptied_log_has_no_epoch() {
-    let site = Site::lived("l4-upgrade-static", "at-3.9.2");
-    for segment in (0..3).flat_map(|node| files(&site.log(node), ".log")) {
-        change(&segment, Vec::clear);
+    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
+    for segment in (0..3).flat_map(|node| files(&fixture.log(node), ".log")) {
+        edit_file(&segment, Vec::clear);
     }
-    let answer = site.run("rehearse --on 3.9.2 --seeds 1");
-    assert_output(&answer, 1, &["LOSS", " gone: "]);
-    assert!(!answer.out.contains("epoch 0"), "{}", answer.out);
+    let output = fixture.run("rehearse --on 3.9.2 --seeds 1");
+    assert_output(&output, 1, &["LOSS", " gone: "]);
+    assert!(!output.out.contains("epoch 0"), "{}", output.out);
 }
 
 #[test]
 fn messages_are_unchecked_without_a_registered_broker() {
-    let mut site = Site::case("two-voters");
-    site.shell("rm -r ./*");
-    site.configs.clear();
+    let mut fixture = Fixture::from_case("two-voters");
+    fixture.shell("rm -r ./*");
+    fixture.configs.clear();
     for (id, role, listener) in [(1, "controller", "CONTROLLER"), (2, "broker", "PLAINTEXT")] {
         let text = format!(
             "process.roles={role}\nnode.id={id}\nlisteners={listener}://host-{id}:9093\nlog.dirs=data-{id}\n\
              controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@host-1:9093\n"
         );
-        fs::write(site.path(&format!("{id}.properties")), text).unwrap();
+        fs::write(fixture.path(&format!("{id}.properties")), text).unwrap();
     }
-    site.add_configs("");
-    let keep = site.path("kept").display().to_string();
+    fixture.add_configs("");
+    let keep = fixture.path("kept").display().to_string();
     let line = "rehearse --on 3.9.2 --seeds 1";
-    let first = site.run_with(line, &site.configs, &["--new-cluster", "--keep", &keep]);
+    let first = fixture.run_with(line, &fixture.configs, &["--new-cluster", "--keep", &keep]);
     assert_output(&first, 0, &["starts as a new cluster"]);
-    let kept = site.shell("find \"$PWD/kept\" -name server.properties | sort");
-    site.configs = kept.lines().map(str::to_owned).collect();
+    let saved_configs = fixture.shell("find \"$PWD/kept\" -name server.properties | sort");
+    fixture.configs = saved_configs.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
-    assert_output(&site.run(&line), 0, &["nothing is lost"]);
-    let answer = site.run_with(&line, &site.configs[..1], &[]);
-    assert_output(&answer, 1, &["messages were not checked", "broker 2"]);
+    assert_output(&fixture.run(&line), 0, &["nothing is lost"]);
+    let output = fixture.run_with(&line, &fixture.configs[..1], &[]);
+    assert_output(&output, 1, &["messages were not checked", "broker 2"]);
 }
 
 #[test]
 fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
-    let site = Site::lived("l5-failover-4.4.0", "final");
-    fs::write(site.log(1).join("leader-epoch-checkpoint"), "0\n1\n99 0\n").unwrap();
-    let gate = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
-    assert_output(&site.run(gate), 1, &[]);
-    let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
+    let fixture = Fixture::from_history("l5-failover-4.4.0", "final");
+    fs::write(
+        fixture.log(1).join("leader-epoch-checkpoint"),
+        "0\n1\n99 0\n",
+    )
+    .unwrap();
+    let health_check = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
+    assert_output(&fixture.run(health_check), 1, &[]);
+    let diagnosis = fixture.json("diagnose --on 4.4.0 --seeds 2");
     assert!(strings_at(&diagnosis["findings"], "cause").contains(&"damaged-file"));
-    site.apply_procedure(&diagnosis["procedures"][0]);
-    assert_output(&site.run(gate), 0, &[]);
+    fixture.apply_procedure(&diagnosis["procedures"][0]);
+    assert_output(&fixture.run(health_check), 0, &[]);
 }
 
 #[test]
 fn the_empty_log_of_a_former_leader_is_a_loss() {
-    let site = Site::lived("l5-failover-4.4.0", "final");
-    for at in 0..site.configs.len() {
-        let log = site.log(at).display().to_string();
-        site.shell(&format!(
+    let fixture = Fixture::from_history("l5-failover-4.4.0", "final");
+    for index in 0..fixture.configs.len() {
+        let log = fixture.log(index).display().to_string();
+        fixture.shell(&format!(
             "find '{log}' -type f ! -name quorum-state -delete"
         ));
     }
-    let verdict = &site.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    let verdict = &fixture.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert!(verdict["lossless"] == false && verdict["exit_status"] == 1);
 }
 
 #[test]
 fn the_procedure_for_diverged_logs_repairs_them() {
-    let site = Site::after(include_str!(
+    let fixture = Fixture::from_scenario(include_str!(
         "../../../../simulations/museum/MISSING-EPOCHS.scenario"
     ));
     let line = "diagnose --on 4.4.0 --seeds 4";
-    site.apply_procedure(&site.json(line)["procedures"][0]);
-    assert_output(&site.run(line), 0, &[]);
+    fixture.apply_procedure(&fixture.json(line)["procedures"][0]);
+    assert_output(&fixture.run(line), 0, &[]);
 }
 
 /// Node 1 has another ACL than the others, at the same offset and in the same epoch.
@@ -423,8 +438,8 @@ const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun unt
     allow User:evely read topic orders\nrun 2s\nstop all\nrestore a1 to 1\n";
 
 #[test]
-fn a_fork_within_an_epoch_needs_another_log() {
-    let diagnosis = Site::after(FORK).json("diagnose --on 4.4.0 --seeds 4");
+fn divergence_within_an_epoch_requires_replacing_the_log() {
+    let diagnosis = Fixture::from_scenario(FORK).json("diagnose --on 4.4.0 --seeds 4");
     let mut kinds = strings_at(&diagnosis["procedures"], "kind");
     kinds.dedup();
     assert_eq!(kinds, ["copy-log", "resync"]);
@@ -434,20 +449,20 @@ fn a_fork_within_an_epoch_needs_another_log() {
 fn a_fork_that_only_the_snapshots_show_is_a_loss() {
     let cleaning = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
         set metadata.log.segment.ms 5000\nstart 2 3\nrun until active within 20s\nstart 1\nrun 200s\nstop 1\nrun 2s\nstop all\n";
-    let site = Site::after(&format!("{FORK}{cleaning}"));
-    let verdict = &site.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    let fixture = Fixture::from_scenario(&format!("{FORK}{cleaning}"));
+    let verdict = &fixture.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert_eq!(verdict["lossless"], false);
 }
 
 #[test]
-fn a_log_from_before_the_oldest_snapshot_is_compared_and_never_copied_over_it() {
-    let site = Site::after(
+fn an_old_diverged_log_is_a_loss_and_is_not_copied() {
+    let fixture = Fixture::from_scenario(
         "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 1000
         set metadata.log.segment.ms 10000\nformat all\nstart all\nrun 5s\ncreate-acl allow User:a read topic t\nrun 1s\nstop all
         back-up 1 as b1\nback-up 2 as b2\nback-up 3 as b3\nstart all\nrun 5s\ndelete-acls principal User:a\nrun 1s\nkill all
         back-up 3 as old\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun 205s\nkill all\nrestore old to 3\n",
     );
-    let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
+    let diagnosis = fixture.json("diagnose --on 4.4.0 --seeds 2");
     assert_eq!(diagnosis["verdict"]["lossless"], false);
     assert_eq!(diagnosis["verdict"]["metadata"]["state"], "lost");
     assert!(!strings_at(&diagnosis["procedures"], "kind").contains(&"copy-log"));

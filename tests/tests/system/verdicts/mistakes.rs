@@ -1,7 +1,6 @@
-//! A property: after any mistake of an operator, a claim that nothing is lost is true, and so is every lossless procedure.
-//!
-//! The oracle knows nothing of the inventory. It lists a healthy directory before the mistake, and the leader's directory after
-//! the printed commands were typed and the nodes have run.
+//! Property test: after random operator mistakes, a verdict or recovery procedure that claims to be lossless must be
+//! lossless. The test does not use kraftsim's loss detection. It compares the metadata before the mistake with the leader's
+//! metadata after the recovery.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,7 +13,7 @@ use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
 
-use super::site::{LOG, Site, change, files, get, list, metadata_dir, set};
+use super::fixture::{Fixture, LOG, edit_file, files, get, list, metadata_dir, set};
 
 /// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
 fn entities(log: &Path) -> BTreeSet<String> {
@@ -30,7 +29,7 @@ fn entities(log: &Path) -> BTreeSet<String> {
         .filter(|file| offset(file) > 0);
     let from = checkpoint.as_deref().map_or(0, offset);
     let segments = files(log, ".log");
-    let later = segments
+    let log_batches = segments
         .iter()
         .flat_map(|file| batches(file))
         .filter(|batch| batch.base_offset() >= from);
@@ -41,7 +40,7 @@ fn entities(log: &Path) -> BTreeSet<String> {
     for batch in checkpoint
         .iter()
         .flat_map(|file| batches(file))
-        .chain(later)
+        .chain(log_batches)
     {
         for record in metadata_records(&batch).unwrap() {
             // Transaction markers and newer feature levels are refused, and are not listed anyway.
@@ -76,24 +75,25 @@ fn entities(log: &Path) -> BTreeSet<String> {
     all
 }
 
-const MISTAKES: u64 = 12;
+const MISTAKE_KINDS: u64 = 12;
 
-/// Makes a mistake on one node. `may_wipe` says whether a trace of the metadata would be left anywhere.
-fn mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()> {
+/// Injects an operator mistake on one node. `may_wipe` allows deleting the whole log. Returns `None` if the mistake does not
+/// apply.
+fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()> {
     let dir = metadata_dir(config);
     let (log, meta) = (
         dir.join(LOG),
         Some(dir.join("meta.properties")).filter(|file| file.exists())?,
     );
     let new = format!("{}-new", dir.display());
-    let mut any = |suffix: &str| rng.pick(&files(&log, suffix)).cloned();
+    let mut random_file = |suffix: &str| rng.pick(&files(&log, suffix)).cloned();
     match kind {
         0 | 1 => {
-            let file = any([".log", ".checkpoint"][kind as usize])?;
+            let file = random_file([".log", ".checkpoint"][kind as usize])?;
             let size = Some(fs::metadata(&file).unwrap().len()).filter(|size| *size > 0)?;
-            change(&file, |bytes| bytes[rng.below(size) as usize] ^= 0x55);
+            edit_file(&file, |bytes| bytes[rng.below(size) as usize] ^= 0x55);
         }
-        2 => fs::remove_file(any(".log")?).unwrap(),
+        2 => fs::remove_file(random_file(".log")?).unwrap(),
         3 => files(&log, ".checkpoint")
             .iter()
             .for_each(|file| fs::remove_file(file).unwrap()),
@@ -129,7 +129,7 @@ fn mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()>
 
 /// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `expected`.
 fn start(
-    site: &Site,
+    fixture: &Fixture,
     configs: &[String],
     options: &str,
     expected: &BTreeSet<String>,
@@ -137,10 +137,10 @@ fn start(
     let folder = tempfile::tempdir().unwrap();
     let kept = folder.path().join("kept");
     let line = format!("rehearse --json --seeds 2 {options}");
-    let answer = site.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
+    let output = fixture.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
     let document: Value =
-        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"));
-    let is_whole = (1..)
+        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
+    let is_intact = (1..)
         .zip(list(&document["outcomes"]))
         .all(|(number, outcome)| {
             outcome["phases"][0]["leader"]
@@ -151,12 +151,12 @@ fn start(
                     entities(&metadata_dir(config).join(LOG)).is_superset(expected)
                 })
         });
-    (document["verdict"].clone(), is_whole)
+    (document["verdict"].clone(), is_intact)
 }
 
-/// Starts the nodes as the procedure says. `ids` are those of the configurations before it.
+/// Starts the nodes in the order of a recovery procedure. `ids` are the node ids from before the procedure was applied.
 fn start_after(
-    site: &Site,
+    fixture: &Fixture,
     ids: &[String],
     procedure: &Value,
     expected: &BTreeSet<String>,
@@ -170,9 +170,9 @@ fn start_after(
             .iter()
             .position(|id| id.parse().ok() == command["node"].as_i64())
         {
-            Some(at) => {
-                configs.push(site.configs[at].clone());
-                order.push(get(&site.configs[at], "node.id").unwrap());
+            Some(index) => {
+                configs.push(fixture.configs[index].clone());
+                order.push(get(&fixture.configs[index], "node.id").unwrap());
                 release = command["release"].as_str().unwrap();
             }
             None => order.push("+10s".to_owned()),
@@ -180,80 +180,94 @@ fn start_after(
     }
     order.pop();
     start(
-        site,
+        fixture,
         &configs,
         &format!("--on {release} --start-order {}", order.join(",")),
         expected,
     )
 }
 
-/// What the seed has exercised.
+/// Checks the property for one seed. Returns labels for the results and procedure kinds that occurred.
 fn check(seed: u64) -> Vec<String> {
-    let (site, release) = match seed % 5 {
-        0 => (Site::combined(), "3.9.2"),
-        1 => (Site::lived("l1-rich-4.4.0", "final"), "4.4.0"),
-        2 => (Site::lived("l2-snapshots-4.1.2", "final"), "4.1.2"),
-        3 => (Site::lived("l2-snapshots-static-4.0.2", "final"), "4.0.2"),
-        _ => (Site::lived("l4-upgrade-static", "final"), "4.4.0"),
+    let (fixture, release) = match seed % 5 {
+        0 => (Fixture::combined(), "3.9.2"),
+        1 => (Fixture::from_history("l1-rich-4.4.0", "final"), "4.4.0"),
+        2 => (
+            Fixture::from_history("l2-snapshots-4.1.2", "final"),
+            "4.1.2",
+        ),
+        3 => (
+            Fixture::from_history("l2-snapshots-static-4.0.2", "final"),
+            "4.0.2",
+        ),
+        _ => (Fixture::from_history("l4-upgrade-static", "final"), "4.4.0"),
     };
-    let (expected, mut rng) = (entities(&site.log(0)), Rng::from_seed(seed));
+    let (expected, mut rng) = (entities(&fixture.log(0)), Rng::from_seed(seed));
     assert!(!expected.is_empty());
-    let second = rng.chance(1, 3).then(|| rng.below(MISTAKES));
-    for kind in std::iter::once(seed % MISTAKES).chain(second) {
-        let first = rng.below(site.configs.len() as u64) as usize;
-        for (at, config) in site.configs.iter().enumerate().skip(first) {
-            mistake(kind, config, at > 0 || seed.is_multiple_of(5), &mut rng);
+    let second = rng.chance(1, 3).then(|| rng.below(MISTAKE_KINDS));
+    for kind in std::iter::once(seed % MISTAKE_KINDS).chain(second) {
+        let first = rng.below(fixture.configs.len() as u64) as usize;
+        for (index, config) in fixture.configs.iter().enumerate().skip(first) {
+            inject_mistake(kind, config, index > 0 || seed.is_multiple_of(5), &mut rng);
         }
     }
-    let (verdict, is_whole) = start(&site, &site.configs, &format!("--on {release}"), &expected);
+    let (verdict, is_intact) = start(
+        &fixture,
+        &fixture.configs,
+        &format!("--on {release}"),
+        &expected,
+    );
     assert!(
-        is_whole || (verdict["lossless"] == false && verdict["exit_status"] == 1),
+        is_intact || (verdict["lossless"] == false && verdict["exit_status"] == 1),
         "seed {seed}: {verdict:#}"
     );
-    let mut reached = vec![format!("whole {is_whole}, claimed {}", verdict["lossless"])];
-    let diagnosis = site.json(&format!("diagnose --on {release} --seeds 2"));
+    let mut observed_results = vec![format!(
+        "whole {is_intact}, claimed {}",
+        verdict["lossless"]
+    )];
+    let diagnosis = fixture.json(&format!("diagnose --on {release} --seeds 2"));
     assert!(
-        is_whole || diagnosis["verdict"]["lossless"] == false,
+        is_intact || diagnosis["verdict"]["lossless"] == false,
         "seed {seed}"
     );
-    let ids: Vec<String> = site
+    let ids: Vec<String> = fixture
         .configs
         .iter()
         .map(|config| get(config, "node.id").unwrap())
         .collect();
-    let messages = || site.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
+    let messages = || fixture.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
     let (before, procedures) = (messages(), list(&diagnosis["ways_out"]));
-    site.shell("mkdir .broken && cp -R ./* .broken");
+    fixture.shell("mkdir .broken && cp -R ./* .broken");
     for procedure in procedures {
         assert_eq!(
             procedure["lossless"], procedures[0]["lossless"],
             "seed {seed}"
         );
-        site.shell("rm -rf ./* && cp -R .broken/* .");
-        site.apply_procedure(procedure);
+        fixture.shell("rm -rf ./* && cp -R .broken/* .");
+        fixture.apply_procedure(procedure);
         assert_eq!(messages(), before, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
-            let (verdict, is_whole) = start_after(&site, &ids, procedure, &expected);
+            let (verdict, is_intact) = start_after(&fixture, &ids, procedure, &expected);
             assert!(
-                is_whole && verdict["lossless"] == true,
+                is_intact && verdict["lossless"] == true,
                 "seed {seed}: {procedure:#}\n{verdict:#}"
             );
-            reached.push(procedure["kind"].as_str().unwrap().to_owned());
+            observed_results.push(procedure["kind"].as_str().unwrap().to_owned());
         }
     }
-    reached
+    observed_results
 }
 
-/// 60 seeds give each cluster each mistake, and `KRAFTSIM_MISTAKES` sets another number. The first tier ends when it has seen
-/// every kind of result.
+/// 60 seeds combine each cluster with each mistake. `KRAFTSIM_MISTAKES` overrides the count. The quick test tier stops once
+/// every required result has occurred.
 #[test]
 fn a_claim_of_no_loss_is_true() {
-    let asked = std::env::var("KRAFTSIM_MISTAKES").ok();
-    let may_end_early = sample_or_whole(asked.is_none(), false);
-    let count = asked.map_or(60, |count| count.parse().unwrap());
-    let mut reached = BTreeSet::new();
-    // The oracle has seen real losses, and the property is not met by claiming nothing.
-    let needed = [
+    let requested_count = std::env::var("KRAFTSIM_MISTAKES").ok();
+    let may_end_early = sample_or_whole(requested_count.is_none(), false);
+    let count = requested_count.map_or(60, |count| count.parse().unwrap());
+    let mut observed_results = BTreeSet::new();
+    // These results must occur, so that the property cannot hold vacuously.
+    let required_results = [
         "whole false, claimed false",
         "whole true, claimed true",
         "change-config",
@@ -264,13 +278,16 @@ fn a_claim_of_no_loss_is_true() {
         "copy-log",
         "resync",
     ];
-    let is_complete =
-        |reached: &BTreeSet<String>| needed.iter().all(|result| reached.contains(*result));
+    let is_complete = |observed_results: &BTreeSet<String>| {
+        required_results
+            .iter()
+            .all(|result| observed_results.contains(*result))
+    };
     for seed in 0..count {
-        reached.extend(check(seed));
-        if may_end_early && is_complete(&reached) {
+        observed_results.extend(check(seed));
+        if may_end_early && is_complete(&observed_results) {
             break;
         }
     }
-    assert!(is_complete(&reached), "{reached:?}");
+    assert!(is_complete(&observed_results), "{observed_results:?}");
 }

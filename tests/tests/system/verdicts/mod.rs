@@ -1,11 +1,11 @@
-//! Verdicts and recovery procedures that an operator can act on.
+//! Tests the verdicts and recovery procedures of `rehearse` and `diagnose`.
 
 mod advice;
 mod brokers;
 mod cases;
 mod claims;
-mod forms;
+mod fixture;
 mod loss;
 mod mistakes;
-mod site;
+mod output_formats;
 mod steps;

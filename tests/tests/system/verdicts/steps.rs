@@ -1,65 +1,67 @@
-//! The steps of Kafka's upgrade guide, and the registrations that block them.
+//! Tests rehearsals of the steps in Kafka's upgrade guide, including stale registrations that block an upgrade.
 
 use std::fs;
 
 use kraftsim_tests::cli::Answer;
 use serde_json::{Value, json};
 
-use super::site::{Site, assert_output, list, set, strings_at};
+use super::fixture::{Fixture, assert_output, list, set, strings_at};
 
 const LEFTOVER: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
 const TO_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
 
-/// Three controllers that have run on a release. With the seed of the rehearsal, their next processes would repeat their incarnation ids.
-fn three(release: &str, voters: &str) -> Site {
-    Site::after(&format!(
+/// Three controllers that have run on `release`. The seed differs from the rehearsal's, so that incarnation ids do not
+/// repeat.
+fn three_controllers(release: &str, voters: &str) -> Fixture {
+    Fixture::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nrelease {release}\nformat all {voters}\nstart all\nrun 10s\ncrash all\n"
     ))
 }
 
-/// Three controllers of 3.9.2. Of the brokers 11 and 12, only the first has a replica, and neither is given.
-fn with_brokers(then: &str) -> Site {
-    let mut site = Site::after(&format!(
-        "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{then}\nrun 3s\ncrash 1 2 3\n"
+/// Three controllers of 3.9.2. Of the brokers 11 and 12, only the first has a replica, and the fixture omits both configs.
+fn with_brokers(extra_commands: &str) -> Fixture {
+    let mut fixture = Fixture::from_scenario(&format!(
+        "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{extra_commands}\nrun 3s\ncrash 1 2 3\n"
     ));
-    site.configs
+    fixture
+        .configs
         .retain(|config| !config.contains("node-11") && !config.contains("node-12"));
-    site
+    fixture
 }
 
 /// Adds the configuration of a controller that has no directory yet.
-fn add_controller(site: &mut Site, id: u8) -> String {
-    let config = site.path("new.properties").display().to_string();
-    fs::copy(&site.configs[0], &config).unwrap();
+fn add_controller(fixture: &mut Fixture, id: u8) -> String {
+    let config = fixture.path("new.properties").display().to_string();
+    fs::copy(&fixture.configs[0], &config).unwrap();
     set(&config, "node.id", &id.to_string());
     for key in ["listeners", "advertised.listeners"] {
         set(&config, key, "CONTROLLER://new:9093");
     }
     for key in ["log.dirs", "metadata.log.dir"] {
-        set(&config, key, site.path("new").to_str().unwrap());
+        set(&config, key, fixture.path("new").to_str().unwrap());
     }
-    site.configs.push(config.clone());
+    fixture.configs.push(config.clone());
     config
 }
 
-/// Runs a path file, whose lines are separated by semicolons here.
-fn run(site: &Site, path: &str) -> Answer {
-    let file = site.path("a.path");
+/// Rehearses an upgrade path file. In `path`, semicolons separate the lines.
+fn run(fixture: &Fixture, path: &str) -> Answer {
+    let file = fixture.path("a.path");
     fs::write(&file, path.replace("; ", "\n")).unwrap();
-    site.run_with(
+    fixture.run_with(
         "rehearse --seeds 1",
-        &site.configs,
+        &fixture.configs,
         &["--path", file.to_str().unwrap()],
     )
 }
 
-fn report(site: &Site, path: &str) -> Value {
-    let answer = run(site, &format!("{path}; json"));
-    serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{path}: {answer:?}"))
+fn report(fixture: &Fixture, path: &str) -> Value {
+    let output = run(fixture, &format!("{path}; json"));
+    serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{path}: {output:?}"))
 }
 
-/// Leaves out the outages of a single voter or replica.
+/// The kinds of problems in a report, except for the outages that a single voter or replica causes.
 fn problems(report: &Value) -> Vec<&str> {
     let mut kinds = strings_at(&report["verdict"]["problems"], "kind");
     kinds.retain(|kind| !["quorum-unavailable", "partitions-unavailable"].contains(kind));
@@ -67,8 +69,8 @@ fn problems(report: &Value) -> Vec<&str> {
 }
 
 #[track_caller]
-fn assert_problems(site: &Site, path: &str, expected: &[&str]) -> Value {
-    let report = report(site, path);
+fn assert_problems(fixture: &Fixture, path: &str, expected: &[&str]) -> Value {
+    let report = report(fixture, path);
     assert_eq!(problems(&report), expected, "{path}: {}", report["verdict"]);
     report
 }
@@ -79,7 +81,7 @@ fn last_quorum(report: &Value) -> &Value {
 
 #[test]
 fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
-    let site = three("3.9.2", "");
+    let fixture = three_controllers("3.9.2", "");
     for (release, level, expected) in [
         ("3.9.2", 21, &[][..]),
         ("4.0.2", 25, &[]),
@@ -87,21 +89,25 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
         ("4.4.0", 33, &[DYNAMIC]),
     ] {
         let report = assert_problems(
-            &site,
+            &fixture,
             &format!("on {release}; release-version {release}"),
             expected,
         );
         assert_eq!(last_quorum(&report)["metadata_version"], level);
     }
-    // Kafka raises kraft.version before it finds the level that it lacks (docs/findings/refused-upgrade.md).
+    // Kafka raises kraft.version before it rejects the unsupported level (docs/findings/refused-upgrade.md).
     assert_problems(
-        &site,
+        &fixture,
         "on 4.1.2; release-version 4.4",
         &["refused", DYNAMIC],
     );
-    assert_problems(&three("4.1.2", "initial-controllers"), TO_4_4, &[]);
+    assert_problems(
+        &three_controllers("4.1.2", "initial-controllers"),
+        TO_4_4,
+        &[],
+    );
     let requested = assert_problems(
-        &site,
+        &fixture,
         "on 4.4.0; upgrade-feature kraft.version=1",
         &[DYNAMIC],
     );
@@ -109,50 +115,54 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
 }
 
 #[test]
-fn every_form_says_that_the_change_cannot_be_undone() {
-    let site = three("4.1.2", "");
-    let (page, words) = (
-        site.path("a.html"),
+fn every_output_format_warns_that_the_change_is_irreversible() {
+    let fixture = three_controllers("4.1.2", "");
+    let (page, warning) = (
+        fixture.path("a.html"),
         "step 3 makes the quorum dynamic, which cannot be undone",
     );
-    for form in [
+    for output_format in [
         "json",
         "junit",
         "markdown",
         &format!("report {}", page.display()),
     ] {
-        let answer = run(
-            &site,
-            &format!("{TO_4_4}; reformat 3; require healthy; {form}"),
+        let output = run(
+            &fixture,
+            &format!("{TO_4_4}; reformat 3; require healthy; {output_format}"),
         );
-        assert_output(&answer, 1, &[words, "KAFKA-21426"]);
+        assert_output(&output, 1, &[warning, "KAFKA-21426"]);
     }
-    assert!(fs::read_to_string(page).unwrap().contains(words));
+    assert!(fs::read_to_string(page).unwrap().contains(warning));
 }
 
 #[test]
-fn requested_changes_are_no_loss() {
-    let site = three("4.1.2", "initial-controllers");
+fn requested_changes_are_not_reported_as_loss() {
+    let fixture = three_controllers("4.1.2", "initial-controllers");
     let lowered = assert_problems(
-        &site,
+        &fixture,
         "on 4.4.0; downgrade-feature release-version 4.0",
         &[],
     );
     assert_eq!(last_quorum(&lowered)["metadata_version"], 25);
     assert_problems(
-        &site,
+        &fixture,
         "on 4.4.0; downgrade-feature release-version 3.9",
         &["refused"],
     );
-    let site = with_brokers("alter-config broker 11 set min.insync.replicas 1");
-    assert_problems(&site, TO_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
+    let fixture = with_brokers("alter-config broker 11 set min.insync.replicas 1");
+    assert_problems(
+        &fixture,
+        TO_4_4,
+        &["old-brokers", "removed-configs", DYNAMIC],
+    );
 }
 
 /// Real 4.1.2 wrote the directory. Real 4.4.0 refused the upgrade, and accepted it after these steps.
 #[test]
 fn a_retired_observer_is_named_and_its_remedy_works() {
-    let mut site = Site::case("retired-controller");
-    let diagnosis = site.json("diagnose --on 4.4.0");
+    let mut fixture = Fixture::from_case("retired-controller");
+    let diagnosis = fixture.json("diagnose --on 4.4.0");
     assert_eq!(problems(&diagnosis), [LEFTOVER]);
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     let remedy = [
@@ -161,33 +171,33 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
         "--no-initial-controllers",
         "unregister-controller --id 2",
     ];
-    assert_output(&site.run("diagnose --on 4.4.0"), 0, &remedy);
-    assert_output(&run(&site, TO_4_4), 0, &remedy);
-    assert_problems(&site, TO_4_4, &[LEFTOVER, "refused"]);
+    assert_output(&fixture.run("diagnose --on 4.4.0"), 0, &remedy);
+    assert_output(&run(&fixture, TO_4_4), 0, &remedy);
+    assert_problems(&fixture, TO_4_4, &[LEFTOVER, "refused"]);
     assert_problems(
-        &site,
+        &fixture,
         "on 4.4.0; unregister-controller 2",
         &["refused", LEFTOVER],
     );
-    add_controller(&mut site, 2);
+    add_controller(&mut fixture, 2);
     assert_problems(
-        &site,
+        &fixture,
         "unformatted 2; on 4.4.0; start 2; release-version 4.4; stop 2; unregister-controller 2",
         &[],
     );
 }
 
 #[test]
-fn a_retired_voter_differs_from_one_that_is_not_given() {
-    let mut site = three("4.1.2", "initial-controllers");
+fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
+    let mut fixture = three_controllers("4.1.2", "initial-controllers");
     let retired = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
-    assert_problems(&site, retired, &[LEFTOVER, "refused"]);
-    assert_problems(&site, "on 4.1.2; stop 3", &[LEFTOVER]);
-    site.configs.pop();
-    assert_problems(&site, "on 4.1.2", &[]);
-    assert_problems(&site, TO_4_4, &["voter-not-given", "refused"]);
+    assert_problems(&fixture, retired, &[LEFTOVER, "refused"]);
+    assert_problems(&fixture, "on 4.1.2; stop 3", &[LEFTOVER]);
+    fixture.configs.pop();
+    assert_problems(&fixture, "on 4.1.2", &[]);
+    assert_problems(&fixture, TO_4_4, &["voter-not-given", "refused"]);
     assert_problems(
-        &site,
+        &fixture,
         "on 4.1.2; remove-voter 3; remove-voter 3",
         &["refused", LEFTOVER],
     );
@@ -195,9 +205,9 @@ fn a_retired_voter_differs_from_one_that_is_not_given() {
 
 #[test]
 fn the_remedy_works_in_a_static_quorum() {
-    let mut site = three("4.1.2", "");
-    site.configs.pop();
-    for config in &site.configs {
+    let mut fixture = three_controllers("4.1.2", "");
+    fixture.configs.pop();
+    for config in &fixture.configs {
         set(
             config,
             "controller.quorum.voters",
@@ -205,11 +215,11 @@ fn the_remedy_works_in_a_static_quorum() {
         );
     }
     assert_output(
-        &site.run("diagnose --on 4.1.2"),
+        &fixture.run("diagnose --on 4.1.2"),
         0,
         &["controller 3", "raise kraft.version"],
     );
-    let config = add_controller(&mut site, 3);
+    let config = add_controller(&mut fixture, 3);
     set(&config, "controller.quorum.voters", "");
     set(
         &config,
@@ -217,31 +227,31 @@ fn the_remedy_works_in_a_static_quorum() {
         "node-1:9093",
     );
     let path = "unformatted 3; on 4.4.0; upgrade-feature kraft.version 1; start 3; release-version 4.4; stop 3; unregister-controller 3";
-    assert_problems(&site, path, &[DYNAMIC]);
+    assert_problems(&fixture, path, &[DYNAMIC]);
 }
 
 #[test]
 fn a_controller_is_replaced_by_a_new_one() {
-    let mut site = three("4.4.0", "initial-controllers");
-    add_controller(&mut site, 4);
+    let mut fixture = three_controllers("4.4.0", "initial-controllers");
+    add_controller(&mut fixture, 4);
     let path = "unformatted 4; on 4.4.0; format 4 no-initial-controllers; start 4; add-voter 4; remove-voter 3; stop 3; unregister-controller 3; then 4.4.0";
-    let report = assert_problems(&site, path, &[]);
+    let report = assert_problems(&fixture, path, &[]);
     assert_eq!(last_quorum(&report)["voters"], json!([1, 2, 4]));
 }
 
 #[test]
 fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
-    let site = with_brokers("stop 12");
+    let fixture = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
-    assert_eq!(problems(&site.json("diagnose --on 3.9.2")), [LEFTOVER]);
-    assert_problems(&site, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
+    assert_eq!(problems(&fixture.json("diagnose --on 3.9.2")), [LEFTOVER]);
+    assert_problems(&fixture, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
     assert_problems(
-        &site,
+        &fixture,
         &format!("on 3.9.2; stop 12; {upgrade}"),
         &[LEFTOVER, "refused"],
     );
     assert_problems(
-        &site,
+        &fixture,
         &format!("on 3.9.2; unregister-broker 12; {upgrade}"),
         &[],
     );
@@ -251,7 +261,7 @@ fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
 #[test]
 fn the_rollback_of_half_a_roll_does_not_upgrade_the_other_nodes() {
     let report = assert_problems(
-        &three("4.1.2", ""),
+        &three_controllers("4.1.2", ""),
         "on 4.1.2; roll 4.4.0 2; roll 2=4.1.2",
         &[],
     );
@@ -263,8 +273,8 @@ fn the_rollback_of_half_a_roll_does_not_upgrade_the_other_nodes() {
 }
 
 #[test]
-fn the_spellings_of_scenarios_give_the_same_runs() {
-    let site = three("4.1.2", "");
+fn scenario_syntax_is_equivalent_to_option_syntax() {
+    let fixture = three_controllers("4.1.2", "");
     for (scenario, options) in [
         ("roll to 4.4.0", "roll 4.4.0 # a comment"),
         ("roll controllers on 4.4.0", "roll 4.4.0"),
@@ -287,7 +297,7 @@ fn the_spellings_of_scenarios_give_the_same_runs() {
             format!("start all on 4.1.2; {scenario}"),
             format!("on 4.1.2; {options}"),
         ];
-        let [left, right] = paths.map(|path| report(&site, &path)["hash"].take());
+        let [left, right] = paths.map(|path| report(&fixture, &path)["hash"].take());
         assert_eq!(left, right, "{scenario}");
     }
     for line in [
@@ -297,10 +307,10 @@ fn the_spellings_of_scenarios_give_the_same_runs() {
         "format 1 standalone again",
         "roll to 4.4.0+jars",
     ] {
-        let answer = run(&site, &format!("on 4.1.2; {line}"));
+        let output = run(&fixture, &format!("on 4.1.2; {line}"));
         assert!(
-            answer.code == 2 && answer.err.contains("a.path:2"),
-            "{line}: {answer:?}"
+            output.code == 2 && output.err.contains("a.path:2"),
+            "{line}: {output:?}"
         );
     }
     for lines in [
@@ -311,6 +321,10 @@ fn the_spellings_of_scenarios_give_the_same_runs() {
         "roll to 4.4.0; roll 3",
         "kill 1; roll 4.4.0; start 1",
     ] {
-        assert_eq!(run(&site, &format!("on 4.1.2; {lines}")).code, 2, "{lines}");
+        assert_eq!(
+            run(&fixture, &format!("on 4.1.2; {lines}")).code,
+            2,
+            "{lines}"
+        );
     }
 }

@@ -1,4 +1,4 @@
-//! A cluster's files in a temporary folder, and an operator who works on them.
+//! A test fixture that holds a cluster's files in a temporary folder, and runs commands and recovery procedures on them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,8 @@ use tempfile::TempDir;
 
 pub(super) const LOG: &str = "__cluster_metadata-0";
 
-pub(super) struct Site {
+/// A temporary folder with a cluster's files. `configs` has the path of each node's configuration.
+pub(super) struct Fixture {
     folder: TempDir,
     pub configs: Vec<String>,
 }
@@ -29,12 +30,14 @@ pub(super) fn files(folder: &Path, suffix: &str) -> Vec<PathBuf> {
     files
 }
 
+/// Reads a property from a properties file.
 pub(super) fn get(file: impl AsRef<Path>, key: &str) -> Option<String> {
     let text = fs::read_to_string(file).ok()?;
     text.lines()
         .find_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned()))
 }
 
+/// Adds or replaces a property in a properties file.
 pub(super) fn set(file: impl AsRef<Path>, key: &str, value: &str) {
     let text = fs::read_to_string(&file).unwrap();
     let others: Vec<&str> = text
@@ -49,7 +52,7 @@ pub(super) fn metadata_dir(config: impl AsRef<Path>) -> PathBuf {
     dirs.unwrap().split(',').next().unwrap().into()
 }
 
-pub(super) fn change(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
+pub(super) fn edit_file(file: &Path, edit: impl FnOnce(&mut Vec<u8>)) {
     let mut bytes = fs::read(file).unwrap();
     edit(&mut bytes);
     fs::write(file, bytes).unwrap();
@@ -59,7 +62,7 @@ pub(super) fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap()
 }
 
-/// One key of each object in a list.
+/// The string value of `key` in each object of a JSON array.
 pub(super) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
@@ -67,28 +70,29 @@ pub(super) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
         .collect()
 }
 
+/// Asserts the exit status, and that stdout contains `parts` in order.
 #[track_caller]
-pub(super) fn assert_output(answer: &Answer, code: u8, parts: &[&str]) {
-    assert_eq!(answer.code, code, "{}{}", answer.out, answer.err);
-    let mut rest = answer.out.as_str();
+pub(super) fn assert_output(output: &Answer, code: u8, parts: &[&str]) {
+    assert_eq!(output.code, code, "{}{}", output.out, output.err);
+    let mut rest = output.out.as_str();
     for part in parts {
-        let found = rest.split_once(part);
-        rest = found
-            .unwrap_or_else(|| panic!("no `{part}` at its place in:\n{}", answer.out))
+        let split = rest.split_once(part);
+        rest = split
+            .unwrap_or_else(|| panic!("no `{part}` at its place in:\n{}", output.out))
             .1;
     }
 }
 
-impl Site {
-    fn new(folder: TempDir) -> Site {
-        Site {
+impl Fixture {
+    fn new(folder: TempDir) -> Fixture {
+        Fixture {
             folder,
             configs: Vec::new(),
         }
     }
 
-    /// A folder of `tests/operators`. The name of the copy needs quotes in a shell.
-    pub(super) fn case(name: &str) -> Site {
+    /// Copies a case from `tests/operators`. The temporary folder's name has special characters, to test shell quoting.
+    pub(super) fn from_case(name: &str) -> Fixture {
         let folder = tempfile::Builder::new()
             .prefix("it's $x ")
             .tempdir()
@@ -103,34 +107,34 @@ impl Site {
                 .unwrap()
                 .success()
         );
-        let mut site = Site::new(folder);
-        site.add_configs("");
-        site
+        let mut fixture = Fixture::new(folder);
+        fixture.add_configs("");
+        fixture
     }
 
-    /// The nodes at the end of a scenario.
-    pub(super) fn after(scenario: &str) -> Site {
-        let mut site = Site::new(TempDir::new().unwrap());
-        let paths = [site.path("a.scenario"), site.path("kept")];
+    /// Runs a scenario, and keeps the final files of its nodes.
+    pub(super) fn from_scenario(scenario: &str) -> Fixture {
+        let mut fixture = Fixture::new(TempDir::new().unwrap());
+        let paths = [fixture.path("a.scenario"), fixture.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
         let [scenario, kept] = paths.map(|path| path.display().to_string());
         assert_ne!(ask(&["run", &scenario, "--keep", &kept]).code, 2);
-        let configs = site.shell("find \"$PWD/kept\" -name server.properties | sort");
-        site.configs = configs.lines().map(str::to_owned).collect();
-        site
+        let configs = fixture.shell("find \"$PWD/kept\" -name server.properties | sort");
+        fixture.configs = configs.lines().map(str::to_owned).collect();
+        fixture
     }
 
     /// The cluster of a folder in `tests/broker-paths`.
-    pub(super) fn with_brokers(name: &str) -> Site {
-        let mut site = Site::new(TempDir::new().unwrap());
+    pub(super) fn with_brokers(name: &str) -> Fixture {
+        let mut fixture = Fixture::new(TempDir::new().unwrap());
         let archive = root()
             .join("tests/broker-paths")
             .join(name)
             .join("input.tar.gz");
-        fs::copy(archive, site.path("input.tar.gz")).unwrap();
-        site.shell("tar -xzf input.tar.gz && rm input.tar.gz");
-        site.add_configs("");
-        site
+        fs::copy(archive, fixture.path("input.tar.gz")).unwrap();
+        fixture.shell("tar -xzf input.tar.gz && rm input.tar.gz");
+        fixture.add_configs("");
+        fixture
     }
 
     /// Adds the configurations in a folder, with their relative paths made absolute.
@@ -149,20 +153,21 @@ impl Site {
     }
 
     /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
-    pub(super) fn combined() -> Site {
-        let site = Site::case("changed-node-id");
-        set(&site.configs[0], "node.id", "1");
+    pub(super) fn combined() -> Fixture {
+        let fixture = Fixture::from_case("changed-node-id");
+        set(&fixture.configs[0], "node.id", "1");
         set(
-            &site.configs[0],
+            &fixture.configs[0],
             "controller.quorum.voters",
             "1@127.0.0.1:17101",
         );
-        site
+        fixture
     }
 
-    pub(super) fn lived(cell: &str, label: &str) -> Site {
-        let (folder, configs) = unpack_history(cell, label);
-        Site { folder, configs }
+    /// Unpacks the directories that a recorded cluster history saved under `label`.
+    pub(super) fn from_history(name: &str, label: &str) -> Fixture {
+        let (folder, configs) = unpack_history(name, label);
+        Fixture { folder, configs }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
@@ -170,28 +175,28 @@ impl Site {
     }
 
     /// The folder of the metadata log of the configuration at this index.
-    pub(super) fn log(&self, at: usize) -> PathBuf {
-        metadata_dir(&self.configs[at]).join(LOG)
+    pub(super) fn log(&self, index: usize) -> PathBuf {
+        metadata_dir(&self.configs[index]).join(LOG)
     }
 
     pub(super) fn run(&self, line: &str) -> Answer {
         self.run_with(line, &self.configs, &[])
     }
 
-    pub(super) fn run_with(&self, line: &str, configs: &[String], more: &[&str]) -> Answer {
+    pub(super) fn run_with(&self, line: &str, configs: &[String], extra_args: &[&str]) -> Answer {
         assert!(configs.iter().all(|config| self.configs.contains(config)));
-        let mut words: Vec<&str> = line.split(' ').chain(more.iter().copied()).collect();
-        words.extend(configs.iter().flat_map(|config| ["-c", config]));
-        if words[0] != "format" {
-            words.extend(["--now", "2026-12-17"]);
-            words.extend((!line.contains("--seeds")).then_some("--seeds=4"));
+        let mut args: Vec<&str> = line.split(' ').chain(extra_args.iter().copied()).collect();
+        args.extend(configs.iter().flat_map(|config| ["-c", config]));
+        if args[0] != "format" {
+            args.extend(["--now", "2026-12-17"]);
+            args.extend((!line.contains("--seeds")).then_some("--seeds=4"));
         }
-        ask(&words)
+        ask(&args)
     }
 
     pub(super) fn json(&self, line: &str) -> Value {
-        let answer = self.run(&format!("{line} --json"));
-        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}"))
+        let output = self.run(&format!("{line} --json"));
+        serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"))
     }
 
     pub(super) fn shell(&self, command: &str) -> String {
@@ -220,12 +225,12 @@ impl Site {
                 self.shell(shell);
                 continue;
             };
-            let words = self.shell(&format!(
+            let args = self.shell(&format!(
                 "printf '%s\\n' {arguments} --kafka {}",
                 command["release"]
             ));
-            let answer = ask(&words.lines().collect::<Vec<_>>());
-            assert_eq!(answer.code, 0, "{shell}: {answer:?}");
+            let output = ask(&args.lines().collect::<Vec<_>>());
+            assert_eq!(output.code, 0, "{shell}: {output:?}");
         }
     }
 }

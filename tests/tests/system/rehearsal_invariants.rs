@@ -1,4 +1,4 @@
-//! A rehearsal checks the invariants. If a mutant violates one, the output must say so, and the exit status must
+//! A rehearsal checks the invariants. If an injected bug violates one, the output must say so, and the exit status must
 //! be 1.
 
 use std::collections::BTreeSet;
@@ -15,7 +15,7 @@ use rayon::prelude::*;
 use crate::support::{assert_contains, run_captured};
 
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
-const DIED_TWICE: &str = "\
+const CRASHED_TWICE: &str = "\
 title \"A log whose only records are a transaction that was aborted\"
 controllers 1
 release 4.4.0
@@ -34,17 +34,17 @@ truncate 1:__cluster_metadata-0/00000000000000000000.log to 3 batches and 1 reco
 fn a_mutant_that_violates_an_invariant_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let scenario = folder.path().join("died-twice.scenario");
-    std::fs::write(&scenario, DIED_TWICE).unwrap();
-    let kept = folder.path().join("kept");
+    std::fs::write(&scenario, CRASHED_TWICE).unwrap();
+    let output_dir = folder.path().join("kept");
     let setup = [
         "run",
         scenario.to_str().unwrap(),
         "--keep",
-        kept.to_str().unwrap(),
+        output_dir.to_str().unwrap(),
     ];
     // The text above does not contain the expected output, so the status is 1. Only the directories are needed here.
     assert_eq!(run_captured(&setup).0, Exit::Failed);
-    let config = kept.join("died-twice/node-1/server.properties");
+    let config = output_dir.join("died-twice/node-1/server.properties");
     let config = config.to_str().unwrap();
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];
 
@@ -53,8 +53,8 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     assert_contains(&printed, "6 bootstrap records from the zero checkpoint");
     assert_contains(&printed, "\nhash ");
 
-    let injected = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
-    let (exit, printed, _) = run_captured(&injected);
+    let args_with_bug = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
+    let (exit, printed, _) = run_captured(&args_with_bug);
     assert_eq!(exit, Exit::Failed, "{printed}");
     assert!(
         printed.starts_with("an invariant does not hold"),
@@ -62,7 +62,7 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     );
     assert_contains(&printed, "\n  BOOT-1 violated on node 1: ");
 
-    let (exit, printed, _) = run_captured(&[&injected[..], &["--json"]].concat());
+    let (exit, printed, _) = run_captured(&[&args_with_bug[..], &["--json"]].concat());
     assert_eq!(exit, Exit::Failed, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["violations"][0]["id"], "BOOT-1", "{printed}");
@@ -75,26 +75,26 @@ const WITHOUT_METADATA_VERSION: [&str; 3] = [
     "l6-stuck-3.9.2-repair",
 ];
 
-/// Starts every saved moment of the lived clusters again on its own release. An invariant that does not hold is a false alarm.
+/// Restarts each saved state of the recorded clusters on its original release. Only `WITHOUT_METADATA_VERSION` may fail.
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
-    let cells = cells_in(&root().join("tests/lived")).unwrap();
-    let saved_states: Vec<(&Cell, String)> = cells
+    let cases = cells_in(&root().join("tests/lived")).unwrap();
+    let saved_states: Vec<(&Cell, String)> = cases
         .iter()
-        .flat_map(|cell| {
-            let saved = in_archive(&cell.folder().join("controllers.tar.xz"));
-            let labels = saved
+        .flat_map(|case| {
+            let saved_files = in_archive(&case.folder().join("controllers.tar.xz"));
+            let labels = saved_files
                 .into_iter()
                 .filter_map(|(path, _)| Some(path.split_once('/')?.0.to_owned()));
             let labels: BTreeSet<String> = labels.collect();
-            labels.into_iter().map(move |label| (cell, label))
+            labels.into_iter().map(move |label| (case, label))
         })
         .collect();
     assert!(saved_states.len() > 80, "{}", saved_states.len());
-    saved_states.par_iter().for_each(|(cell, label)| {
-        let spec: Spec = recorded::read(&cell.folder().join("spec.json")).unwrap();
-        let (_work, configs) = unpack_saved(cell.folder(), label);
-        let mut words = vec![
+    saved_states.par_iter().for_each(|(case, label)| {
+        let spec: Spec = recorded::read(&case.folder().join("spec.json")).unwrap();
+        let (_work, configs) = unpack_saved(case.folder(), label);
+        let mut args = vec![
             "rehearse",
             "--seeds",
             "2",
@@ -103,13 +103,13 @@ fn directories_of_healthy_clusters_violate_nothing() {
             "--on",
             &spec.version,
         ];
-        words.extend(configs.iter().flat_map(|config| ["-c", config]));
-        let (exit, printed, _) = run_captured(&words);
-        let expected = if WITHOUT_METADATA_VERSION.contains(&cell.id().as_str()) {
+        args.extend(configs.iter().flat_map(|config| ["-c", config]));
+        let (exit, printed, _) = run_captured(&args);
+        let expected = if WITHOUT_METADATA_VERSION.contains(&case.id().as_str()) {
             Exit::Failed
         } else {
             Exit::Held
         };
-        assert_eq!(exit, expected, "{}, {label}: {printed}", cell.id());
+        assert_eq!(exit, expected, "{}, {label}: {printed}", case.id());
     });
 }

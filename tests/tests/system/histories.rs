@@ -1,5 +1,5 @@
-//! Each recorded cluster history is a test. The page and the scenarios made from them must match the results. Injected
-//! differences must be found.
+//! Replays the recorded histories of real clusters in `tests/lived`, and compares the results. The generated page and
+//! scenarios must be up to date, and a change to a recording must be detected.
 
 use std::fs;
 use std::sync::OnceLock;
@@ -17,31 +17,30 @@ use serde_json::json;
 fn verdicts() -> &'static [(String, LivedVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, LivedVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cells =
-            cells_in(&root().join("tests/lived")).expect("the repository carries its cells");
-        cells
+        let cases = cells_in(&root().join("tests/lived")).expect("the recordings exist");
+        cases
             .par_iter()
-            .map(|cell| (cell.id(), judge(&recording(&cell.id()))))
+            .map(|case| (case.id(), judge(&recording(&case.id()))))
             .collect()
     })
 }
 
 fn recording(id: &str) -> Recording {
     let folder = root().join("tests/lived").join(id);
-    Recording::read(&folder).expect("a cell of the repository can be read")
+    Recording::read(&folder).expect("the recording can be read")
 }
 
 #[test]
 fn histories_agree_or_differ_for_a_known_reason() {
-    let known = KnownDifferences::of_repository();
-    let wrong: Vec<String> = verdicts()
+    let known_differences = KnownDifferences::of_repository();
+    let errors: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
-            let is_expected = known.check_verdict(id, verdict);
-            is_expected.err().map(|why| format!("{id}: {why}"))
+            let is_expected = known_differences.check_verdict(id, verdict);
+            is_expected.err().map(|reason| format!("{id}: {reason}"))
         })
         .collect();
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
     assert!(verdicts().len() >= 40);
 }
 
@@ -49,9 +48,9 @@ fn histories_agree_or_differ_for_a_known_reason() {
 fn the_page_is_the_output_of_the_command() {
     let expected = page(verdicts(), &KnownDifferences::of_repository());
     let path = root().join("docs/generated/agreement-lived.md");
-    let found = fs::read_to_string(path).unwrap_or_default();
+    let stored = fs::read_to_string(path).unwrap_or_default();
     assert!(
-        expected == found,
+        expected == stored,
         "docs/generated/agreement-lived.md is out of date"
     );
 }
@@ -60,9 +59,9 @@ fn the_page_is_the_output_of_the_command() {
 fn generated_scenarios_are_current() {
     for (id, verdict) in verdicts() {
         let path = root().join(format!("simulations/lived/{id}.scenario"));
-        let found = fs::read_to_string(&path).unwrap_or_default();
+        let stored = fs::read_to_string(&path).unwrap_or_default();
         assert!(
-            verdict.scenario == found,
+            verdict.scenario == stored,
             "{} is out of date",
             path.display()
         );
@@ -72,48 +71,50 @@ fn generated_scenarios_are_current() {
 /// The new differences of a recorded cluster after a change to its recording.
 fn differences_after(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let original = recording(id);
-    let mut changed = original.clone();
-    change(&mut changed.outcome);
+    let mut modified_recording = original.clone();
+    change(&mut modified_recording.outcome);
     let before = judge(&original).differences();
-    let after = judge_against(&original, &changed).differences();
+    let after = judge_against(&original, &modified_recording).differences();
     after
         .into_iter()
-        .filter(|what| !before.contains(what))
+        .filter(|difference| !before.contains(difference))
         .collect()
 }
 
 #[track_caller]
 fn assert_mentions(differences: &[String], text: &str) {
     assert!(
-        differences.iter().any(|what| what.contains(text)),
+        differences
+            .iter()
+            .any(|difference| difference.contains(text)),
         "{differences:?}"
     );
 }
 
 fn batches(outcome: &mut Outcome) -> impl Iterator<Item = &mut Batch> {
     let actions = outcome.actions.iter_mut();
-    actions.flat_map(|done| &mut done.records)
+    actions.flat_map(|action| &mut action.records)
 }
 
 #[test]
-fn a_record_that_is_gone_is_found() {
-    let found = differences_after("l3-membership-4.4.0", |outcome| {
+fn a_removed_record_is_detected() {
+    let differences = differences_after("l3-membership-4.4.0", |outcome| {
         let config = |batch: &Batch| batch.records[0].field("resourceName") == "m2-1";
-        for done in &mut outcome.actions {
-            done.records.retain(|batch| !config(batch));
+        for action in &mut outcome.actions {
+            action.records.retain(|batch| !config(batch));
         }
     });
     assert!(
-        found
+        differences
             .iter()
-            .any(|what| what.contains("only here") && what.contains("m2-1")),
-        "{found:?}"
+            .any(|difference| difference.contains("only here") && difference.contains("m2-1")),
+        "{differences:?}"
     );
 }
 
 #[test]
-fn another_voter_set_is_found() {
-    let found = differences_after("l3-membership-4.4.0", |outcome| {
+fn a_changed_voter_set_is_detected() {
+    let differences = differences_after("l3-membership-4.4.0", |outcome| {
         for batch in batches(outcome) {
             let record = &mut batch.records[0];
             if record.kind == "KRaftVoters" {
@@ -121,34 +122,34 @@ fn another_voter_set_is_found() {
             }
         }
     });
-    assert_mentions(&found, "KRaftVoters");
-    assert_mentions(&found, "voters [");
+    assert_mentions(&differences, "KRaftVoters");
+    assert_mentions(&differences, "voters [");
 }
 
 #[test]
-fn another_leader_or_another_order_is_found() {
-    let found = differences_after("l5-failover-3.9.2", |outcome| {
+fn a_changed_leader_or_record_order_is_detected() {
+    let differences = differences_after("l5-failover-3.9.2", |outcome| {
         let mut leaders = batches(outcome).filter(|batch| batch.leader().is_some());
         leaders.nth(4).unwrap().records[0].data["leaderId"] = json!(1);
     });
-    assert_mentions(&found, "LeaderChange");
-    let found = differences_after("l5-failover-3.9.2", |outcome| {
+    assert_mentions(&differences, "LeaderChange");
+    let differences = differences_after("l5-failover-3.9.2", |outcome| {
         let mut records = batches(outcome).filter(|batch| batch.records[0].kind == "CONFIG_RECORD");
         let (batch, other) = (records.next().unwrap(), records.next().unwrap());
         std::mem::swap(&mut batch.records, &mut other.records);
     });
-    assert!(!found.is_empty());
+    assert!(!differences.is_empty());
 }
 
 #[test]
-fn another_checkpoint_is_found() {
-    let found = differences_after("l2-snapshots-4.3.1", |outcome| {
-        let mut seen = outcome.checkpoints_seen.iter_mut();
-        let file = seen.find(|file| file.name.contains("60-")).unwrap();
+fn a_changed_checkpoint_is_detected() {
+    let differences = differences_after("l2-snapshots-4.3.1", |outcome| {
+        let mut checkpoints = outcome.checkpoints_seen.iter_mut();
+        let file = checkpoints.find(|file| file.name.contains("60-")).unwrap();
         "00000000000000000040-0000000001.checkpoint".clone_into(&mut file.name);
     });
-    assert_mentions(&found, "not due");
-    let found = differences_after("l2-snapshots-4.3.1", |outcome| {
+    assert_mentions(&differences, "not due");
+    let differences = differences_after("l2-snapshots-4.3.1", |outcome| {
         let (_, file) = outcome.checkpoints.iter_mut().next_back().unwrap();
         let data = file
             .batches
@@ -157,34 +158,34 @@ fn another_checkpoint_is_found() {
             .unwrap();
         data.records.pop();
     });
-    assert_mentions(&found, "holds something else");
-    assert_mentions(&found, "does not hold the log");
+    assert_mentions(&differences, "holds something else");
+    assert_mentions(&differences, "does not hold the log");
 }
 
 #[test]
-fn another_directory_or_end_is_found() {
-    let found = differences_after("l3-autojoin-4.4.0", |outcome| {
+fn a_changed_directory_or_exit_is_detected() {
+    let differences = differences_after("l3-autojoin-4.4.0", |outcome| {
         let node = outcome.directories.get_mut("final").unwrap();
         let mut files = node.get_mut("1").unwrap().iter_mut();
         let state = files.find(|file| file.name.ends_with("quorum-state"));
         state.unwrap().text =
             vec![r#"{"leaderId":3,"leaderEpoch":3,"votedId":-1,"data_version":0}"#.to_owned()];
     });
-    assert_mentions(&found, "quorum-state");
-    let found = differences_after("l6-interrupted-4.0.2", |outcome| {
+    assert_mentions(&differences, "quorum-state");
+    let differences = differences_after("l6-interrupted-4.0.2", |outcome| {
         for server in &mut outcome.servers {
             "kill9".clone_into(&mut server.ended_by);
         }
     });
-    assert_mentions(&found, "ended by itself");
+    assert_mentions(&differences, "ended by itself");
 }
 
 #[test]
-fn another_answer_is_found() {
-    let mut changed = recording("l3-membership-4.4.0");
-    let actions = &mut changed.outcome.actions;
-    let is_status = |done: &&mut RecordedAction| {
-        let mut lines = done.said.iter();
+fn a_changed_response_is_detected() {
+    let mut modified_recording = recording("l3-membership-4.4.0");
+    let actions = &mut modified_recording.outcome.actions;
+    let is_status = |action: &&mut RecordedAction| {
+        let mut lines = action.said.iter();
         lines
             .next()
             .is_some_and(|line| line.starts_with("ClusterId"))
@@ -193,21 +194,21 @@ fn another_answer_is_found() {
     for line in &mut status.said {
         *line = line.replace("<dir-4>", "<dir-4.2>");
     }
-    for done in actions {
-        done.ok = true;
+    for action in actions {
+        action.ok = true;
     }
-    let found = judge(&changed).differences();
-    assert_mentions(&found, "<dir-4.2>");
-    assert_mentions(&found, "the answer was NONE there");
+    let differences = judge(&modified_recording).differences();
+    assert_mentions(&differences, "<dir-4.2>");
+    assert_mentions(&differences, "the answer was NONE there");
 }
 
 #[test]
-fn another_state_of_a_broker_or_partition_is_found() {
+fn a_changed_state_of_a_broker_or_partition_is_detected() {
     let replayed = verdicts()
         .iter()
         .filter(|(_, verdict)| verdict.brokers.is_some());
     assert_eq!(replayed.count(), 17);
-    for (kind, field, value, words) in [
+    for (kind, field, value, expected_text) in [
         ("PARTITION_CHANGE_RECORD", "isr", json!([12]), "ISR {12}"),
         (
             "REGISTER_BROKER_RECORD",
@@ -216,11 +217,15 @@ fn another_state_of_a_broker_or_partition_is_found() {
             "directories, {}",
         ),
     ] {
-        let mut changed = recording("l1-old-4.4.0");
-        let mut records = batches(&mut changed.outcome).flat_map(|batch| &mut batch.records);
+        let mut modified_recording = recording("l1-old-4.4.0");
+        let mut records =
+            batches(&mut modified_recording.outcome).flat_map(|batch| &mut batch.records);
         records.find(|record| record.kind == kind).unwrap().data[field] = value;
         drop(records);
-        let found = judge_brokers(&changed).unwrap().difference.unwrap();
-        assert!(found.contains(words), "{found}");
+        let differences = judge_brokers(&modified_recording)
+            .unwrap()
+            .difference
+            .unwrap();
+        assert!(differences.contains(expected_text), "{differences}");
     }
 }

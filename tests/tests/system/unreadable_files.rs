@@ -33,7 +33,7 @@ fn fifo(path: &Path) {
     assert!(Command::new("mkfifo").arg(path).status().unwrap().success());
 }
 
-/// An object that replaces a file, with the expected text about it.
+/// An unreadable file system object: its description, a function that creates it, and the expected error text.
 type Obstacle = (&'static str, fn(&Path), &'static str);
 
 const OBSTACLES: [Obstacle; 8] = [
@@ -69,7 +69,7 @@ const OBSTACLES: [Obstacle; 8] = [
         "a socket, not a regular file",
     ),
     (
-        "a file without end",
+        "a huge file",
         |path| {
             let file = fs::File::create(path).unwrap();
             file.set_len(5 << 30).unwrap();
@@ -81,7 +81,7 @@ const OBSTACLES: [Obstacle; 8] = [
 /// This variable is set when root runs a test again as the user nobody.
 const AS_NOBODY: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
-/// Files of a controller that are replaced by such an object.
+/// Files of a controller that are replaced by an [`Obstacle`].
 const REPLACED_FILES: [&str; 4] = [
     "__cluster_metadata-0/00000000000000000000.log",
     "__cluster_metadata-0/00000000000000000008-0000000001.checkpoint",
@@ -89,13 +89,13 @@ const REPLACED_FILES: [&str; 4] = [
     "bootstrap.checkpoint",
 ];
 
-/// A node with a log, and its data directory.
+/// Unpacks a recorded node. Returns the temporary folder, the config path and the data directory.
 fn node() -> (Work, String, PathBuf) {
-    let work = unpack_golden("c-restart-static-4.4.0");
-    let config = work.config("phase-2/node-1");
-    let data = work.path().join("phase-2/node-1/data");
+    let work_dir = unpack_golden("c-restart-static-4.4.0");
+    let config = work_dir.config("phase-2/node-1");
+    let data = work_dir.path().join("phase-2/node-1/data");
     assert!(data.join(REPLACED_FILES[0]).is_file());
-    (work, config, data)
+    (work_dir, config, data)
 }
 
 fn rehearse(config: &str) -> Answer {
@@ -106,116 +106,127 @@ fn rehearse(config: &str) -> Answer {
 fn a_node_that_cannot_be_read_whole_is_not_rehearsed() {
     let (_work, config, _) = node();
     assert_eq!(rehearse(&config).code, 0);
-    for place in REPLACED_FILES {
-        for (what, put, why) in OBSTACLES {
+    for file_name in REPLACED_FILES {
+        for (description, create_obstacle, expected_error) in OBSTACLES {
             let (_work, config, data) = node();
-            let path = data.join(place);
+            let path = data.join(file_name);
             let _ = fs::remove_file(&path);
-            put(&path);
-            let answer = rehearse(&config);
-            let case = format!("{what} at {place}: {answer:?}");
-            assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{case}");
-            let first = answer.err.lines().next().unwrap_or_default();
+            create_obstacle(&path);
+            let output = rehearse(&config);
+            let case = format!("{description} at {file_name}: {output:?}");
+            assert_eq!((output.code, output.out.as_str()), (2, ""), "{case}");
+            let first = output.err.lines().next().unwrap_or_default();
             assert!(first.contains("could not be read completely"), "{case}");
             assert!(
-                answer.err.contains(&format!("{}: ", path.display())),
+                output.err.contains(&format!("{}: ", path.display())),
                 "{case}"
             );
-            assert!(answer.err.contains(why), "{case}");
+            assert!(output.err.contains(expected_error), "{case}");
         }
     }
 }
 
 #[test]
-fn a_metadata_log_that_leads_nowhere_is_not_an_empty_one() {
-    for (what, put, _) in OBSTACLES {
+fn an_unreadable_metadata_log_is_not_treated_as_empty() {
+    for (description, create_obstacle, _) in OBSTACLES {
         let (_work, config, data) = node();
         let partition = data.join("__cluster_metadata-0");
         fs::remove_dir_all(&partition).unwrap();
-        put(&partition);
-        let answer = rehearse(&config);
+        create_obstacle(&partition);
+        let output = rehearse(&config);
         // An empty directory is read completely. The root directory contains no files of a controller.
-        let whole = ["a directory", "a link to the root"].contains(&what);
-        let expected = if whole { 0 } else { 2 };
-        assert_eq!(answer.code, expected, "{what}: {answer:?}");
+        let is_complete = ["a directory", "a link to the root"].contains(&description);
+        let expected = if is_complete { 0 } else { 2 };
+        assert_eq!(output.code, expected, "{description}: {output:?}");
     }
 }
 
 #[test]
-fn inspect_names_what_it_did_not_read_first_and_fails() {
-    for place in REPLACED_FILES {
-        for (what, put, why) in OBSTACLES {
+fn inspect_lists_unread_files_first_and_fails() {
+    for file_name in REPLACED_FILES {
+        for (description, create_obstacle, expected_error) in OBSTACLES {
             let (_work, _, data) = node();
-            let path = data.join(place);
+            let path = data.join(file_name);
             let _ = fs::remove_file(&path);
-            put(&path);
+            create_obstacle(&path);
             let data = data.display().to_string();
-            let answer = run_with_timeout(&["inspect", &data]);
-            let case = format!("{what} at {place}: {answer:?}");
-            assert_eq!(answer.code, 2, "{case}");
-            assert!(answer.out.starts_with("NOT READ COMPLETELY"), "{case}");
-            let second = answer.out.lines().nth(1).unwrap_or_default();
-            assert!(second.contains(place) && second.contains(why), "{case}");
-            assert!(!answer.out.contains("no damage"), "{case}");
+            let output = run_with_timeout(&["inspect", &data]);
+            let case = format!("{description} at {file_name}: {output:?}");
+            assert_eq!(output.code, 2, "{case}");
+            assert!(output.out.starts_with("NOT READ COMPLETELY"), "{case}");
+            let second = output.out.lines().nth(1).unwrap_or_default();
+            assert!(
+                second.contains(file_name) && second.contains(expected_error),
+                "{case}"
+            );
+            assert!(!output.out.contains("no damage"), "{case}");
 
-            let answer = run_with_timeout(&["inspect", &data, "--json"]);
-            let report: Value = serde_json::from_str(&answer.out).unwrap();
-            assert_eq!((answer.code, &report["whole"]), (2, &Value::Bool(false)));
-            assert_eq!(report["not_read"][0]["path"], place, "{case}");
+            let output = run_with_timeout(&["inspect", &data, "--json"]);
+            let report: Value = serde_json::from_str(&output.out).unwrap();
+            assert_eq!((output.code, &report["whole"]), (2, &Value::Bool(false)));
+            assert_eq!(report["not_read"][0]["path"], file_name, "{case}");
 
             // Even in a comparison with itself, an unread file does not count as equal.
-            let answer = run_with_timeout(&["inspect", &data, "--diff", &data]);
-            assert_eq!(answer.code, 2, "{case}: {answer:?}");
-            assert!(answer.out.starts_with("NOT READ COMPLETELY"), "{case}");
-            assert!(!answer.out.contains(&format!("{place}: same")), "{case}");
-            // Named directly, this link is the whole file system.
-            if what == "a link to the root" {
+            let output = run_with_timeout(&["inspect", &data, "--diff", &data]);
+            assert_eq!(output.code, 2, "{case}: {output:?}");
+            assert!(output.out.starts_with("NOT READ COMPLETELY"), "{case}");
+            assert!(
+                !output.out.contains(&format!("{file_name}: same")),
+                "{case}"
+            );
+            // Inspecting this link directly would read the whole file system.
+            if description == "a link to the root" {
                 continue;
             }
-            let alone = run_with_timeout(&["inspect", &format!("{data}/{place}")]);
-            assert!([1, 2].contains(&alone.code), "{case}: {alone:?}");
+            let single_file_output = run_with_timeout(&["inspect", &format!("{data}/{file_name}")]);
+            assert!(
+                [1, 2].contains(&single_file_output.code),
+                "{case}: {single_file_output:?}"
+            );
         }
     }
 }
 
 /// Root can read files of mode 000, so root runs the test again as the user nobody.
-fn again_as_nobody(test: &str) {
+fn rerun_as_nobody(test: &str) {
     const NOBODY: u32 = 65_534;
-    assert_eq!(std::env::var_os(AS_NOBODY), None, "nobody reads mode 000");
-    let again = Command::new(std::env::current_exe().unwrap())
+    assert_eq!(std::env::var_os(AS_NOBODY), None, "already rerun as nobody");
+    let rerun = Command::new(std::env::current_exe().unwrap())
         .args(["--exact", test])
         .env(AS_NOBODY, "1")
         .uid(NOBODY)
         .gid(NOBODY)
         .output()
         .expect("root can run a program as nobody");
-    let printed = String::from_utf8_lossy(&again.stdout).into_owned();
-    let complaints = String::from_utf8_lossy(&again.stderr);
-    assert!(printed.contains("1 passed"), "{printed}{complaints}");
+    let printed = String::from_utf8_lossy(&rerun.stdout).into_owned();
+    let stderr = String::from_utf8_lossy(&rerun.stderr);
+    assert!(printed.contains("1 passed"), "{printed}{stderr}");
 }
 
-/// `load` and `info` must say why they see nothing, and must not say that nothing exists.
+/// `load` and `info` must report the permission error.
 #[test]
 fn an_inaccessible_path_is_not_reported_as_missing() {
-    let (work, config, data) = node();
-    let scenario = work.path().join("loads.scenario");
+    let (work_dir, config, data) = node();
+    let scenario = work_dir.path().join("loads.scenario");
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
     fs::write(&scenario, text).unwrap();
-    let closed = [data.parent().unwrap(), &data];
-    let answers = closed.map(|folder| {
-        let config = work.write("server.properties", &fs::read_to_string(&config).unwrap());
+    let locked_dirs = [data.parent().unwrap(), &data];
+    let outputs = locked_dirs.map(|folder| {
+        let config = work_dir.write("server.properties", &fs::read_to_string(&config).unwrap());
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
         let readable = fs::read_dir(folder).is_ok();
-        let answers = [
+        let outputs = [
             run_with_timeout(&["run", scenario.to_str().unwrap()]),
             run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]),
         ];
         fs::set_permissions(folder, PermissionsExt::from_mode(0o755)).unwrap();
-        (!readable).then_some(answers)
+        (!readable).then_some(outputs)
     });
-    for answer in answers {
-        let Some([loaded, info]) = answer else {
-            return again_as_nobody("not_read::an_inaccessible_path_is_not_reported_as_missing");
+    for output in outputs {
+        let Some([loaded, info]) = output else {
+            return rerun_as_nobody(
+                "unreadable_files::an_inaccessible_path_is_not_reported_as_missing",
+            );
         };
         assert_eq!((loaded.code, info.code), (2, 1), "{loaded:?} {info:?}");
         for printed in [loaded.err, info.out] {
@@ -227,11 +238,11 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
 }
 
 #[test]
-fn a_file_without_the_right_to_read_it_is_not_absent() {
-    let marks = ["meta.properties", "__cluster_metadata-0", ""];
-    for place in REPLACED_FILES.into_iter().chain(marks) {
+fn a_file_without_read_permission_is_an_error() {
+    let other_paths = ["meta.properties", "__cluster_metadata-0", ""];
+    for file_name in REPLACED_FILES.into_iter().chain(other_paths) {
         let (_work, config, data) = node();
-        let path = data.join(place);
+        let path = data.join(file_name);
         if !path.exists() {
             fs::write(&path, b"x").unwrap();
         }
@@ -239,7 +250,7 @@ fn a_file_without_the_right_to_read_it_is_not_absent() {
         fs::set_permissions(&path, PermissionsExt::from_mode(0o000)).unwrap();
         let readable = fs::File::open(&path).is_ok();
         let data = data.display().to_string();
-        let answers = (!readable).then(|| {
+        let outputs = (!readable).then(|| {
             [
                 rehearse(&config),
                 run_with_timeout(&["inspect", &data]),
@@ -248,28 +259,33 @@ fn a_file_without_the_right_to_read_it_is_not_absent() {
             ]
         });
         fs::set_permissions(&path, before).unwrap();
-        let Some(answers) = answers else {
-            return again_as_nobody("not_read::a_file_without_the_right_to_read_it_is_not_absent");
+        let Some(outputs) = outputs else {
+            return rerun_as_nobody("unreadable_files::a_file_without_read_permission_is_an_error");
         };
-        for answer in answers {
-            assert_eq!(answer.code, 2, "{place}: {answer:?}");
-            let printed = format!("{}{}", answer.out, answer.err);
-            assert!(printed.contains("ermission denied"), "{place}: {answer:?}");
-            let is_same = printed.lines().any(|line| line == format!("{place}: same"));
-            assert!(!is_same, "{place}: {answer:?}");
+        for output in outputs {
+            assert_eq!(output.code, 2, "{file_name}: {output:?}");
+            let printed = format!("{}{}", output.out, output.err);
+            assert!(
+                printed.contains("ermission denied"),
+                "{file_name}: {output:?}"
+            );
+            let is_same = printed
+                .lines()
+                .any(|line| line == format!("{file_name}: same"));
+            assert!(!is_same, "{file_name}: {output:?}");
             for conclusion in ["no damage", "no difference", "became active", "empty"] {
-                assert!(!printed.contains(conclusion), "{place}: {answer:?}");
+                assert!(!printed.contains(conclusion), "{file_name}: {output:?}");
             }
         }
     }
 }
 
 #[test]
-fn an_archive_that_leaves_something_out_is_not_whole() {
-    let (work, _, data) = node();
-    let scenario = work.path().join("loads.scenario");
+fn an_archive_with_unreadable_members_is_incomplete() {
+    let (work_dir, _, data) = node();
+    let scenario = work_dir.path().join("loads.scenario");
     fs::write(&scenario, "controllers 1\nload 1 from packed.tar\n").unwrap();
-    let packed = work.path().join("packed.tar");
+    let tar_path = work_dir.path().join("packed.tar");
     let segment = data.join(REPLACED_FILES[0]);
     let pack = |options: &[&str]| {
         let tar = Command::new("tar")
@@ -277,31 +293,35 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
             .arg(&data)
             .args(options)
             .arg("-cf")
-            .arg(&packed)
+            .arg(&tar_path)
             .arg(".")
             .output()
             .unwrap();
         assert!(tar.status.success(), "{tar:?}");
     };
-    let check = |what: &str, whole: bool| {
-        let inspected = run_with_timeout(&["inspect", packed.to_str().unwrap()]);
-        let ran = run_with_timeout(&["run", scenario.to_str().unwrap()]);
-        let codes = if whole { (0, 0) } else { (2, 2) };
+    let check = |description: &str, is_complete: bool| {
+        let inspect_output = run_with_timeout(&["inspect", tar_path.to_str().unwrap()]);
+        let run_output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
+        let codes = if is_complete { (0, 0) } else { (2, 2) };
         // The output contains the loaded files, which the scenario does not expect.
-        let ran_code = if ran.code == 1 { 0 } else { ran.code };
+        let run_code = if run_output.code == 1 {
+            0
+        } else {
+            run_output.code
+        };
         assert_eq!(
-            (inspected.code, ran_code),
+            (inspect_output.code, run_code),
             codes,
-            "{what}: {inspected:?} {ran:?}"
+            "{description}: {inspect_output:?} {run_output:?}"
         );
-        if !whole {
+        if !is_complete {
             assert!(
-                inspected.out.starts_with("NOT READ COMPLETELY"),
-                "{what}: {inspected:?}"
+                inspect_output.out.starts_with("NOT READ COMPLETELY"),
+                "{description}: {inspect_output:?}"
             );
             assert!(
-                ran.err.contains("could not be read completely"),
-                "{what}: {ran:?}"
+                run_output.err.contains("could not be read completely"),
+                "{description}: {run_output:?}"
             );
         }
     };
@@ -313,36 +333,39 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
     check("a hard link", true);
     fs::remove_file(data.join("__cluster_metadata-0/copy.log")).unwrap();
 
-    for (what, put, _) in OBSTACLES.into_iter().take(5) {
+    for (description, create_obstacle, _) in OBSTACLES.into_iter().take(5) {
         let path = data.join(REPLACED_FILES[1]);
-        put(&path);
+        create_obstacle(&path);
         pack(&[]);
-        check(what, false);
+        check(description, false);
         fs::remove_file(&path).unwrap();
     }
 }
 
 #[test]
 fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
-    for (what, put, why) in OBSTACLES {
-        let (work, _, data) = node();
+    for (description, create_obstacle, expected_error) in OBSTACLES {
+        let (work_dir, _, data) = node();
         let path = data.join(REPLACED_FILES[0]);
         fs::remove_file(&path).unwrap();
-        put(&path);
+        create_obstacle(&path);
         if path.is_dir() {
             continue;
         }
-        let scenario = work.path().join("loads.scenario");
+        let scenario = work_dir.path().join("loads.scenario");
         let text = format!("controllers 1\nload 1 from {}\n", data.display());
         fs::write(&scenario, text).unwrap();
-        let answer = run_with_timeout(&["run", scenario.to_str().unwrap()]);
-        assert_eq!(answer.code, 2, "{what}: {answer:?}");
-        assert!(answer.err.contains(why), "{what}: {answer:?}");
+        let output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
+        assert_eq!(output.code, 2, "{description}: {output:?}");
+        assert!(
+            output.err.contains(expected_error),
+            "{description}: {output:?}"
+        );
     }
 }
 
 #[test]
-fn a_link_to_the_root_and_loops_of_links_end() {
+fn traversal_terminates_on_root_links_and_link_loops() {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path();
     fs::write(
@@ -354,51 +377,51 @@ fn a_link_to_the_root_and_loops_of_links_end() {
     symlink(".", root.join("itself")).unwrap();
     symlink("..", root.join("above")).unwrap();
     symlink(".", root.join("__cluster_metadata-0")).unwrap();
-    let answer = run_with_timeout(&["inspect", root.to_str().unwrap()]);
-    assert_eq!(answer.code, 2, "{answer:?}");
+    let output = run_with_timeout(&["inspect", root.to_str().unwrap()]);
+    assert_eq!(output.code, 2, "{output:?}");
     for link in ["everything", "itself", "above"] {
         assert!(
-            answer.out.contains(&format!("{link}: a symbolic link")),
-            "{answer:?}"
+            output.out.contains(&format!("{link}: a symbolic link")),
+            "{output:?}"
         );
     }
-    assert!(answer.out.contains("directories deep"), "{answer:?}");
+    assert!(output.out.contains("directories deep"), "{output:?}");
     fs::write(root.join("a.scenario"), "controllers 1\n").unwrap();
-    let answer = run_with_timeout(&["run", root.to_str().unwrap()]);
-    assert_eq!(answer.code, 2, "{answer:?}");
-    assert!(answer.err.contains("itself: a symbolic link"), "{answer:?}");
+    let output = run_with_timeout(&["run", root.to_str().unwrap()]);
+    assert_eq!(output.code, 2, "{output:?}");
+    assert!(output.err.contains("itself: a symbolic link"), "{output:?}");
 }
 
 #[test]
 fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
     let folder = tempfile::tempdir().unwrap();
-    for (what, put, _) in OBSTACLES {
+    for (description, create_obstacle, _) in OBSTACLES {
         let path = folder.path().join("input.scenario");
-        put(&path);
-        let given = path.to_str().unwrap();
+        create_obstacle(&path);
+        let path_arg = path.to_str().unwrap();
         let commands: [&[&str]; 5] = [
-            &["rehearse", "-c", given, "--on", "4.4.0"],
+            &["rehearse", "-c", path_arg, "--on", "4.4.0"],
             &[
                 "format",
                 "-c",
-                given,
+                path_arg,
                 "-t",
                 "a3JhZnRzaW0tb3JhY2xlMQ",
                 "--kafka",
                 "4.4.0",
             ],
-            &["info", "-c", given, "--kafka", "4.4.0"],
-            &["run", given],
-            &["inspect", given],
+            &["info", "-c", path_arg, "--kafka", "4.4.0"],
+            &["run", path_arg],
+            &["inspect", path_arg],
         ];
         for command in commands {
             // Folders can be inspected and run, but this test does not read the whole root directory.
             let is_folder = path.is_dir() && ["run", "inspect"].contains(&command[0]);
-            if what == "a link to the root" && is_folder {
+            if description == "a link to the root" && is_folder {
                 continue;
             }
-            let answer = run_with_timeout(command);
-            assert_eq!(answer.code, 2, "{what}, {command:?}: {answer:?}");
+            let output = run_with_timeout(command);
+            assert_eq!(output.code, 2, "{description}, {command:?}: {output:?}");
         }
         if path.is_dir() && !path.is_symlink() {
             fs::remove_dir(&path).unwrap();
@@ -410,61 +433,65 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
 
 #[test]
 fn formatting_never_blocks() {
-    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work.config("phase-1/node-1");
-    let meta = work.path().join("phase-1/node-1/data/meta.properties");
+    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = work_dir.config("phase-1/node-1");
+    let meta = work_dir.path().join("phase-1/node-1/data/meta.properties");
     fs::remove_file(&meta).unwrap();
     fifo(&meta);
     let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
-    let answer = run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat());
-    assert_eq!(answer.code, 1, "{answer:?}");
-    assert!(answer.err.contains("a FIFO"), "{answer:?}");
-    let answer = run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]);
-    assert_eq!(answer.code, 1, "{answer:?}");
-    assert!(answer.out.contains("a FIFO"), "{answer:?}");
+    let output = run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat());
+    assert_eq!(output.code, 1, "{output:?}");
+    assert!(output.err.contains("a FIFO"), "{output:?}");
+    let output = run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]);
+    assert_eq!(output.code, 1, "{output:?}");
+    assert!(output.out.contains("a FIFO"), "{output:?}");
 }
 
 #[test]
-fn a_small_archive_that_unpacks_to_much_is_refused_in_both_places() {
+fn inspect_and_load_refuse_a_decompression_bomb() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
-    // 6 GiB of zeros, as a segment and as a file that no command reads.
+    let path_of = |name: &str| folder.path().join(name);
+    // Hundreds of MiB of zeros, first named as a segment and then as a file that no command reads.
     for name in ["00000000000000000000.log", "unknown"] {
         let script = format!(
             "truncate -s 300M {name} && tar -cf - {name} {name} {name} | gzip -1 > bomb.tar.gz && rm {name}"
         );
-        let made = Command::new("sh")
+        let status = Command::new("sh")
             .current_dir(folder.path())
             .args(["-c", &script])
             .status();
-        assert!(made.unwrap().success());
-        let bomb = at("bomb.tar.gz");
+        assert!(status.unwrap().success());
+        let bomb = path_of("bomb.tar.gz");
         assert!(fs::metadata(&bomb).unwrap().len() < 8 << 20);
-        let answer = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
-        assert_eq!(answer.code, 2, "{answer:?}");
-        let printed = format!("{}{}", answer.out, answer.err);
+        let output = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
+        assert_eq!(output.code, 2, "{output:?}");
+        let printed = format!("{}{}", output.out, output.err);
         assert!(
             printed.contains("unpacks to more than 268435456 bytes"),
-            "{answer:?}"
+            "{output:?}"
         );
-        fs::write(at("a.scenario"), "controllers 1\nload 1 from bomb.tar.gz\n").unwrap();
-        let answer = run_with_timeout(&["run", at("a.scenario").to_str().unwrap()]);
-        assert_eq!(answer.code, 2, "{answer:?}");
-        assert!(answer.err.contains("unpacks to more than"), "{answer:?}");
+        fs::write(
+            path_of("a.scenario"),
+            "controllers 1\nload 1 from bomb.tar.gz\n",
+        )
+        .unwrap();
+        let output = run_with_timeout(&["run", path_of("a.scenario").to_str().unwrap()]);
+        assert_eq!(output.code, 2, "{output:?}");
+        assert!(output.err.contains("unpacks to more than"), "{output:?}");
     }
 }
 
 #[test]
-fn every_packing_can_be_loaded() {
+fn an_xz_archive_can_be_loaded() {
     let folder = tempfile::tempdir().unwrap();
-    let lived = golden().with_file_name("lived/l1-old-4.4.0/controllers.tar.xz");
+    let archive = golden().with_file_name("lived/l1-old-4.4.0/controllers.tar.xz");
     let scenario = folder.path().join("a.scenario");
     let text = format!(
         "controllers 1\nload 1 from {}/final/node-1\nexpect file 1:meta.properties\n",
-        lived.display()
+        archive.display()
     );
     fs::write(&scenario, text).unwrap();
-    let answer = ask(&["run", scenario.to_str().unwrap()]);
-    assert!(answer.out.contains("files"), "{answer:?}");
-    assert!(answer.err.is_empty(), "{answer:?}");
+    let output = ask(&["run", scenario.to_str().unwrap()]);
+    assert!(output.out.contains("files"), "{output:?}");
+    assert!(output.err.is_empty(), "{output:?}");
 }

@@ -1,4 +1,5 @@
-//! The kept files of a run must be below the given folder, and must not overwrite anything.
+//! Tests that `run --keep` writes only inside its target folder and overwrites nothing, and that `run --bless` updates
+//! scenarios safely.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -9,19 +10,19 @@ use tar::{Builder, EntryType, Header};
 
 /// All paths below a folder. Links are not followed.
 fn all_paths(folder: &Path) -> Vec<String> {
-    let mut found = Vec::new();
+    let mut paths = Vec::new();
     for entry in fs::read_dir(folder).unwrap().flatten() {
         let path = entry.path();
-        found.push(path.display().to_string());
+        paths.push(path.display().to_string());
         if path.is_dir() && !path.is_symlink() {
-            found.extend(all_paths(&path));
+            paths.extend(all_paths(&path));
         }
     }
-    found.sort();
-    found
+    paths.sort();
+    paths
 }
 
-/// An archive with these member names. The library itself would refuse to write them.
+/// Writes a tar archive. The member names are set directly, because the `tar` crate rejects unsafe names.
 fn archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
     let mut builder = Builder::new(Vec::new());
     for (name, kind, content) in members {
@@ -61,30 +62,30 @@ fn archive_members_cannot_escape() {
         (long.as_str(), file),
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
-        archive(&at("evil.tar"), &[meta, (name, kind, b"")]);
-        fs::write(at("outside"), "kept").unwrap();
+        let path_of = |name: &str| folder.path().join(name);
+        archive(&path_of("evil.tar"), &[meta, (name, kind, b"")]);
+        fs::write(path_of("outside"), "kept").unwrap();
         fs::write(
-            at("a.scenario"),
+            path_of("a.scenario"),
             "controllers 1\nload 1 from evil.tar\n| node 1: 2 files\n",
         )
         .unwrap();
-        fs::create_dir(at("in")).unwrap();
+        fs::create_dir(path_of("in")).unwrap();
         let before = all_paths(folder.path());
-        let answer = run_and_keep(&at("a.scenario"), &at("in/keep"));
-        assert_eq!(fs::read_to_string(at("outside")).unwrap(), "kept");
+        let output = run_and_keep(&path_of("a.scenario"), &path_of("in/keep"));
+        assert_eq!(fs::read_to_string(path_of("outside")).unwrap(), "kept");
         let after = all_paths(folder.path());
-        let below = format!("{}/in/keep", folder.path().display());
+        let keep_dir = format!("{}/in/keep", folder.path().display());
         let new: Vec<&String> = after.iter().filter(|path| !before.contains(path)).collect();
         assert!(
-            new.iter().all(|path| path.starts_with(&below)),
+            new.iter().all(|path| path.starts_with(&keep_dir)),
             "{name:?}: {new:?}"
         );
         if name != long {
-            assert_eq!(answer.code, 2, "{name:?}: {answer:?}");
+            assert_eq!(output.code, 2, "{name:?}: {output:?}");
             assert!(new.is_empty(), "{name:?}: {new:?}");
         }
-        assert!(!answer.err.contains('\u{1b}'), "{answer:?}");
+        assert!(!output.err.contains('\u{1b}'), "{output:?}");
         assert!(!Path::new("/tmp/kraftsim-outside").exists());
     }
 }
@@ -93,13 +94,13 @@ fn archive_members_cannot_escape() {
 fn a_scenario_name_cannot_escape() {
     for name in ["...scenario", "..scenario"] {
         let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
-        fs::write(at(name), "controllers 1\n").unwrap();
-        fs::create_dir(at("in")).unwrap();
-        let answer = run_and_keep(&at(name), &at("in/keep"));
-        assert_eq!(answer.code, 2, "{name}: {answer:?}");
-        assert_eq!(all_paths(&at("in")), Vec::<String>::new(), "{name}");
-        assert!(!at("node-1").exists() && !at("in/node-1").exists());
+        let path_of = |name: &str| folder.path().join(name);
+        fs::write(path_of(name), "controllers 1\n").unwrap();
+        fs::create_dir(path_of("in")).unwrap();
+        let output = run_and_keep(&path_of(name), &path_of("in/keep"));
+        assert_eq!(output.code, 2, "{name}: {output:?}");
+        assert_eq!(all_paths(&path_of("in")), Vec::<String>::new(), "{name}");
+        assert!(!path_of("node-1").exists() && !path_of("in/node-1").exists());
     }
 }
 
@@ -115,28 +116,28 @@ fn log_dirs_cannot_escape() {
         "/a,/b",
     ] {
         let folder = tempfile::tempdir().unwrap();
-        let at = |name: &str| folder.path().join(name);
+        let path_of = |name: &str| folder.path().join(name);
         fs::write(
-            at("a.scenario"),
+            path_of("a.scenario"),
             format!("controllers 1\nset log.dirs {value}\nstart 1\n"),
         )
         .unwrap();
-        let answer = run_and_keep(&at("a.scenario"), &at("keep"));
-        assert_ne!(answer.code, 2, "{value}: {answer:?}");
-        let kept = at("keep/a/node-1");
-        let config = fs::read_to_string(kept.join("server.properties")).unwrap();
+        let output = run_and_keep(&path_of("a.scenario"), &path_of("keep"));
+        assert_ne!(output.code, 2, "{value}: {output:?}");
+        let node_dir = path_of("keep/a/node-1");
+        let config = fs::read_to_string(node_dir.join("server.properties")).unwrap();
         let dirs = config
             .lines()
             .find_map(|line| line.strip_prefix("log.dirs="));
         for dir in dirs.unwrap().split(',') {
             let name = dir
-                .strip_prefix(&format!("{}/", kept.display()))
+                .strip_prefix(&format!("{}/", node_dir.display()))
                 .expect(dir);
             assert!(
                 !name.contains('/') && name != ".." && !name.is_empty(),
                 "{dir}"
             );
-            assert!(kept.join(name).is_dir(), "{dir}");
+            assert!(node_dir.join(name).is_dir(), "{dir}");
         }
     }
 }
@@ -144,55 +145,61 @@ fn log_dirs_cannot_escape() {
 #[test]
 fn nothing_that_exists_is_touched() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
-    fs::write(at("a.scenario"), "controllers 1\n").unwrap();
-    fs::write(at("file"), "kept").unwrap();
-    fs::create_dir_all(at("full/a")).unwrap();
-    fs::create_dir_all(at("linked")).unwrap();
-    fs::create_dir_all(at("dangling")).unwrap();
-    symlink("../elsewhere", at("dangling/a")).unwrap();
-    fs::create_dir_all(at("target")).unwrap();
-    symlink("../target", at("linked/a")).unwrap();
+    let path_of = |name: &str| folder.path().join(name);
+    fs::write(path_of("a.scenario"), "controllers 1\n").unwrap();
+    fs::write(path_of("file"), "kept").unwrap();
+    fs::create_dir_all(path_of("full/a")).unwrap();
+    fs::create_dir_all(path_of("linked")).unwrap();
+    fs::create_dir_all(path_of("dangling")).unwrap();
+    symlink("../elsewhere", path_of("dangling/a")).unwrap();
+    fs::create_dir_all(path_of("target")).unwrap();
+    symlink("../target", path_of("linked/a")).unwrap();
     for keep in ["file", "full", "linked", "dangling"] {
         let before = all_paths(folder.path());
-        let answer = run_and_keep(&at("a.scenario"), &at(keep));
-        assert_eq!(answer.code, 2, "{keep}: {answer:?}");
+        let output = run_and_keep(&path_of("a.scenario"), &path_of(keep));
+        assert_eq!(output.code, 2, "{keep}: {output:?}");
         assert_eq!(all_paths(folder.path()), before, "{keep}");
     }
-    assert_eq!(fs::read_to_string(at("file")).unwrap(), "kept");
+    assert_eq!(fs::read_to_string(path_of("file")).unwrap(), "kept");
 
     // Other files in the folder do not matter. A second run finds the files of the first one.
-    fs::write(at("full/other"), "kept").unwrap();
-    fs::rename(at("full/a"), at("full/b")).unwrap();
-    assert_eq!(run_and_keep(&at("a.scenario"), &at("full")).code, 0);
-    assert_eq!(run_and_keep(&at("a.scenario"), &at("full")).code, 2);
-    assert_eq!(fs::read_to_string(at("full/other")).unwrap(), "kept");
+    fs::write(path_of("full/other"), "kept").unwrap();
+    fs::rename(path_of("full/a"), path_of("full/b")).unwrap();
+    assert_eq!(
+        run_and_keep(&path_of("a.scenario"), &path_of("full")).code,
+        0
+    );
+    assert_eq!(
+        run_and_keep(&path_of("a.scenario"), &path_of("full")).code,
+        2
+    );
+    assert_eq!(fs::read_to_string(path_of("full/other")).unwrap(), "kept");
 }
 
 #[test]
 fn two_scenarios_of_one_name_are_refused_before_anything_is_written() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
+    let path_of = |name: &str| folder.path().join(name);
     for dir in ["one", "two"] {
-        fs::create_dir(at(dir)).unwrap();
-        fs::write(at(dir).join("a.scenario"), "controllers 1\n").unwrap();
+        fs::create_dir(path_of(dir)).unwrap();
+        fs::write(path_of(dir).join("a.scenario"), "controllers 1\n").unwrap();
     }
-    let answer = run_and_keep(folder.path(), &at("keep"));
-    assert_eq!(answer.code, 2, "{answer:?}");
-    assert!(!at("keep").exists());
+    let output = run_and_keep(folder.path(), &path_of("keep"));
+    assert_eq!(output.code, 2, "{output:?}");
+    assert!(!path_of("keep").exists());
 }
 
 /// A kept configuration must refer to the directories next to it, with exactly the same paths.
 #[test]
-fn a_configuration_that_is_kept_names_its_own_directories() {
+fn a_saved_config_points_to_the_saved_directories() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
+    let path_of = |name: &str| folder.path().join(name);
     let text = "controllers 1\nset metadata.log.dir /a,b\nformat 1\n";
     for name in ["zoë", "日本 😀"] {
-        let scenario = at(&format!("{name}.scenario"));
+        let scenario = path_of(&format!("{name}.scenario"));
         fs::write(&scenario, text).unwrap();
-        assert_eq!(run_and_keep(&scenario, &at("Kö")).code, 1, "{name}");
-        let config = at("Kö").join(name).join("node-1/server.properties");
+        assert_eq!(run_and_keep(&scenario, &path_of("Kö")).code, 1, "{name}");
+        let config = path_of("Kö").join(name).join("node-1/server.properties");
         assert!(fs::read(&config).unwrap().is_ascii(), "{name}");
         let config = config.to_str().unwrap();
         let info = ask(&["info", "-c", config, "--kafka", "4.4.0"]);
@@ -202,32 +209,32 @@ fn a_configuration_that_is_kept_names_its_own_directories() {
             "{name}: {info:?}"
         );
     }
-    fs::write(at("a,b.scenario"), "controllers 1\n").unwrap();
-    fs::write(at("a.scenario"), "controllers 1\n").unwrap();
+    fs::write(path_of("a,b.scenario"), "controllers 1\n").unwrap();
+    fs::write(path_of("a.scenario"), "controllers 1\n").unwrap();
     for (scenario, keep) in [("a,b.scenario", "keep"), ("a.scenario", "keep,it")] {
-        let answer = run_and_keep(&at(scenario), &at(keep));
-        assert_eq!(answer.code, 2, "{answer:?}");
-        assert!(answer.err.contains("a comma in its name"), "{answer:?}");
-        assert!(!at(keep).exists());
+        let output = run_and_keep(&path_of(scenario), &path_of(keep));
+        assert_eq!(output.code, 2, "{output:?}");
+        assert!(output.err.contains("a comma in its name"), "{output:?}");
+        assert!(!path_of(keep).exists());
     }
 }
 
 #[test]
 fn blessing_respects_permissions_and_hard_links() {
     let folder = tempfile::tempdir().unwrap();
-    let at = |name: &str| folder.path().join(name);
+    let path_of = |name: &str| folder.path().join(name);
     let text = "controllers 1\nformat 1\n";
-    fs::write(at("a.scenario"), text).unwrap();
-    fs::hard_link(at("a.scenario"), at("other-name")).unwrap();
-    let bless = || ask(&["run", "--bless", at("a.scenario").to_str().unwrap()]);
-    fs::set_permissions(at("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
-    let answer = bless();
-    assert_eq!(answer.code, 2, "{answer:?}");
-    assert_eq!(fs::read_to_string(at("a.scenario")).unwrap(), text);
+    fs::write(path_of("a.scenario"), text).unwrap();
+    fs::hard_link(path_of("a.scenario"), path_of("other-name")).unwrap();
+    let bless = || ask(&["run", "--bless", path_of("a.scenario").to_str().unwrap()]);
+    fs::set_permissions(path_of("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
+    let output = bless();
+    assert_eq!(output.code, 2, "{output:?}");
+    assert_eq!(fs::read_to_string(path_of("a.scenario")).unwrap(), text);
 
-    fs::set_permissions(at("a.scenario"), PermissionsExt::from_mode(0o644)).unwrap();
+    fs::set_permissions(path_of("a.scenario"), PermissionsExt::from_mode(0o644)).unwrap();
     assert_eq!(bless().code, 0);
-    let blessed = fs::read_to_string(at("other-name")).unwrap();
+    let blessed = fs::read_to_string(path_of("other-name")).unwrap();
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");
     assert_eq!(all_paths(folder.path()).len(), 2);
 }
@@ -239,15 +246,15 @@ fn blessing_writes_the_scenario_whole_or_not_at_all() {
     fs::write(&scenario, "controllers 1\nformat 1\n").unwrap();
     let link = folder.path().join("link.scenario");
     symlink("a.scenario", &link).unwrap();
-    let answer = ask(&["run", link.to_str().unwrap()]);
+    let output = ask(&["run", link.to_str().unwrap()]);
     for expected in [
         ":2: `format 1` printed lines that are not in the scenario\n  + node 1: formatted",
         "lines with + were printed; if they are right, `kraftsim run --bless ",
     ] {
-        assert!(answer.out.contains(expected), "{answer:?}");
+        assert!(output.out.contains(expected), "{output:?}");
     }
-    let answer = ask(&["run", "--bless", link.to_str().unwrap()]);
-    assert_eq!(answer.code, 0, "{answer:?}");
+    let output = ask(&["run", "--bless", link.to_str().unwrap()]);
+    assert_eq!(output.code, 0, "{output:?}");
     assert!(link.is_symlink());
     let blessed = fs::read_to_string(&scenario).unwrap();
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");

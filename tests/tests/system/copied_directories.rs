@@ -11,24 +11,24 @@ use tempfile::TempDir;
 use crate::support::assert_contains;
 
 /// The path of the log directory on every host.
-const ON_HOST: &str = "var/lib/kafka/data";
+const HOST_LOG_DIR: &str = "var/lib/kafka/data";
 const METADATA_KEPT: &str = "the given metadata is kept";
 
 /// The directory of a real controller in the repository.
-fn data_of(node: u32) -> String {
+fn data_dir(node: u32) -> String {
     let data = format!("simulations/upgrades/three-controllers/node-{node}/data");
     root().join(data).display().to_string()
 }
 
-/// The `server.properties` of three hosts, with an additional line in each. `{n}` means the node.
-fn configurations(more: &str) -> (TempDir, Vec<String>) {
+/// The `server.properties` of three hosts, with an additional line in each. `{n}` is replaced by the node id.
+fn configurations(extra_lines: &str) -> (TempDir, Vec<String>) {
     let folder = tempfile::tempdir().unwrap();
     let voters = "1@controller-1:9093,2@controller-2:9093,3@controller-3:9093";
     let paths = [1, 2, 3].map(|node| {
         let path = folder.path().join(format!("{node}.properties"));
         let text = format!(
             "process.roles=controller\nnode.id={{n}}\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://controller-{{n}}:9093\n\
-             controller.quorum.voters={voters}\nlog.dirs=/{ON_HOST}\n{more}\n"
+             controller.quorum.voters={voters}\nlog.dirs=/{HOST_LOG_DIR}\n{extra_lines}\n"
         );
         fs::write(&path, text.replace("{n}", &node.to_string())).unwrap();
         path.display().to_string()
@@ -48,54 +48,54 @@ fn rehearse(configs: &[String], data: &[String]) -> Answer {
     ask(&args)
 }
 
-fn assert_metadata_kept(answer: &Answer) {
+fn assert_metadata_kept(output: &Answer) {
     assert!(
-        answer
+        output
             .out
             .lines()
             .next()
             .is_some_and(|line| line.contains(METADATA_KEPT)),
-        "{answer:?}"
+        "{output:?}"
     );
-    assert_eq!(answer.code, 0, "{answer:?}");
+    assert_eq!(output.code, 0, "{output:?}");
 }
 
 /// Packs a node's log directory as `name`, like `tar cz` on a host.
-fn packed(folder: &Path, node: u32, name: &str) -> String {
+fn pack(folder: &Path, node: u32, name: &str) -> String {
     let path = folder.join(format!("{node}.tar.gz"));
     let gzip = flate2::write::GzEncoder::new(
         fs::File::create(&path).unwrap(),
         flate2::Compression::fast(),
     );
     let mut archive = Builder::new(gzip);
-    archive.append_dir_all(name, data_of(node)).unwrap();
+    archive.append_dir_all(name, data_dir(node)).unwrap();
     archive.into_inner().unwrap().finish().unwrap();
     format!("{node}={}", path.display())
 }
 
 #[test]
-fn hosts_whose_configurations_all_say_the_same_path() {
+fn hosts_may_use_the_same_log_dirs_path() {
     let (folder, configs) = configurations("");
-    let in_place = [1, 2, 3].map(|node| format!("{node}={}", data_of(node)));
+    let in_place = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
     assert_metadata_kept(&rehearse(&configs, &in_place));
     // The archives were made in the root of the host, and in the parent directory.
-    for name in [ON_HOST, "data"] {
-        let archives = [1, 2, 3].map(|node| packed(folder.path(), node, name));
+    for name in [HOST_LOG_DIR, "data"] {
+        let archives = [1, 2, 3].map(|node| pack(folder.path(), node, name));
         assert_metadata_kept(&rehearse(&configs, &archives));
     }
 }
 
 #[test]
-fn a_place_without_a_log_directory_is_an_error() {
+fn a_data_path_without_a_log_directory_is_an_error() {
     let (folder, configs) = configurations("");
     let empty = folder.path().display().to_string();
     for data in [format!("1={empty}"), "1=no/such/place".to_owned()] {
-        let answer = rehearse(&configs[..1], &[data]);
-        assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
+        let output = rehearse(&configs[..1], &[data]);
+        assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
     }
-    let other = format!("7={}", data_of(1));
-    let answer = rehearse(&configs[..1], &[other]);
-    assert_contains(&answer.err, "no configuration is given for node 7");
+    let other = format!("7={}", data_dir(1));
+    let output = rehearse(&configs[..1], &[other]);
+    assert_contains(&output.err, "no configuration is given for node 7");
 }
 
 /// The external ports differ from the internal ones. The address of a voter must also be found among the advertised
@@ -106,25 +106,25 @@ fn mapped_ports() {
         "advertised.listeners=CONTROLLER://outside:1909{n}\n\
          controller.quorum.voters=1@outside:19091,2@outside:19092,3@outside:19093",
     );
-    let data = [1, 2, 3].map(|node| format!("{node}={}", data_of(node)));
+    let data = [1, 2, 3].map(|node| format!("{node}={}", data_dir(node)));
     assert_metadata_kept(&rehearse(&configs, &data));
 }
 
 #[test]
-fn the_environment_of_a_container() {
+fn container_environment_files_are_accepted() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("kafka.env");
     let text = "PATH=/opt/kafka/bin\nKAFKA_HEAP_OPTS=-Xmx1g\nKAFKA_NODE_ID=1\nKAFKA_PROCESS_ROLES=controller\n\
                 KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\nKAFKA_LISTENERS=CONTROLLER://:9093\n\
                 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller-1:9093\nKAFKA_LOG_DIRS=/var/lib/kafka/data\n";
     fs::write(&path, text).unwrap();
-    let data = format!("1={}", data_of(1));
+    let data = format!("1={}", data_dir(1));
     assert_metadata_kept(&rehearse(&[path.display().to_string()], &[data]));
 }
 
 /// Keystores and passwords are in places that exist only in the pod.
 #[test]
-fn the_properties_that_an_operator_generates() {
+fn strimzi_properties_are_accepted() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("strimzi.properties");
     let text = "node.id=1\nprocess.roles=controller\ncontroller.listener.names=CONTROLPLANE-9090\n\
@@ -141,8 +141,8 @@ fn the_properties_that_an_operator_generates() {
                 authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n\
                 super.users=User:CN=c-kafka,O=io.strimzi\n";
     fs::write(&path, text).unwrap();
-    let data = format!("1={}", data_of(1));
-    let answer = rehearse(&[path.display().to_string()], &[data]);
-    assert_metadata_kept(&answer);
-    assert_eq!(answer.err, "");
+    let data = format!("1={}", data_dir(1));
+    let output = rehearse(&[path.display().to_string()], &[data]);
+    assert_metadata_kept(&output);
+    assert_eq!(output.err, "");
 }

@@ -30,14 +30,14 @@ const PARTITION: &str = "/data/__cluster_metadata-0";
 
 /// One saved directory: the configuration of the node, and its files by relative path.
 #[derive(Clone, Debug, Default)]
-struct Saved {
+struct SavedDirectory {
     properties: Bytes,
     files: BTreeMap<String, Bytes>,
 }
 
-/// The saved directories of a cell by label and node.
-fn saved(archive_path: &Path) -> BTreeMap<(String, NodeId), Saved> {
-    let mut saved: BTreeMap<(String, NodeId), Saved> = BTreeMap::new();
+/// The saved directories of a recorded case by label and node.
+fn read_directories(archive_path: &Path) -> BTreeMap<(String, NodeId), SavedDirectory> {
+    let mut directories: BTreeMap<(String, NodeId), SavedDirectory> = BTreeMap::new();
     for (path, content) in in_archive(archive_path) {
         let mut parts = path.splitn(3, '/');
         let (label, node, path) = (parts.next(), parts.next(), parts.next());
@@ -45,28 +45,30 @@ fn saved(archive_path: &Path) -> BTreeMap<(String, NodeId), Saved> {
         let (Some(label), Some(node), Some(path)) = (label, node, path) else {
             continue;
         };
-        let directory = saved.entry((label.to_owned(), NodeId(node))).or_default();
+        let directory = directories
+            .entry((label.to_owned(), NodeId(node)))
+            .or_default();
         if path == "server.properties" {
             directory.properties = content;
         } else if let Some(path) = path.strip_prefix("data/") {
             directory.files.insert(path.to_owned(), content);
         }
     }
-    saved
+    directories
 }
 
-impl Saved {
+impl SavedDirectory {
     /// The configuration of the node. If there was a proxy in front of the node, its address is that of the proxy.
     fn config(&self, release: Release) -> NodeConfig {
         let properties = Properties::parse("server.properties", &self.properties).unwrap();
         let advertised = properties.get("advertised.listeners").map(str::to_owned);
         let internal = Definitions::of(release).get("internal.metadata.log.segment.bytes");
-        let knows_internal = internal.is_some();
+        let has_internal_key = internal.is_some();
         let entries = properties.iter().filter_map(|(key, value)| match key {
             "log.dirs" | "metadata.log.dir" => Some((key, "/data".to_owned())),
             "advertised.listeners" => None,
             // From 4.1 on, releases refuse a small value, and have another key for tests.
-            "metadata.log.segment.bytes" if knows_internal => {
+            "metadata.log.segment.bytes" if has_internal_key => {
                 Some(("internal.metadata.log.segment.bytes", value.to_owned()))
             }
             "listeners" => Some((key, advertised.clone().unwrap_or_else(|| value.to_owned()))),
@@ -100,7 +102,7 @@ impl Saved {
     }
 
     /// Whether the metadata contains a metadata.version. Data without it (KAFKA-20839) crashes every newer controller.
-    fn names_a_metadata_version(&self) -> bool {
+    fn has_metadata_version(&self) -> bool {
         let batches = self.batches();
         let from_checkpoint = batches.first().is_some_and(|batch| batch.base_offset() > 0);
         let data = batches.iter().filter(|batch| !batch.is_control());
@@ -144,48 +146,48 @@ fn archives() -> Vec<PathBuf> {
     files(&root().join("tests/lived"), &["controllers.tar.xz"])
 }
 
-fn cell_of(archive: &Path) -> String {
+fn case_name(archive: &Path) -> String {
     let folder = archive.parent().and_then(|folder| folder.file_name());
     folder.unwrap().to_string_lossy().into_owned()
 }
 
 #[test]
 fn every_release_opens_real_directories() {
-    let opened: usize = archives()
+    let opened_count: usize = archives()
         .par_iter()
         .flat_map_iter(|archive| {
-            saved(archive)
+            read_directories(archive)
                 .into_iter()
-                .map(|(key, saved)| (cell_of(archive), key, saved))
+                .map(|(key, saved_dir)| (case_name(archive), key, saved_dir))
         })
-        .map(|(cell, (label, id), saved)| {
-            let name = format!("{cell}, {label}, node {id}");
+        .map(|(case, (label, id), saved_dir)| {
+            let name = format!("{case}, {label}, node {id}");
             // 3.9 and later wrote these directories, many of them with voter sets. Earlier releases cannot read them.
             for release in Release::ALL
                 .into_iter()
                 .filter(|release| *release >= Release::V3_9_0)
             {
-                assert_opens(&name, id, &saved, release);
+                assert_opens(&name, id, &saved_dir, release);
             }
             1
         })
         .sum();
-    assert!(opened > 150, "only {opened} directories");
+    assert!(opened_count > 150, "only {opened_count} directories");
 }
 
 /// Opens a directory with a process of this release, and checks it before any event.
-fn assert_opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
+fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Release) {
     let mut world = World::new(1);
-    let mut saved = saved.clone();
+    let mut saved_dir = saved_dir.clone();
     // An older release refuses the bootstrap records of a newer one before it reads the log.
-    saved.files.remove("bootstrap.checkpoint");
-    saved.put_into(&mut world, id, release);
+    saved_dir.files.remove("bootstrap.checkpoint");
+    saved_dir.put_into(&mut world, id, release);
     world.start(id);
     let machine = world.machine(id).unwrap();
     let Some(node) = machine.node() else {
         panic!("{name} on {release}: {}", machine.down().unwrap());
     };
-    let (replica, batches) = (node.replica(), saved.batches());
+    let (replica, batches) = (node.replica(), saved_dir.batches());
     let end = batches
         .last()
         .map_or(replica.log_end_offset(), Batch::next_offset);
@@ -196,22 +198,22 @@ fn assert_opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
         "{name} on {release}: the log ends at {}, not {end}",
         replica.log_end_offset()
     );
-    if let Some(expected) = saved.voters() {
+    if let Some(expected) = saved_dir.voters() {
         let keys = replica.voters().voter_keys();
-        let found: BTreeSet<String> = keys
+        let actual: BTreeSet<String> = keys
             .map(|key| format!("{}@{}", key.id, key.directory_id_or_zero()))
             .collect();
-        assert_eq!(found, expected, "{name} on {release}: voters");
+        assert_eq!(actual, expected, "{name} on {release}: voters");
     }
-    let checkpoints = saved.files.keys().filter(|path| {
+    let checkpoints = saved_dir.files.keys().filter(|path| {
         let name = path
             .strip_prefix("__cluster_metadata-0/")
             .unwrap_or_default();
         name.len() == 31 + ".checkpoint".len() && name.strip_suffix(".checkpoint").is_some()
     });
-    let known = replica.log().snapshot_ids().count();
-    assert!(known <= checkpoints.count(), "{name} on {release}");
-    let epochs = &saved
+    let snapshot_count = replica.log().snapshot_ids().count();
+    assert!(snapshot_count <= checkpoints.count(), "{name} on {release}");
+    let epochs = &saved_dir
         .files
         .get("__cluster_metadata-0/leader-epoch-checkpoint");
     if let Some(epochs) = epochs.filter(|_| !is_sole_voter) {
@@ -221,53 +223,57 @@ fn assert_opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
     }
 }
 
-/// The last release of a cell's controllers.
+/// The last release of a recorded case's controllers.
 fn last_release(recording: &Recording) -> Release {
     let actions = recording.actions().iter().rev();
-    let mut named = actions.filter_map(|done| match &done.action.operation {
+    let mut release_names = actions.filter_map(|action| match &action.action.operation {
         Operation::Start(start) => start.version.as_deref(),
         _ => None,
     });
-    let name = named.next().unwrap_or(recording.version());
+    let name = release_names.next().unwrap_or(recording.version());
     name.parse().unwrap()
 }
 
 #[test]
 fn a_simulated_cluster_starts_on_real_directories() {
-    let resumed: Vec<String> = archives()
+    let resumed_cases: Vec<String> = archives()
         .par_iter()
         .filter_map(|archive| {
-            let cell = cell_of(archive);
+            let case = case_name(archive);
             let recording = Recording::read(archive.parent().unwrap()).unwrap();
-            let directories = saved(archive)
+            let directories = read_directories(archive)
                 .into_iter()
                 .filter(|((label, _), _)| label == "final");
-            let directories: Vec<(NodeId, Saved)> =
-                directories.map(|((_, id), saved)| (id, saved)).collect();
-            let led = recording.actions().iter().any(|done| done.leader.is_some());
+            let directories: Vec<(NodeId, SavedDirectory)> = directories
+                .map(|((_, id), saved_dir)| (id, saved_dir))
+                .collect();
+            let had_leader = recording
+                .actions()
+                .iter()
+                .any(|action| action.leader.is_some());
             let last = recording.actions().last().unwrap();
-            if !led || last.leader.is_none() {
-                return None; // Real controllers did not come up on these either.
+            if !had_leader || last.leader.is_none() {
+                return None; // Real controllers elected no leader on these directories either.
             }
-            assert_cluster_resumes(&cell, &directories, last_release(&recording));
+            assert_cluster_resumes(&case, &directories, last_release(&recording));
             if directories
                 .iter()
-                .all(|(_, saved)| saved.names_a_metadata_version())
+                .all(|(_, saved_dir)| saved_dir.has_metadata_version())
             {
-                assert_cluster_resumes(&cell, &directories, Release::V4_4_0);
+                assert_cluster_resumes(&case, &directories, Release::V4_4_0);
             }
-            Some(cell)
+            Some(case)
         })
         .collect();
-    assert!(resumed.len() >= 36, "only {resumed:?}");
+    assert!(resumed_cases.len() >= 36, "only {resumed_cases:?}");
 }
 
 /// All controllers must start, one must become active, all must register, and every log must get the content of the
 /// longest log.
-fn assert_cluster_resumes(cell: &str, directories: &[(NodeId, Saved)], release: Release) {
+fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], release: Release) {
     let mut world = World::new(1);
-    for (id, saved) in directories {
-        saved.put_into(&mut world, *id, release);
+    for (id, saved_dir) in directories {
+        saved_dir.put_into(&mut world, *id, release);
     }
     for (id, _) in directories {
         world.start(*id);
@@ -279,21 +285,21 @@ fn assert_cluster_resumes(cell: &str, directories: &[(NodeId, Saved)], release: 
     };
     assert!(
         run.run_until(Time::from_secs(60), active),
-        "{cell} on {release}: nobody is active"
+        "{case} on {release}: nobody is active"
     );
     run.run_for(Time::from_secs(15));
     for machine in run.world().machines() {
         assert!(
             machine.node().is_some(),
-            "{cell} on {release}: {:?}",
+            "{case} on {release}: {:?}",
             machine.down()
         );
     }
     assert!(
         active(&run),
-        "{cell} on {release}: nobody is active any more"
+        "{case} on {release}: nobody is active any more"
     );
-    let longest = directories.iter().map(|(_, saved)| saved.batches());
+    let longest = directories.iter().map(|(_, saved_dir)| saved_dir.batches());
     let longest = longest
         .max_by_key(|batches| batches.last().map(Batch::next_offset))
         .unwrap();
@@ -303,20 +309,20 @@ fn assert_cluster_resumes(cell: &str, directories: &[(NodeId, Saved)], release: 
         let id = machine.id();
         assert!(
             replica.high_watermark() > Some(end),
-            "{cell} on {release}, node {id}"
+            "{case} on {release}, node {id}"
         );
         let start = replica.log().start_offset();
-        let now = batches_on(machine.disk());
+        let current_batches = batches_on(machine.disk());
         for batch in longest.iter().filter(|batch| batch.base_offset() >= start) {
-            let found = now
+            let actual = current_batches
                 .iter()
                 .find(|candidate| candidate.base_offset() == batch.base_offset());
-            assert_eq!(found, Some(batch), "{cell} on {release}, node {id}");
+            assert_eq!(actual, Some(batch), "{case} on {release}, node {id}");
         }
     }
 }
 
-/// The form of a `quorum-state`, without the leader, the epoch and the vote, which are random.
+/// Parses a `quorum-state` file, and masks the leader, the epoch and the vote, which depend on timing.
 fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
     let mut state: serde_json::Value = serde_json::from_slice(state).unwrap();
     for field in ["leaderId", "leaderEpoch", "votedId", "votedDirectoryId"] {
@@ -327,42 +333,42 @@ fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
     state
 }
 
-/// The golden cells with three controllers. The final small files must have the same form here, and must match the
-/// log.
+/// For each recorded case with three controllers, the final `quorum-state` must match the real one, and
+/// `leader-epoch-checkpoint` must match the log.
 #[test]
-fn three_controllers_leave_what_real_ones_left() {
-    let cells = files(&root().join("tests/golden"), &["input.tar.gz"]);
-    let cells = cells
+fn final_files_match_those_of_real_controllers() {
+    let cases = files(&root().join("tests/golden"), &["input.tar.gz"]);
+    let cases = cases
         .into_iter()
-        .filter(|path| cell_of(path).starts_with("f-"));
-    let compared: usize = cells
+        .filter(|path| case_name(path).starts_with("f-"));
+    let compared_count: usize = cases
         .collect::<Vec<_>>()
         .par_iter()
         .map(|path| compare_final_files(path))
         .sum();
-    assert!(compared > 80, "only {compared} directories");
+    assert!(compared_count > 80, "only {compared_count} directories");
 }
 
 fn compare_final_files(archive: &Path) -> usize {
-    let cell = cell_of(archive);
+    let case = case_name(archive);
     let outcome: Outcome = recorded::read(&archive.with_file_name("result.json")).unwrap();
     let phases = &outcome.phases;
     let last = &phases[phases.len() - 1].nodes;
-    let directories = saved(archive);
+    let directories = read_directories(archive);
     let before = format!("phase-{}", phases.len());
     let mut world = World::new(1);
-    for ((label, id), saved) in &directories {
-        let ran = last
+    for ((label, id), saved_dir) in &directories {
+        let release_name = last
             .get(&id.to_string())
             .and_then(|node| node.version.as_ref());
-        if let Some(release) = ran.filter(|_| *label == before) {
-            saved.put_into(&mut world, *id, release.parse().unwrap());
+        if let Some(release) = release_name.filter(|_| *label == before) {
+            saved_dir.put_into(&mut world, *id, release.parse().unwrap());
             world.start(*id);
         }
     }
     let mut run = Run::over(world, Setting::default());
     run.run_for(Time::from_secs(15));
-    let mut compared = 0;
+    let mut compared_count = 0;
     let machines = run.world().machines();
     for machine in machines.filter(|machine| machine.node().is_some()) {
         let id = machine.id();
@@ -381,9 +387,9 @@ fn compare_final_files(archive: &Path) -> usize {
         assert_eq!(
             theirs.as_ref().map(masked_quorum_state),
             ours.as_ref().map(masked_quorum_state),
-            "{cell}, node {id}"
+            "{case}, node {id}"
         );
-        for (whose, epochs, batches) in [
+        for (source, epochs, batches) in [
             (
                 "real Kafka's",
                 file("leader-epoch-checkpoint").0,
@@ -408,10 +414,10 @@ fn compare_final_files(archive: &Path) -> usize {
                 .collect();
             assert_eq!(
                 stored, log_epochs,
-                "{cell}, node {id}: {whose} epochs and log"
+                "{case}, node {id}: {source} epochs and log"
             );
         }
-        compared += 1;
+        compared_count += 1;
     }
-    compared
+    compared_count
 }

@@ -1,4 +1,4 @@
-//! Going back in a run: the same state as on the way forward, without a run from the beginning.
+//! Tests that rewinding a run restores the same state that a forward run reaches at that event.
 
 use determinism::Time;
 use simulator::scenario::parse;
@@ -8,24 +8,27 @@ const HEADER: &str = "controllers 1 2 3 4 5\nrandom delays\n";
 const START: &str = "format all\nstart all\nrun 20s\ncrash leader\n";
 
 #[test]
-fn a_state_in_the_past_is_that_of_a_forward_run() {
+fn a_rewound_state_equals_the_state_of_a_forward_run() {
     let mut load = |_: &str| Err(String::new());
     let scenario = parse(&format!("{HEADER}{START}run 5min\n")).unwrap();
     let history = History::of(&scenario, &mut load).unwrap();
     let stops = history.stops();
     assert!(stops.len() > 10_000, "{} stops", stops.len());
     let after_crash = stops.partition_point(|stop| stop.at <= Time::from_secs(21));
-    let backwards = (after_crash..stops.len()).rev().step_by(stops.len() / 20);
-    let states: Vec<_> = backwards.map(|stop| history.state(stop)).collect();
+    let reverse_indexes = (after_crash..stops.len()).rev().step_by(stops.len() / 20);
+    let states: Vec<_> = reverse_indexes.map(|stop| history.state(stop)).collect();
     assert!(states.len() > 10);
 
     let mut forward = Session::begin(HEADER, &mut load).unwrap();
     forward.execute(START).unwrap();
     let forward = forward.run_mut();
-    for back in states.iter().rev() {
-        assert_ne!(forward.hash(), back.hash());
-        let events = back.world().events();
+    for rewound_state in states.iter().rev() {
+        assert_ne!(forward.hash(), rewound_state.hash());
+        let events = rewound_state.world().events();
         assert!(forward.run_until(Time::from_secs(300), |run| run.world().events() == events));
-        assert_eq!((forward.now(), forward.hash()), (back.now(), back.hash()));
+        assert_eq!(
+            (forward.now(), forward.hash()),
+            (rewound_state.now(), rewound_state.hash())
+        );
     }
 }
