@@ -98,9 +98,8 @@ impl Listing {
             match tokens.next()? {
                 "version" => listing.versions.push(parse_version(tokens)?),
                 "feature" => {
-                    listing
-                        .features
-                        .push((tokens.next()?, parse_next(tokens)?, Vec::new()))
+                    let feature = (tokens.next()?, parse_next(tokens)?, Vec::new());
+                    listing.features.push(feature);
                 }
                 "level" => listing.features.last_mut()?.2.push(parse_level(tokens)?),
                 "record" => listing.records.push(parse_record(tokens)?),
@@ -125,26 +124,24 @@ impl Listing {
     /// Builds the feature table of the jars. Production levels keep their published definition, so that redefining one fails the checks.
     fn table(&self, published: &FeatureTable) -> FeatureTable {
         let versions = self.versions.iter().map(|info| {
-            let published_entry = published
+            let entry = published
                 .metadata_version(info.version)
                 .filter(|_| published.is_production(info.version));
-            *published_entry.unwrap_or(info)
+            *entry.unwrap_or(info)
         });
         let features = self
             .features
             .iter()
             .map(|&(name, latest_production, ref levels)| {
                 let levels = levels.iter().map(|level| {
-                    let published_entry = published
+                    let entry = published
                         .feature(name)
                         .filter(|feature| level.level <= feature.latest_production);
-                    let published_entry =
-                        published_entry.and_then(|feature| feature.level(level.level));
-                    let published_entry = published_entry.filter(|published_entry| {
-                        published.is_production(published_entry.bootstrap_metadata_version)
-                    });
+                    let entry = entry.and_then(|feature| feature.level(level.level));
+                    let entry = entry
+                        .filter(|entry| published.is_production(entry.bootstrap_metadata_version));
                     FeatureLevel {
-                        ..*published_entry.unwrap_or(level)
+                        ..*entry.unwrap_or(level)
                     }
                 });
                 Feature {
