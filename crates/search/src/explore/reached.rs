@@ -15,7 +15,7 @@ use crate::cluster::Cluster;
 
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME CoveragePoint"]
+#[deprecated = "RENAME CoverageEvent"]
 pub struct Reached {
     /// The kind, such as `transition` or `lost message`.
     pub kind: &'static str,
