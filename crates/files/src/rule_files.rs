@@ -43,10 +43,7 @@ fn read(path: &Path) -> Result<Release, String> {
 }
 
 /// The files that the scenario at `path` names, each with its rule set.
-fn referenced_rule_files(
-    text: &str,
-    path: &Path,
-) -> Result<Vec<(Spanned<String>, Release)>, Diagnosis> {
+fn rule_files_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Release)>, Diagnosis> {
     let tokens = release_words(text)
         .into_iter()
         .filter(|token| is_rule_file(&token.value));
@@ -63,7 +60,7 @@ fn referenced_rule_files(
 
 /// The text of a scenario with each rule-set file replaced by the name that lists its rules. It then runs without those files.
 pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String, Diagnosis> {
-    for (token, release) in referenced_rule_files(&text, path)?.into_iter().rev() {
+    for (token, release) in rule_files_in(&text, path)?.into_iter().rev() {
         text.replace_range(token.span, release.name());
     }
     Ok(text)
@@ -73,7 +70,7 @@ pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String,
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
     let (files, mut new) = (
-        referenced_rule_files(&old, path).unwrap_or_default(),
+        rule_files_in(&old, path).unwrap_or_default(),
         new.to_owned(),
     );
     for token in release_words(&new).into_iter().rev() {

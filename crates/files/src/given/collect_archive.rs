@@ -5,12 +5,13 @@ use std::path::Path;
 
 use bytes::Bytes;
 use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want};
-use disk::{DiskError, EntryKind, Operation, Via, path};
+use disk::{EntryKind, Via, path};
 use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
 use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
+use super::host_copy::missing_directory;
 use super::node_properties::NodeProperties;
 use super::setting::Setting;
 use crate::archive;
@@ -84,7 +85,7 @@ impl CollectArchive {
     }
 
     pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
-        let damage_error = |why: String| {
+        let corrupt = |why: String| {
             Diagnosis::new(format!("the archive is damaged or incomplete: {why}"))
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
@@ -102,13 +103,13 @@ impl CollectArchive {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
         let (_, reading) =
-            result.ok_or_else(|| damage_error("it does not begin like a .tar.gz".to_owned()))?;
+            result.ok_or_else(|| corrupt("it does not begin like a .tar.gz".to_owned()))?;
         let (files, not_read) = reading.parts();
         if let Some(damage) = not_read
             .iter()
             .find(|member| is_collected || member.path.is_empty())
         {
-            return Err(damage_error(damage.to_string()));
+            return Err(corrupt(damage.to_string()));
         }
         if !is_collected {
             return Err(Diagnosis::new(
@@ -117,15 +118,9 @@ impl CollectArchive {
             .at(file)
             .advice("name it with --data ID=TAR, and its server.properties with -c"));
         }
-        let mut members = Members(
-            files
-                .into_iter()
-                .filter_map(|file| Some((file.path, file.content?)))
-                .collect(),
-        );
-        let version: u64 = members
-            .parse(format::VERSION_MEMBER)
-            .map_err(damage_error)?;
+        let member = |file: ReadFile| Some((file.path, file.content?));
+        let mut members = Members(files.into_iter().filter_map(member).collect());
+        let version: u64 = members.parse(format::VERSION_MEMBER).map_err(corrupt)?;
         if version != format::VERSION {
             return Err(Diagnosis::new(format!(
                 "the archive has format version {version}, and this kraftsim reads version {}",
@@ -134,15 +129,13 @@ impl CollectArchive {
             .at(file)
             .advice("use the kraftsim that collected it, or a newer one"));
         }
-        let manifest: Manifest = members
-            .parse(format::MANIFEST_MEMBER)
-            .map_err(damage_error)?;
+        let manifest: Manifest = members.parse(format::MANIFEST_MEMBER).map_err(corrupt)?;
         if !(0..=MAX_TIME_MS).contains(&manifest.collection.time_ms) {
-            return Err(damage_error("its time is out of range".to_owned()));
+            return Err(corrupt("its time is out of range".to_owned()));
         }
         let directories = manifest.directories.iter().enumerate();
         let contents = directories.map(|(index, directory)| members.content(index, directory));
-        let contents = contents.collect::<Result<_, _>>().map_err(damage_error)?;
+        let contents = contents.collect::<Result<_, _>>().map_err(corrupt)?;
         Ok(CollectArchive { manifest, contents })
     }
 
@@ -171,7 +164,7 @@ impl CollectArchive {
         properties
     }
 
-    fn existing_directories(&self) -> impl Iterator<Item = (&Directory, &Content)> {
+    fn existing_dirs(&self) -> impl Iterator<Item = (&Directory, &Content)> {
         self.manifest
             .directories
             .iter()
@@ -181,7 +174,7 @@ impl CollectArchive {
 
     /// The `configured` directories, followed by the others in the archive.
     pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
-        for (directory, _) in self.existing_directories() {
+        for (directory, _) in self.existing_dirs() {
             if configured
                 .iter()
                 .all(|dir| path::clean(dir) != path::clean(&directory.path))
@@ -202,19 +195,16 @@ impl CollectArchive {
 
     /// The summary of each partition folder, with its path.
     pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
-        self.existing_directories()
-            .flat_map(|(directory, content)| {
-                content.folders.iter().filter_map(|folder| {
-                    Some((
-                        path::join(&directory.path, &folder.name),
-                        folder.log.clone()?,
-                    ))
-                })
+        self.existing_dirs().flat_map(|(directory, content)| {
+            content.folders.iter().filter_map(|folder| {
+                let path = path::join(&directory.path, &folder.name);
+                Some((path, folder.log.clone()?))
             })
+        })
     }
 
     pub(super) fn has_segments(&self) -> bool {
-        self.existing_directories()
+        self.existing_dirs()
             .any(|(directory, _)| directory.has_segments)
     }
 
@@ -232,17 +222,14 @@ impl CollectArchive {
     /// The wanted entries of a directory. A file whose content was left out is empty.
     pub(super) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
         let entry = self
-            .existing_directories()
+            .existing_dirs()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
         let reading = entry
             .map(|(directory, content)| content.read(directory, &mut |entry| want(dir, entry)));
         FoundDirectory {
             dir: dir.to_owned(),
             place: dir.to_owned(),
-            reading: reading.ok_or_else(|| DiskError::NotFound {
-                operation: Operation::List,
-                path: dir.to_owned(),
-            }),
+            reading: reading.ok_or_else(|| missing_directory(dir)),
         }
     }
 }

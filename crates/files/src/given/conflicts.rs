@@ -204,10 +204,8 @@ fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
     let (client, server) = (isolated_service(from)?, isolated_service(to)?);
     let service = server.name.clone()?;
     let is_unverified = |host: &&str| !server.is_reachable_from(client, host);
-    if let Some(host) = controller_host(from, to)
-        .filter(is_unverified)
-        .map(str::to_owned)
-    {
+    if let Some(host) = controller_host(from, to).filter(is_unverified) {
+        let host = host.to_owned();
         return Some(NotChecked::HostName { host, service });
     }
     let listener =

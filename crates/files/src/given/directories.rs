@@ -5,13 +5,13 @@ use std::sync::Arc;
 
 use config::ServerConfig;
 use disk::tree::{Budget, NotRead, read_tree};
-use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
+use disk::{ReadOnlyDisk, StdDisk, path};
 use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
 use super::collect_archive::CollectArchive;
 use super::container::mounts::Mount;
-use super::host_copy::{HostCopy, LocatedDir};
+use super::host_copy::{HostCopy, LocatedDir, missing_directory};
 use super::metadata_logs;
 use super::node_source::NodeSource;
 
@@ -28,7 +28,7 @@ impl Directories {
     /// The directories of a node that has not been formatted yet. Nothing on this machine is read.
     pub(super) fn unformatted(config: &ServerConfig) -> Self {
         let dirs = config.all_directories().into_iter();
-        Directories::Local(dirs.map(|dir| (dir, Mount::Container)).collect())
+        Self::Local(dirs.map(|dir| (dir, Mount::Container)).collect())
     }
 
     /// Locates the directories in the `copy` of the host, if there is one, or else at the mounted or configured paths.
@@ -38,16 +38,16 @@ impl Directories {
         copy: Option<&str>,
     ) -> Result<Self, Diagnosis> {
         let dirs = config.all_directories();
-        let collect_archive = match copy {
+        let archive = match copy {
             Some(copy) if CollectArchive::is_collect_archive(copy) => {
                 Some(Arc::new(CollectArchive::open(copy)?))
             }
             Some(_) => None,
-            None => source.collect_archive.clone(),
+            None => source.archive.clone(),
         };
-        if let Some(collect_archive) = collect_archive {
-            let paths = collect_archive.paths(dirs);
-            return Ok(Directories::Archive(collect_archive, paths));
+        if let Some(archive) = archive {
+            let paths = archive.paths(dirs);
+            return Ok(Self::Archive(archive, paths));
         }
         let service = source.service();
         let mounts = service
@@ -56,26 +56,25 @@ impl Directories {
         // The source of a bind mount is not treated as a copy, because the mount already locates each directory in it.
         let is_mounted = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
+            let copy_path = canonicalize(copy);
             dirs.iter()
                 .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
                 && mounts.values().any(|mount| match mount {
-                    Mount::Bind(root) => {
-                        canonicalize(root).is_some() && canonicalize(root) == canonicalize(copy)
-                    }
+                    Mount::Bind(root) => copy_path.is_some() && canonicalize(root) == copy_path,
                     _ => false,
                 })
         };
         if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
             let copy = HostCopy::open(copy)?;
             let host_path: Vec<String> = dirs.iter().map(|dir| source.host_path(dir)).collect();
-            let mut located_dirs = copy
+            let mut dirs_in_copy = copy
                 .locate(&dirs)
                 .or_else(|error| copy.locate(&host_path).map_err(|_| error))?;
-            located_dirs.extend(copy.unconfigured_log_dirs(&located_dirs, config.node_id));
-            for (directory, dir) in located_dirs.iter_mut().zip(dirs) {
+            dirs_in_copy.extend(copy.other_log_dirs(&dirs_in_copy, config.node_id));
+            for (directory, dir) in dirs_in_copy.iter_mut().zip(dirs) {
                 directory.dir = dir;
             }
-            return Ok(Directories::Copied(copy, located_dirs));
+            return Ok(Self::Copied(copy, dirs_in_copy));
         }
         if let Some(failure) = &source.local_failure {
             return Err(failure.clone());
@@ -101,13 +100,13 @@ impl Directories {
                 }
             }
         }
-        Ok(Directories::Local(dir_mounts))
+        Ok(Self::Local(dir_mounts))
     }
 
     /// The `collect` archive, if the directories come from one.
-    pub(super) fn collect_archive(&self) -> Option<&CollectArchive> {
+    pub(super) fn archive(&self) -> Option<&CollectArchive> {
         match self {
-            Directories::Archive(collect_archive, _) => Some(collect_archive),
+            Self::Archive(archive, _) => Some(archive),
             _ => None,
         }
     }
@@ -115,14 +114,9 @@ impl Directories {
     /// The directory paths as the node sees them.
     pub(super) fn paths(&self) -> Vec<String> {
         match self {
-            Directories::Local(dir_mounts) => {
-                dir_mounts.iter().map(|(dir, _)| dir.clone()).collect()
-            }
-            Directories::Archive(_, paths) => paths.clone(),
-            Directories::Copied(_, located_dirs) => located_dirs
-                .iter()
-                .map(|directory| directory.dir.clone())
-                .collect(),
+            Self::Local(dir_mounts) => dir_mounts.iter().map(|(dir, _)| dir.clone()).collect(),
+            Self::Archive(_, paths) => paths.clone(),
+            Self::Copied(_, dirs) => dirs.iter().map(|entry| entry.dir.clone()).collect(),
         }
     }
 
@@ -133,24 +127,18 @@ impl Directories {
             _ => None,
         };
         match self {
-            Directories::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
-            Directories::Archive(_, paths) => vec![None; paths.len()],
-            Directories::Copied(copy, located_dirs) => located_dirs
-                .iter()
-                .map(|directory| copy.real_path(directory))
-                .collect(),
+            Self::Local(dir_mounts) => dir_mounts.iter().map(canonicalize).collect(),
+            Self::Archive(_, paths) => vec![None; paths.len()],
+            Self::Copied(copy, dirs) => dirs.iter().map(|dir| copy.real_path(dir)).collect(),
         }
     }
 
     /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
     pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<NotRead> {
         let files: Vec<(String, u64)> = match self {
-            Directories::Archive(collect_archive, _) => collect_archive.sizes(),
-            Directories::Copied(copy, located_dirs) => located_dirs
-                .iter()
-                .flat_map(|directory| copy.log_files(directory))
-                .collect(),
-            Directories::Local(dir_mounts) => {
+            Self::Archive(archive, _) => archive.sizes(),
+            Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
+            Self::Local(dir_mounts) => {
                 let log_files = |(_, mount): &(String, Mount)| match mount {
                     Mount::Bind(host_path) => metadata_logs::files(host_path),
                     _ => Vec::new(),
@@ -169,16 +157,13 @@ impl Directories {
 
     pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
         let dir_mounts = match self {
-            Directories::Archive(collect_archive, paths) => {
-                return paths
-                    .iter()
-                    .map(|dir| collect_archive.read(dir, want))
-                    .collect();
+            Self::Archive(archive, paths) => {
+                return paths.iter().map(|dir| archive.read(dir, want)).collect();
             }
-            Directories::Copied(copy, located_dirs) => {
-                return copy.read(located_dirs, budget, want);
+            Self::Copied(copy, dirs_in_copy) => {
+                return copy.read(dirs_in_copy, budget, want);
             }
-            Directories::Local(dir_mounts) => dir_mounts,
+            Self::Local(dir_mounts) => dir_mounts,
         };
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
         let results = dir_mounts.iter().map(|(dir, mount)| {
@@ -187,13 +172,7 @@ impl Directories {
                     host_path,
                     read_tree(&mut disk, host_path, budget, &mut |entry| want(dir, entry)),
                 ),
-                _ => (
-                    dir,
-                    Err(DiskError::NotFound {
-                        operation: Operation::List,
-                        path: dir.clone(),
-                    }),
-                ),
+                _ => (dir, Err(missing_directory(dir))),
             };
             FoundDirectory {
                 dir: dir.clone(),

@@ -59,12 +59,8 @@ fn check_writable_paths(
     if let Some(file) = image.written_file().filter(|_| container.runs_entry_point) {
         must_be_writable.extend([path::parent(file), file]);
         if matches!(image, Image::Confluent | Image::ConfluentLocal) {
-            must_be_writable.push(
-                service
-                    .environment
-                    .get("KAFKA_DATA_DIRS")
-                    .unwrap_or("/var/lib/kafka/data"),
-            );
+            let data_dirs = service.environment.get("KAFKA_DATA_DIRS");
+            must_be_writable.push(data_dirs.unwrap_or("/var/lib/kafka/data"));
         }
     }
     must_be_writable.push(&config.metadata_log_dir);
@@ -141,17 +137,11 @@ fn required_files(service: &Service) -> &'static [&'static str] {
         "KAFKA_SSL_TRUSTSTORE_FILENAME",
         "KAFKA_SSL_TRUSTSTORE_CREDENTIALS",
     ];
-    let contains = |name, part| {
-        service
-            .environment
-            .get(name)
-            .is_some_and(|value| value.contains(part))
-    };
-    if !contains(ADVERTISED, "SSL://") {
+    let value = |name| service.environment.get(name).unwrap_or_default();
+    let client_auth = value("KAFKA_SSL_CLIENT_AUTH");
+    if !value(ADVERTISED).contains("SSL://") {
         &[]
-    } else if contains("KAFKA_SSL_CLIENT_AUTH", "required")
-        || contains("KAFKA_SSL_CLIENT_AUTH", "requested")
-    {
+    } else if client_auth.contains("required") || client_auth.contains("requested") {
         FILES
     } else {
         &FILES[..3]

@@ -59,7 +59,7 @@ enum DirKind {
 pub(super) struct LocatedDir {
     pub(super) dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
-    relative_path: String,
+    subpath: String,
     dir_kind: DirKind,
 }
 
@@ -104,12 +104,9 @@ impl HostCopy {
         };
         let (files, not_read) = listing.parts();
         for file in files {
-            let dir = archive::inside(&file.path, &subdir).map(path::parent);
-            if let Some(dir) = dir {
-                logs.insert(
-                    dir.to_owned(),
-                    file.content.as_ref().and_then(metadata_logs::owner),
-                );
+            if let Some(member) = archive::inside(&file.path, &subdir) {
+                let owner = file.content.as_ref().and_then(metadata_logs::owner);
+                logs.insert(path::parent(member).to_owned(), owner);
             }
         }
         let kind = CopyKind::Archive {
@@ -128,11 +125,11 @@ impl HostCopy {
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
         for skipped in 0..=common_prefix_len(&names) {
             let locate = |(dir, names): (&String, &Vec<String>)| {
-                let relative_path = names[skipped..].join("/");
+                let subpath = names[skipped..].join("/");
                 LocatedDir {
                     dir: dir.clone(),
-                    dir_kind: self.dir_kind(&relative_path, &mut links),
-                    relative_path,
+                    dir_kind: self.dir_kind(&subpath, &mut links),
+                    subpath,
                 }
             };
             let located_dirs: Vec<LocatedDir> = dirs.iter().zip(&names).map(locate).collect();
@@ -141,7 +138,7 @@ impl HostCopy {
             for dir in &located_dirs {
                 formatted += usize::from(dir.dir_kind == DirKind::LogDirectory);
                 matching +=
-                    usize::from(!dir.relative_path.is_empty() && dir.dir_kind != DirKind::Missing);
+                    usize::from(!dir.subpath.is_empty() && dir.dir_kind != DirKind::Missing);
             }
             let score = (formatted, matching);
             if score > best_score {
@@ -152,7 +149,7 @@ impl HostCopy {
     }
 
     /// The log directories that are not among `located_dirs`, and do not belong to another node.
-    pub(super) fn unconfigured_log_dirs(
+    pub(super) fn other_log_dirs(
         &self,
         located_dirs: &[LocatedDir],
         node: NodeId,
@@ -161,18 +158,16 @@ impl HostCopy {
             return Vec::new();
         };
         let host_path = path::without_dots(&first.dir);
-        let root = host_path
-            .strip_suffix(&first.relative_path)
-            .unwrap_or_default();
-        let others = self.logs.iter().filter(|(relative_path, owner)| {
+        let root = host_path.strip_suffix(&first.subpath).unwrap_or_default();
+        let others = self.logs.iter().filter(|(subpath, owner)| {
             owner.is_none_or(|owner| owner == node)
                 && located_dirs
                     .iter()
-                    .all(|directory| directory.relative_path != **relative_path)
+                    .all(|directory| directory.subpath != **subpath)
         });
-        let others = others.map(|(relative_path, _)| LocatedDir {
-            dir: path::clean(&path::join(root, relative_path)),
-            relative_path: relative_path.clone(),
+        let others = others.map(|(subpath, _)| LocatedDir {
+            dir: path::clean(&path::join(root, subpath)),
+            subpath: subpath.clone(),
             dir_kind: DirKind::LogDirectory,
         });
         others.collect()
@@ -181,11 +176,11 @@ impl HostCopy {
     /// The paths and sizes of the files in a directory's metadata log.
     pub(super) fn log_files(&self, located_dirs: &LocatedDir) -> Vec<(String, u64)> {
         let CopyKind::Archive { log_files, .. } = &self.kind else {
-            return metadata_logs::files(&path::join(&self.path, &located_dirs.relative_path));
+            return metadata_logs::files(&path::join(&self.path, &located_dirs.subpath));
         };
-        let files = log_files.iter().filter(|(file, _)| {
-            metadata_logs::directory_of(file) == Some(&located_dirs.relative_path)
-        });
+        let files = log_files
+            .iter()
+            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&located_dirs.subpath));
         files
             .map(|(file, size)| (path::join(&self.path, file), *size))
             .collect()
@@ -197,7 +192,7 @@ impl HostCopy {
             CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
             CopyKind::Archive { file, subdir, .. } => file.canonicalize().ok()?.join(subdir),
         };
-        (located_dirs.dir_kind != DirKind::Missing).then(|| root.join(&located_dirs.relative_path))
+        (located_dirs.dir_kind != DirKind::Missing).then(|| root.join(&located_dirs.subpath))
     }
 
     fn not_found_error(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
@@ -210,8 +205,8 @@ impl HostCopy {
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
         }
-        let logs = self.logs.keys().map(|relative_path| NotRead {
-            path: path::join(&self.path, relative_path),
+        let logs = self.logs.keys().map(|subpath| NotRead {
+            path: path::join(&self.path, subpath),
             why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"
                 .to_owned(),
         });
@@ -228,18 +223,18 @@ impl HostCopy {
     /// Returns `(Some(archive), path in the archive)` for an archived directory, or else `(None, local path)`.
     pub(super) fn location(&self, located_dirs: &LocatedDir) -> (Option<&Path>, String) {
         match &self.kind {
-            CopyKind::Directory => (None, path::join(&self.path, &located_dirs.relative_path)),
+            CopyKind::Directory => (None, path::join(&self.path, &located_dirs.subpath)),
             CopyKind::Archive { file, subdir, .. } => {
-                (Some(file), path::join(subdir, &located_dirs.relative_path))
+                (Some(file), path::join(subdir, &located_dirs.subpath))
             }
         }
     }
 
-    fn dir_kind(&self, relative_path: &str, links: &mut Vec<NotRead>) -> DirKind {
+    fn dir_kind(&self, subpath: &str, links: &mut Vec<NotRead>) -> DirKind {
         match &self.kind {
-            CopyKind::Directory => dir_kind_on_disk(&self.path, relative_path, links),
+            CopyKind::Directory => dir_kind_on_disk(&self.path, subpath, links),
             CopyKind::Archive { directories, .. } => directories
-                .get(relative_path)
+                .get(subpath)
                 .copied()
                 .unwrap_or(DirKind::Missing),
         }
@@ -258,26 +253,20 @@ impl HostCopy {
                 read_archive(file, subdir, located_dirs, budget, want)
             }
         };
-        let results = located_dirs
-            .iter()
-            .zip(readings)
-            .map(|(directory, reading)| {
-                let place = path::join(&self.path, &directory.relative_path)
-                    .trim_end_matches('/')
-                    .to_owned();
-                let missing = DiskError::NotFound {
-                    operation: Operation::List,
-                    path: place.clone(),
-                };
-                FoundDirectory {
-                    dir: directory.dir.clone(),
-                    place,
-                    reading: match directory.dir_kind {
-                        DirKind::Missing => Err(missing),
-                        DirKind::Directory | DirKind::LogDirectory => reading,
-                    },
-                }
-            });
+        let results = std::iter::zip(located_dirs, readings).map(|(directory, reading)| {
+            let place = path::join(&self.path, &directory.subpath)
+                .trim_end_matches('/')
+                .to_owned();
+            let missing = missing_directory(&place);
+            FoundDirectory {
+                dir: directory.dir.clone(),
+                place,
+                reading: match directory.dir_kind {
+                    DirKind::Missing => Err(missing),
+                    DirKind::Directory | DirKind::LogDirectory => reading,
+                },
+            }
+        });
         results.collect()
     }
 
@@ -292,7 +281,7 @@ impl HostCopy {
             if directory.dir_kind == DirKind::Missing {
                 return Ok(Reading::default());
             }
-            let place = path::join(&self.path, &directory.relative_path);
+            let place = path::join(&self.path, &directory.subpath);
             read_tree(&mut disk, &place, budget, &mut |entry| match (
                 want(&directory.dir, entry),
                 entry.via,
@@ -303,6 +292,14 @@ impl HostCopy {
             })
         };
         located_dirs.iter().map(read).collect()
+    }
+}
+
+/// The error for a directory that does not exist.
+pub(super) fn missing_directory(path: &str) -> DiskError {
+    DiskError::NotFound {
+        operation: Operation::List,
+        path: path.to_owned(),
     }
 }
 
@@ -342,7 +339,7 @@ fn read_archive(
         }
     }
     for unread in not_read {
-        let Ok(path) = path::relative_path(&unread.path) else {
+        let Ok(path) = path::subpath(&unread.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
             readings[0].leave_out(unread.path, unread.why);
             continue;
@@ -367,7 +364,7 @@ fn containing_directory<'a>(
     let path = archive::inside(member, subdir)?;
     let candidates = located_dirs.iter().enumerate();
     let candidates = candidates
-        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.relative_path)?)));
+        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.subpath)?)));
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 
@@ -383,15 +380,10 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
     let mut inner = member;
     loop {
         let outer = path::parent(inner);
-        let is_marker = MARKER_FILES.contains(&path::file_name(inner));
-        record(
-            outer,
-            if is_marker {
-                DirKind::LogDirectory
-            } else {
-                DirKind::Directory
-            },
-        );
+        record(outer, DirKind::Directory);
+        if MARKER_FILES.contains(&path::file_name(inner)) {
+            record(outer, DirKind::LogDirectory);
+        }
         if outer.is_empty() {
             return;
         }
@@ -400,9 +392,9 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
 }
 
 /// The kind of a directory on this machine. Links on the path are not followed.
-fn dir_kind_on_disk(root: &str, relative_path: &str, links: &mut Vec<NotRead>) -> DirKind {
+fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<NotRead>) -> DirKind {
     let mut path = PathBuf::from(root);
-    for name in relative_path.split('/').filter(|name| !name.is_empty()) {
+    for name in subpath.split('/').filter(|name| !name.is_empty()) {
         path.push(name);
         let Ok(entry) = fs::symlink_metadata(&path) else {
             return DirKind::Missing;

@@ -179,10 +179,8 @@ impl NodesArgs {
             } else {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
-            check_fully_read(&[(
-                config.node_id,
-                &directories.oversized_files(&mut size_budget),
-            )])?;
+            let oversized = directories.oversized_files(&mut size_budget);
+            check_fully_read(&[(config.node_id, &oversized)])?;
             nodes.push((source, config, directories));
         }
         known_ids.extend(nodes.iter().map(|(_, config, _)| config.node_id));
@@ -233,15 +231,7 @@ impl NodesArgs {
                     .count(),
             )?;
         }
-        let id = |source: &NodeSource| {
-            source
-                .properties
-                .get("node.id")?
-                .trim()
-                .parse()
-                .ok()
-                .map(NodeId)
-        };
+        let id = NodeSource::node_id;
         let stopped = all
             .iter()
             .filter(|source| source.participation == Participation::NoContainer);
@@ -261,9 +251,7 @@ impl NodesArgs {
             !running.contains(&id(broker)) && (self.new_cluster || id(broker).is_some_and(is_named))
         });
         check_count(sources.len())?;
-        let has_archive = sources
-            .iter()
-            .any(|source| source.collect_archive.is_some());
+        let has_archive = sources.iter().any(|source| source.archive.is_some());
         for source in &mut sources {
             source.compares_with_archive = has_archive;
             source.cluster_id.clone_from(&self.cluster_id);
@@ -309,8 +297,7 @@ fn check_count(count: usize) -> Result<(), Diagnosis> {
 
 /// Drops the nodes whose archives lack an essential file, so that their logs are treated as unknown.
 fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
-    let unread =
-        |directories: &Directories| directories.collect_archive()?.unread().into_iter().next();
+    let unread = |directories: &Directories| directories.archive()?.unread().into_iter().next();
     // Without any other node, the unread files are an error.
     let Some(complete) = nodes
         .iter()

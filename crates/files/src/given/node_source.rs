@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use records::NodeId;
 use releases::is_known_key;
 use terminal::Diagnosis;
 
@@ -25,7 +26,7 @@ pub(super) struct NodeSource {
     pub(super) properties: NodeProperties,
     pub(super) container: Option<Container>,
     /// The `collect` archive from which the properties were read, if any.
-    pub(super) collect_archive: Option<Arc<CollectArchive>>,
+    pub(super) archive: Option<Arc<CollectArchive>>,
     /// Whether JAAS passwords must be replaced by checksums, to be comparable with those of nodes from `collect` archives.
     pub(super) compares_with_archive: bool,
     pub(super) notes: Vec<String>,
@@ -67,25 +68,31 @@ impl Container {
 }
 
 impl NodeSource {
+    /// The value of `node.id`; `None` if it is missing or invalid.
+    pub(super) fn node_id(&self) -> Option<NodeId> {
+        let id = self.properties.get("node.id")?;
+        id.trim().parse().ok().map(NodeId)
+    }
+
     /// The cluster id that a variable of the node's container sets.
     pub(super) fn container_cluster_id(&self) -> Option<&str> {
         Some(self.container.as_ref()?.cluster_id()?.1)
     }
 
     pub(super) fn from_archive(file: &str) -> Result<Self, Diagnosis> {
-        let collect_archive = CollectArchive::open(file)?;
+        let archive = CollectArchive::open(file)?;
         Ok(NodeSource {
             file: file.to_owned(),
-            properties: collect_archive.properties(),
-            collect_archive: Some(Arc::new(collect_archive)),
+            properties: archive.properties(),
+            archive: Some(Arc::new(archive)),
             ..NodeSource::default()
         })
     }
 
     /// Whether a line of the node's properties file ends with a backslash.
     pub(super) fn has_continuations(&self, file: &str) -> bool {
-        match &self.collect_archive {
-            Some(collect_archive) => collect_archive.has_continuations(),
+        match &self.archive {
+            Some(archive) => archive.has_continuations(),
             None => read_named(file)
                 .unwrap_or_default()
                 .windows(2)
@@ -119,10 +126,7 @@ impl NodeSource {
         let known_image = image_override.or_else(|| Image::from_reference(service.image.as_ref()?));
         let image = known_image.unwrap_or_else(|| Image::from_environment(&service.environment));
         // If the image name is an unresolved variable, assume the image that the environment suggests.
-        let is_variable = service
-            .image
-            .as_ref()
-            .is_some_and(|name| name.starts_with("${"));
+        let is_variable = matches!(&service.image, Some(name) if name.starts_with("${"));
         let is_unknown = image == Image::Other || known_image.is_none() && service.name.is_some();
         let start = service.startup(image);
         let runs_entry_point =
@@ -269,11 +273,8 @@ impl NodeSource {
     }
 
     pub(super) fn setting(&self, key: &str) -> Setting {
-        match (
-            self.properties.setting(key),
-            &self.properties.file,
-            &self.container,
-        ) {
+        let properties = &self.properties;
+        match (properties.setting(key), &properties.file, &self.container) {
             (Some(setting), ..) => setting.clone(),
             (None, None, Some(container)) => {
                 container.service.setting(&container.image.variable(key))
@@ -286,24 +287,16 @@ impl NodeSource {
 /// Adds the volumes that the image declares, and reports the script inputs that kraftsim cannot read.
 fn add_image(service: &mut Service, image: Image) {
     for target in image.volumes() {
-        service
-            .mounts
-            .0
-            .entry((*target).to_owned())
-            .or_insert(Mount::Anonymous);
+        let mount = service.mounts.0.entry((*target).to_owned());
+        mount.or_insert(Mount::Anonymous);
     }
-    let mounted = image
-        .mounted_file()
-        .and_then(|file| Some((file, service.locate(file)?)));
-    if let Some((file, Mount::Volume { .. })) = mounted {
-        // Bitnami's usual data volume contains this path, and hardly ever the file.
-        if service
-            .mounts
-            .target(file)
-            .is_some_and(|target| target.contains("config"))
-        {
-            service.unread.push(format!("{file} in a Docker volume"));
-        }
+    // Bitnami's usual data volume also covers this path but rarely has the file, so only a config volume is reported.
+    if let Some(file) = image.mounted_file()
+        && let Some(Mount::Volume { .. }) = service.locate(file)
+        && let Some(target) = service.mounts.target(file)
+        && target.contains("config")
+    {
+        service.unread.push(format!("{file} in a Docker volume"));
     }
     if image == Image::Bitnami {
         let names = service.environment.variables.keys();

@@ -102,11 +102,9 @@ impl SegmentCollector {
 
     /// Reads the ends of the segments.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
-        if let Directories::Archive(collect_archive, _) = directories {
-            let folders = collect_archive
-                .logs()
-                .map(|(folder, log)| (folder, log.into()));
-            return Summaries::new(folders, collect_archive.has_segments());
+        if let Directories::Archive(archive, _) = directories {
+            let folders = archive.logs().map(|(folder, log)| (folder, log.into()));
+            return Summaries::new(folders, archive.has_segments());
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
         for ((dir, folder), files) in &mut self.0 {

@@ -109,9 +109,7 @@ impl Subject {
             loaded,
             segments: summaries.known,
             unread_folders: summaries.unread,
-            collection: directories
-                .collect_archive()
-                .map(CollectArchive::collection),
+            collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,
             has_lock_file,
@@ -135,17 +133,13 @@ impl Subject {
 
     /// Whether both the configuration and the directories come from a `collect` archive.
     pub(super) fn is_collected(&self) -> bool {
-        self.source.collect_archive.is_some() && self.collection.is_some()
+        self.source.archive.is_some() && self.collection.is_some()
     }
 
     /// The variable from which the node's image takes the cluster id.
     pub fn cluster_id_variable(&self) -> Option<&'static str> {
-        self.source
-            .entry_point()?
-            .image
-            .cluster_id_variables()
-            .last()
-            .copied()
+        let image = self.source.entry_point()?.image;
+        image.cluster_id_variables().last().copied()
     }
 
     /// Whether its container runs a command that only waits, instead of Kafka.

@@ -43,7 +43,7 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         match self.storage_of(path) {
-            Mount::Bind(file) if self.collect_archive.is_none() => read_named(&file),
+            Mount::Bind(file) if self.archive.is_none() => read_named(&file),
             _ => None,
         }
     }
@@ -55,7 +55,7 @@ impl Sources for &NodeSource {
         let inherited = || {
             RealSources
                 .variable(name)
-                .filter(|_| self.compose_service().is_none() && self.collect_archive.is_none())
+                .filter(|_| self.compose_service().is_none() && self.archive.is_none())
         };
         in_container.or_else(inherited)
     }
@@ -70,12 +70,7 @@ pub(super) fn zookeeper_mode_error(node_name: &str) -> Diagnosis {
 }
 
 fn check_not_zookeeper(source: &NodeSource) -> Result<(), Diagnosis> {
-    let is_set = |key| {
-        source
-            .properties
-            .get(key)
-            .is_some_and(|value| !value.trim().is_empty())
-    };
+    let is_set = |key| !source.properties.get(key).unwrap_or("").trim().is_empty();
     if is_set("zookeeper.connect") && !is_set("process.roles") {
         let error = zookeeper_mode_error("this node").at(location(source, "zookeeper.connect"));
         return Err(with_notes(source, error));
@@ -103,12 +98,8 @@ pub(super) fn validate(
         let has_unset = source
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
-        keys.iter().any(|known| known == key)
-            || has_unset
-                && source
-                    .properties
-                    .get(key)
-                    .is_some_and(|value| value.contains("${"))
+        let value = source.properties.get(key).unwrap_or_default();
+        keys.iter().any(|known| known == key) || has_unset && value.contains("${")
     };
     if is_unknown("advertised.listeners") {
         replace_unknown_broker_hosts(&mut values);
@@ -144,7 +135,7 @@ pub(super) fn validate(
                 .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
-    if !keys.is_empty() && source.container.is_none() && source.collect_archive.is_none() {
+    if !keys.is_empty() && source.container.is_none() && source.archive.is_none() {
         source.local_failure = local_failure(source);
     }
     // `config::preflight` lists the references that remain in the configuration.

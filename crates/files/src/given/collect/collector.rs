@@ -63,7 +63,7 @@ impl Collector {
     pub fn new(file: &str) -> Result<Self, Diagnosis> {
         let source = formats::read(file, None)?.pop();
         let Some(mut source) =
-            source.filter(|source| source.container.is_none() && source.collect_archive.is_none())
+            source.filter(|source| source.container.is_none() && source.archive.is_none())
         else {
             return Err(Diagnosis::new("collect needs the properties file with which the server starts")
                 .at(file)

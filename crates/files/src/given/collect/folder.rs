@@ -90,17 +90,13 @@ impl Listing {
                 listing.has_links = true;
                 kind = fs::metadata(entry.path()).map_or(kind, |target| target.file_type());
             }
-            let name = entry
-                .file_name()
-                .into_string()
-                .unwrap_or_else(|name| name.to_string_lossy().into_owned());
+            let name = entry.file_name().to_string_lossy().into_owned();
             if kind.is_file() && SMALL_FILES.contains(&name.as_str()) {
                 match regular::read(&entry.path(), MAX_CONFIG_BYTES) {
-                    Ok(content) => drop(
-                        listing
-                            .files
-                            .insert(name.clone(), text_up_to_zeros(&content)),
-                    ),
+                    Ok(content) => {
+                        let text = text_up_to_zeros(&content);
+                        listing.files.insert(name.clone(), text);
+                    }
                     Err(_) => listing.has_unread_file = true,
                 }
             }

@@ -68,17 +68,11 @@ pub(super) fn add_defaults(environment: &Environment, properties: &mut NodePrope
         }
         let prefix = format!("listener.name.{}", listener.to_lowercase());
         if protocol.ends_with("SSL") {
-            properties.default_to(
-                "ssl.client.auth",
-                environment
-                    .get("KAFKA_TLS_CLIENT_AUTH")
-                    .unwrap_or("required"),
-            );
+            let default_auth = environment.get("KAFKA_TLS_CLIENT_AUTH");
+            properties.default_to("ssl.client.auth", default_auth.unwrap_or("required"));
             properties.default_to("ssl.keystore.location", "${image}");
-            if let Some(client_auth) = environment.get(&format!(
-                "KAFKA_TLS_{}_CLIENT_AUTH",
-                listener.to_uppercase()
-            )) {
+            let variable = format!("KAFKA_TLS_{}_CLIENT_AUTH", listener.to_uppercase());
+            if let Some(client_auth) = environment.get(&variable) {
                 properties.default_to(&format!("{prefix}.ssl.client.auth"), client_auth);
             }
         }

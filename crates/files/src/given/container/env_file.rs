@@ -155,7 +155,7 @@ impl Parser<'_> {
         if extent == Extent::Line {
             self.into.assign(name, value, self.file, self.line)?;
         } else {
-            self.into.charge_bytes(value.len(), self.file, self.line)?;
+            self.into.charge(value.len(), self.file, self.line)?;
             self.pending.push((name.to_owned(), value));
         }
         Ok(rest)

@@ -44,25 +44,17 @@ impl Image {
 
     /// The image for which the variables were most likely written.
     pub(crate) fn from_environment(environment: &Environment) -> Image {
-        let has_prefix = |prefix: &str| {
-            environment
-                .variables
-                .keys()
-                .any(|name| name.starts_with(prefix))
-        };
+        let names = || environment.variables.keys();
+        let has_prefix = |prefix: &str| names().any(|name| name.starts_with(prefix));
         // Every node needs `controller.listener.names`, and Bitnami has no alias for it.
         if has_prefix("BITNAMI_APP_NAME")
             || has_prefix(bitnami::PREFIX) && !has_prefix("KAFKA_CONTROLLER_LISTENER_NAMES")
         {
             Image::Bitnami
-        } else if [
-            "CONFLUENT_",
-            "KAFKA_CONFLUENT_",
-            "CUB_CLASSPATH",
-            "UB_CLASSPATH",
-        ]
-        .into_iter()
-        .any(has_prefix)
+        } else if has_prefix("CONFLUENT_")
+            || has_prefix("KAFKA_CONFLUENT_")
+            || has_prefix("CUB_CLASSPATH")
+            || has_prefix("UB_CLASSPATH")
         {
             Image::Confluent
         } else {

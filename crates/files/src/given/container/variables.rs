@@ -41,7 +41,7 @@ impl Environment {
     }
 
     /// Counts `bytes` against the size limit. Without a limit, references could double the size with each line.
-    pub(crate) fn charge_bytes(
+    pub(crate) fn charge(
         &mut self,
         bytes: usize,
         file: &str,
@@ -97,7 +97,7 @@ impl Environment {
         file: &str,
         line: usize,
     ) -> Result<(), Diagnosis> {
-        self.charge_bytes(name.len() + value.len(), file, line)?;
+        self.charge(name.len() + value.len(), file, line)?;
         let file = file.to_owned();
         self.variables
             .insert(name.to_owned(), Variable { value, file, line });

@@ -56,13 +56,8 @@ fn compared_value(node: &Node) -> Option<&str> {
 pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
         let value = compared_value(inherited).map(Rc::from);
-        node.overridden_values = [
-            &inherited.overridden_values[..],
-            &[value],
-            &node.overridden_values,
-        ]
-        .concat();
-        node.overridden_values.truncate(MAX_HISTORY);
+        node.history = [&inherited.history[..], &[value], &node.history].concat();
+        node.history.truncate(MAX_HISTORY);
     }
     node
 }
@@ -71,11 +66,8 @@ pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) ->
 /// drops it as a duplicate.
 pub(super) fn is_restored(node: &Node) -> bool {
     let is_same = |value: &Option<Rc<str>>| value.as_deref() == compared_value(node);
-    let mut since_first = node
-        .overridden_values
-        .iter()
-        .skip_while(|value| !is_same(value));
-    node.overridden_values.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
+    let mut since_first = node.history.iter().skip_while(|value| !is_same(value));
+    node.history.len() == MAX_HISTORY || since_first.any(|value| !is_same(value))
 }
 
 /// A definition without tags, and without the parts that `!reset` removes.

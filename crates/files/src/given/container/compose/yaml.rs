@@ -38,7 +38,7 @@ pub(super) struct Node {
     /// Whether Compose stores this map of variables as a list. `!reset` has no effect on the entries of such a list.
     pub(super) is_list: bool,
     /// The values of a variable that this one overrides, beginning with the first.
-    pub(super) overridden_values: Vec<Option<Rc<str>>>,
+    pub(super) history: Vec<Option<Rc<str>>>,
     /// Number of levels below this node. Aliases can add levels that the text does not show.
     height: usize,
 }
@@ -275,7 +275,7 @@ impl Loader<'_> {
                 tag,
                 unset: Vec::new(),
                 is_list: false,
-                overridden_values: Vec::new(),
+                history: Vec::new(),
                 height,
             };
             self.anchors.extend(anchor.map(|name| (name, node.clone())));
