@@ -1,8 +1,6 @@
 //! Tests that a failure caused by a mutant (a deliberately injected bug) is reported as new, and is never attributed to a
 //! known bug.
 
-use std::fs;
-
 use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
 };
@@ -18,6 +16,8 @@ use simulator::scenario::parse;
 use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
+
+use crate::support::{elements, write_file};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -47,10 +47,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
         );
         let causes = |output: &Answer| -> Vec<serde_json::Value> {
             let document: serde_json::Value = serde_json::from_str(&output.out).unwrap();
-            let findings = document["failures"]
-                .as_array()
-                .unwrap()
-                .iter()
+            let findings = elements(&document["failures"])
                 .flat_map(|seed| seed["violations"].as_array().unwrap());
             let mutant_findings =
                 findings.filter(|finding| hit.invariants.iter().any(|id| finding["id"] == **id));
@@ -121,7 +118,10 @@ fn a_quote_in_a_profile_name_is_escaped() {
     let folder = tempfile::tempdir().unwrap();
     let [profile, file] =
         ["a \"b\\.toml", "a.scenario"].map(|name| folder.path().join(name).display().to_string());
-    fs::write(&profile, "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n").unwrap();
+    write_file(
+        &profile,
+        "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n",
+    );
     let output = ask(&[
         "explore",
         "--profile",
@@ -213,11 +213,10 @@ fn other_seeds_expose_a_timing_dependency() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("lucky.scenario").display().to_string();
     let codes = |leader: u8| {
-        fs::write(
+        write_file(
             &file,
             format!("controllers 1 2 3\nformat all\nstart all\nrun 9s\nexpect active {leader}\n"),
-        )
-        .unwrap();
+        );
         ask(&["run", "--bless", &file]);
         (
             ask(&["run", &file]).code,
@@ -232,7 +231,7 @@ fn an_unreadable_scenario_leaves_no_report() {
     let folder = tempfile::tempdir().unwrap();
     let [file, page] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
-        fs::write(&file, text).unwrap();
+        write_file(&file, text);
         let output = ask(&[
             "run",
             file.to_str().unwrap(),

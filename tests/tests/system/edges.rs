@@ -9,7 +9,7 @@ use kraftsim::{Console, Style};
 use kraftsim_tests::cli::{ask, unpack_golden};
 use serde_json::Value;
 
-use crate::support::run_scenario;
+use crate::support::{assert_bad_input, assert_contains, run_scenario, write_file};
 
 #[test]
 fn oversized_input_is_refused_early_with_its_limit() {
@@ -53,11 +53,7 @@ fn oversized_input_is_refused_early_with_its_limit() {
     ] {
         let output = run_scenario(&text, &[]);
         let shown = &text[..text.len().min(60)];
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{shown}: {output:?}"
-        );
+        assert_bad_input(&output, shown);
         assert!(output.err.contains(limit), "{shown}: {output:?}");
         assert!(
             output.err.len() < 4096,
@@ -119,11 +115,7 @@ fn a_typo_gets_a_suggestion() {
         ("run untl active within 1s", "until"),
     ] {
         let output = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{line}: {output:?}"
-        );
+        assert_bad_input(&output, line);
         let has_suggestion = suggestion == "`never`" || output.err.contains(suggestion);
         assert!(has_suggestion, "{line}: {output:?}");
     }
@@ -150,11 +142,7 @@ fn conflicting_release_and_bug_options_are_refused() {
     ];
     for options in refused {
         let output = ask(&[&["rehearse", "-c", &config][..], options].concat());
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{options:?}: {output:?}"
-        );
+        assert_bad_input(&output, options);
     }
     let both = ["--with", "KAFKA-20839", "--without", "20839"];
     let others: [&[&str]; 3] = [
@@ -195,7 +183,7 @@ fn no_output_shows_a_secret() {
     let text = format!(
         "{SCRAM_SCENARIO}log 1\nimage 1\nfiles 1\ncallbacks 1\ntimeline\ndiff 1 1\nversions 1\n"
     );
-    fs::write(path_of("a.scenario"), text).unwrap();
+    write_file(path_of("a.scenario"), text);
     let run_output = ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
     assert_ne!(run_output.code, 2, "{run_output:?}");
     let data = path_of("keep/a/node-1/data");
@@ -205,7 +193,7 @@ fn no_output_shows_a_secret() {
     collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
     // With other random numbers, the salt is different. The two records differ, and neither is shown.
-    fs::write(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}")).unwrap();
+    write_file(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}"));
     ask(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
     let other = path_of("keep/b/node-1/data");
     let shown = ask(&["inspect", &other, "--json", "--show-secrets"]);
@@ -266,25 +254,22 @@ fn a_name_with_control_characters_is_shown_escaped() {
     fs::create_dir(&root).unwrap();
     let path_of = |name: &str| root.join(name).display().to_string();
     let name = format!("{EVIL}.scenario");
-    fs::write(
+    write_file(
         root.join(&name),
         format!("title \"{EVIL}\"\nshows \"{EVIL}\"\ncontrollers 1\nset 1 x.{EVIL} {EVIL}\n"),
-    )
-    .unwrap();
-    fs::write(
+    );
+    write_file(
         path_of("bad.scenario"),
         format!("controllers 1\nfrobnicate {EVIL}\n"),
-    )
-    .unwrap();
-    fs::write(
+    );
+    write_file(
         path_of("odd.scenario"),
         format!("controllers 1\nload 1 from {EVIL}.tar\n"),
-    )
-    .unwrap();
-    fs::write(path_of(&format!("{EVIL}.log")), "x").unwrap();
+    );
+    write_file(path_of(&format!("{EVIL}.log")), "x");
     let properties =
         format!("process.roles=controller\nnode.id=1\nlisteners={EVIL}\nlog.dirs={EVIL}\n");
-    fs::write(path_of("server.properties"), properties).unwrap();
+    write_file(path_of("server.properties"), properties);
     let commands: [&[&str]; 10] = [
         &["run", &path_of(&name)],
         &["run", &path_of(&name), "--json", "--trace"],
@@ -334,11 +319,11 @@ impl Write for ClosedPipe {
 fn a_closed_pipe_does_not_change_the_exit_status() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name).display().to_string();
-    fs::write(path_of("held.scenario"), "controllers 1\n").unwrap();
-    fs::write(path_of("failed.scenario"), "controllers 1\nexpect active\n").unwrap();
-    fs::write(path_of("bad.scenario"), "controllers\n").unwrap();
+    write_file(path_of("held.scenario"), "controllers 1\n");
+    write_file(path_of("failed.scenario"), "controllers 1\nexpect active\n");
+    write_file(path_of("bad.scenario"), "controllers\n");
     fs::create_dir(path_of("damaged")).unwrap();
-    fs::write(Path::new(&path_of("damaged")).join("quorum-state"), "{").unwrap();
+    write_file(Path::new(&path_of("damaged")).join("quorum-state"), "{");
     let explore_args = [
         "explore",
         "--no-failures",
@@ -380,7 +365,7 @@ fn hash_in(text: &str) -> String {
 fn a_run_has_one_hash_in_every_output() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name).display().to_string();
-    fs::write(path_of("a.scenario"), SCRAM_SCENARIO).unwrap();
+    write_file(path_of("a.scenario"), SCRAM_SCENARIO);
     ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
     let config = path_of("keep/a/node-1/server.properties");
     let commands: [&[&str]; 2] = [
@@ -409,7 +394,7 @@ fn an_invalid_property_is_reported_at_its_line() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms 1500\nstart 1\n";
     let output = run_scenario(text, &[]);
     assert_eq!(output.code, 2, "{output:?}");
-    assert!(output.err.contains("a.scenario:2:"), "{output:?}");
+    assert_contains(&output.err, "a.scenario:2:");
 }
 
 #[test]

@@ -267,7 +267,7 @@ fn set_property(work_dir: &Path, file: &str, key: &str, value: &str) {
     let path = work_dir.join(file);
     let text = fs::read_to_string(&path).unwrap();
     let line = |line: &str| match line.split_once('=') {
-        Some((actual, _)) if actual == key => format!("{key}={value}\n"),
+        Some((name, _)) if name == key => format!("{key}={value}\n"),
         _ => format!("{line}\n"),
     };
     fs::write(path, text.lines().map(line).collect::<String>()).unwrap();
@@ -275,10 +275,10 @@ fn set_property(work_dir: &Path, file: &str, key: &str, value: &str) {
 
 fn get_property(work_dir: &Path, file: &str, key: &str) -> String {
     let text = fs::read_to_string(work_dir.join(file)).unwrap();
-    let actual = text
+    let value = text
         .lines()
         .find_map(|line| line.strip_prefix(&format!("{key}=")));
-    actual.unwrap().to_owned()
+    value.unwrap().to_owned()
 }
 
 /// Swaps the directory ids of nodes 1 and 2.

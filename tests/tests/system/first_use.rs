@@ -46,11 +46,7 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
         0
     );
     let config = format!("{dir}/upgrades/three-controllers/node-1/server.properties");
-    assert!(
-        ask(&["info", "-c", &config, "--on", "3.9.2"])
-            .out
-            .contains("my ä")
-    );
+    assert_contains(&ask(&["info", "-c", &config, "--on", "3.9.2"]).out, "my ä");
 }
 
 #[test]
@@ -68,10 +64,9 @@ fn examples_run_by_name_with_their_files() {
         run_line("examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD").code,
         1
     );
-    assert!(
-        run_line("examples run kip-117")
-            .err
-            .contains("did you mean `kip-1170`?")
+    assert_contains(
+        &run_line("examples run kip-117").err,
+        "did you mean `kip-1170`?",
     );
     for invalid_args in ["run upgrades", "run tours --bless", "write x nothing"] {
         assert_eq!(

@@ -239,7 +239,7 @@ fn server_properties(case: &Case, folder: &Path) -> String {
 /// The files below the directories in the format of the table. The length of a random salt differs between runs. If
 /// the size of a file differs by no more than that, it counts as the size in the table.
 fn files(case: &Case, folder: &Path) -> String {
-    let mut actual = BTreeMap::new();
+    let mut file_sizes = BTreeMap::new();
     for (name, path) in files_below(folder) {
         let Some((directory, file)) = name.split_once('/') else {
             continue;
@@ -255,7 +255,7 @@ fn files(case: &Case, folder: &Path) -> String {
         } else {
             format!("{directory}/{file}")
         };
-        actual.insert(name, fs::metadata(&path).unwrap().len());
+        file_sizes.insert(name, fs::metadata(&path).unwrap().len());
     }
     let recorded = |name: &str, size: u64| {
         let sizes = case
@@ -272,7 +272,7 @@ fn files(case: &Case, folder: &Path) -> String {
             _ => size,
         }
     };
-    let entries: Vec<String> = actual
+    let entries: Vec<String> = file_sizes
         .into_iter()
         .map(|(name, size)| format!("{name}={}", recorded(&name, size)))
         .collect();

@@ -144,26 +144,26 @@ impl Sandbox {
     }
 
     fn files(&self) -> BTreeMap<String, Vec<u8>> {
-        let mut actual = BTreeMap::new();
-        collect(&self.work_dir(), "", &mut actual);
-        actual
+        let mut entries = BTreeMap::new();
+        collect(&self.work_dir(), "", &mut entries);
+        entries
     }
 }
 
 /// Collects files with their contents, directories with a `/` after the name, and links with their targets.
-fn collect(folder: &Path, prefix: &str, actual: &mut BTreeMap<String, Vec<u8>>) {
+fn collect(folder: &Path, prefix: &str, entries: &mut BTreeMap<String, Vec<u8>>) {
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         let name = format!("{prefix}{}", path.file_name().unwrap().to_str().unwrap());
         if path.is_symlink() {
             let target = fs::read_link(&path).unwrap();
-            actual.insert(name, format!("-> {}", target.display()).into_bytes());
+            entries.insert(name, format!("-> {}", target.display()).into_bytes());
         } else if path.is_dir() {
             let name = format!("{name}/");
-            collect(&path, &name, actual);
-            actual.insert(name, Vec::new());
+            collect(&path, &name, entries);
+            entries.insert(name, Vec::new());
         } else {
-            actual.insert(name, fs::read(&path).unwrap());
+            entries.insert(name, fs::read(&path).unwrap());
         }
     }
 }

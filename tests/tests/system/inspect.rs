@@ -14,7 +14,7 @@ use raft_log::batch::{BatchBuilder, read_batches};
 use rayon::prelude::*;
 use serde_json::{Value, json};
 
-use crate::support::{assert_contains, run_captured};
+use crate::support::{assert_contains, elements, run_captured, write_file};
 
 fn inspect(arguments: &[&str]) -> (Exit, String, String) {
     run_captured(&[&["inspect"], arguments].concat())
@@ -67,9 +67,9 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
             let report = document(path);
             assert_eq!(report["whole"], true, "{case}");
             assert_eq!(report["not_read"], json!([]), "{case}");
-            let actual = report["files"].as_array().expect("files are listed");
-            assert!(!actual.is_empty(), "{case}");
-            let damaged = actual
+            let file_reports = report["files"].as_array().expect("files are listed");
+            assert!(!file_reports.is_empty(), "{case}");
+            let damaged = file_reports
                 .iter()
                 .filter(|file| file["damage"] != Value::Array(Vec::new()));
             let damaged: Vec<&Value> = damaged.collect();
@@ -77,7 +77,7 @@ fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
                 damaged.is_empty() || is_damaged(&case),
                 "{case}: {damaged:#?}"
             );
-            let unknown = actual
+            let unknown = file_reports
                 .iter()
                 .filter(|file| file["kind"] == "not a file of a controller");
             assert_eq!(unknown.count(), 0, "{case}");
@@ -119,7 +119,7 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
             flipped[at] ^= 0xff;
             for (damage_kind, damaged) in [("cut", &bytes[..at]), ("flipped", &flipped[..])] {
                 let copy = folder.path().join(format!("{number}-{damage_kind}.tar.gz"));
-                std::fs::write(&copy, damaged).expect("a temporary folder can be written");
+                write_file(&copy, damaged);
                 let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
                 match exit {
                     // A header byte that does not affect the content can change.
@@ -173,15 +173,11 @@ fn diff_compares_two_directories() {
     let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
-    let legacy = report["files"]
-        .as_array()
-        .expect("files are listed")
-        .iter()
-        .find(|file| {
-            file["path"]
-                .as_str()
-                .is_some_and(|path| path.ends_with("bootstrap.checkpoint"))
-        });
+    let legacy = elements(&report["files"]).find(|file| {
+        file["path"]
+            .as_str()
+            .is_some_and(|path| path.ends_with("bootstrap.checkpoint"))
+    });
     let differences = &legacy.expect("both have the legacy file")["differences"];
     let level = differences
         .as_array()
@@ -197,7 +193,7 @@ fn diff_compares_two_directories() {
 fn a_locked_directory_is_read_with_a_warning() {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let put = |name: &str, content: &[u8]| {
-        std::fs::write(folder.path().join(name), content).expect("the file is writable");
+        write_file(folder.path().join(name), content);
     };
     put(".lock", b"");
     put("meta.properties", b"version=1\ncluster.id=x\nnode.id=7\n");
@@ -243,7 +239,7 @@ fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
     let paths = [("left", left), ("right", right)].map(|(side, content)| {
         let path = folder.path().join(side).join(name);
         fs::create_dir_all(path.parent().expect("it is inside a folder")).expect("it can be made");
-        fs::write(&path, content).expect("a temporary folder can be written");
+        write_file(&path, content);
         path.display().to_string()
     });
     let (exit, out, _) = inspect(&[&paths[0], "--diff", &paths[1], "--json"]);
@@ -325,11 +321,11 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
     let (exit, intact_output, _) = inspect(&[path, "--brief"]);
     assert_eq!(exit, Exit::Held, "{intact_output}");
     let offsets = |text: &str| {
-        let actual = text.split("offsets ").nth(1).expect("offsets are printed");
-        actual.split(',').next().map(str::to_owned)
+        let rest = text.split("offsets ").nth(1).expect("offsets are printed");
+        rest.split(',').next().map(str::to_owned)
     };
     for delta in [-9, i32::MIN, i32::MAX, 1] {
-        fs::write(path, with_last_offset_delta(&intact, delta)).expect("the file is writable");
+        write_file(path, with_last_offset_delta(&intact, delta));
         let (exit, out, _) = inspect(&[path, "--brief"]);
         assert_eq!(exit, Exit::Failed, "{delta}: {out}");
         assert!(out.contains("damage at byte"), "{delta}: {out}");
@@ -351,7 +347,7 @@ fn a_comparison_lists_many_differences_and_counts_the_rest() {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let paths = [1, 2].map(|epoch| {
         let path = folder.path().join(format!("{epoch}.log"));
-        fs::write(&path, log(epoch)).expect("a temporary folder can be written");
+        write_file(&path, log(epoch));
         path.display().to_string()
     });
     let (exit, out, _) = inspect(&[&paths[0], "--diff", &paths[1], "--json"]);

@@ -6,13 +6,14 @@ use std::path::Path;
 use kraftsim_tests::cli::{Answer, ask, unpack_golden};
 use tar::Builder;
 
+use crate::support::{assert_bad_input, write_file};
+
 fn load(folder: &Path, source: &str) -> Answer {
     let scenario = folder.join("a.scenario");
-    fs::write(
+    write_file(
         &scenario,
         format!("controllers 1\nload 1 from {source}\n| node 1: 6 files\n"),
-    )
-    .unwrap();
+    );
     ask(&["run", scenario.to_str().unwrap()])
 }
 
@@ -38,11 +39,7 @@ fn an_ambiguous_source_is_refused() {
     pack(folder, "phase-2");
     for source in ["phase-2/node-1", "a.tar/phase-2/node-1", "a.tar"] {
         let output = load(folder, source);
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{source}: {output:?}"
-        );
+        assert_bad_input(&output, source);
         for directory in ["a`", "data`", "name the one to load"] {
             assert!(output.err.contains(directory), "{source}: {output:?}");
         }

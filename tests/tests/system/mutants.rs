@@ -1,16 +1,15 @@
 //! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must name all of them.
 
-use std::fs;
-
 use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
 use kraftsim_tests::mutants::{RESULTS, caught_only_by, injected, page, searched};
-use kraftsim_tests::repository::root;
 use releases::Mutant;
 use simulator::invariants::Invariants;
 
+use crate::support::read_repo_file;
+
 #[test]
 fn the_page_names_every_mutant() {
-    let stored = fs::read_to_string(root().join("docs/generated/mutants.md")).unwrap();
+    let stored = read_repo_file("docs/generated/mutants.md");
     assert!(
         stored == page(&read_searches(RESULTS).unwrap()),
         "docs/generated/mutants.md is not what `mutants` prints; .ci/renew regenerates it"

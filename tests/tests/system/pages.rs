@@ -9,7 +9,7 @@ use kraftsim_tests::cli::ask;
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 
-use crate::support::assert_contains;
+use crate::support::{assert_contains, elements, write_file};
 
 /// All runs of a page, in order.
 pub(crate) fn runs(page: &str) -> Vec<Value> {
@@ -37,12 +37,7 @@ fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
     let names = run["names"].as_array().unwrap();
     let kind = names.iter().position(|name| name == kind);
     let has_kind = |event: &&Value| event[2].as_u64().map(|at| at as usize) == kind;
-    run["events"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter(has_kind)
-        .collect()
+    elements(&run["events"]).filter(has_kind).collect()
 }
 
 #[test]
@@ -57,7 +52,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);
     let hash = runs[0]["hash"].as_str().unwrap();
-    assert!(output.out.contains(&format!("hash {hash}")), "{output:?}");
+    assert_contains(&output.out, &format!("hash {hash}"));
     assert_eq!(runs[0]["violations"][0]["id"], "BOOT-1");
     assert_eq!(events(&runs[0], "violation").len(), 1);
     for pattern in ["src=", "href=\"http", "@import", "url(http", "fetch("] {
@@ -78,7 +73,7 @@ fn a_page_holds_no_secrets() {
     let folder = tempfile::tempdir().unwrap();
     let scenario = folder.path().join("a.scenario");
     let text = "controllers 1\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
-    fs::write(&scenario, text).unwrap();
+    write_file(&scenario, text);
     let file = folder.path().join("run.html");
     ask(&[
         "run",
@@ -131,20 +126,16 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
         folder.path().join("a.scenario"),
         folder.path().join("a.html"),
     );
-    fs::write(
+    write_file(
         &scenario,
         "title \"A start\"\ncontrollers 1\nformat 1\nstart 1\nrun 1s\n",
-    )
-    .unwrap();
+    );
     let (scenario, file) = (scenario.to_str().unwrap(), file.to_str().unwrap());
     let output = ask(&[
         "sweep", scenario, "--only", "crashes", "--json", "--report", file,
     ]);
     let report: Value = serde_json::from_str(&output.out).unwrap();
-    let titles: Vec<&str> = report["endings"]
-        .as_array()
-        .unwrap()
-        .iter()
+    let titles: Vec<&str> = elements(&report["endings"])
         .filter(|entry| entry["held"] == true || entry["failed"] == true)
         .map(|entry| entry["outcome"].as_str().unwrap())
         .collect();

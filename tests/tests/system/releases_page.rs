@@ -1,4 +1,4 @@
-//! `docs/generated/releases.md` must match `explain --page`. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
+//! `docs/generated/releases.md` must be current. `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- releases_page`
 //! writes it again.
 
 use kraftsim::Exit;

@@ -1,17 +1,14 @@
 //! The table of `docs/rpcs.md` must agree with the APIs of the code, and the page's claims about `drive` must hold.
 
-use std::fs;
-
-use kraftsim_tests::repository::root;
 use kraftsim_tests::schedules::ours;
 use protocol::wire::Api;
 use releases::Release;
 use serde_json::{Value, json};
 
-use crate::support::assert_contains;
+use crate::support::{assert_contains, read_repo_file};
 
 fn page() -> String {
-    fs::read_to_string(root().join("docs/rpcs.md")).unwrap()
+    read_repo_file("docs/rpcs.md")
 }
 
 /// The name, key and server of each RPC that a page calls modelled.

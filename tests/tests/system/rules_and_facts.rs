@@ -147,7 +147,7 @@ fn defaults_of_a_configuration() {
 }
 
 /// The values that a release uses if these keys are missing.
-fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
+fn defaults(rules: &Rules) -> Vec<(String, i64)> {
     let lines = [
         ("process.roles", "controller"),
         ("node.id", "1"),
@@ -157,39 +157,18 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
     ];
     let config = ServerConfig::parse(rules, lines).unwrap();
     let (quorum, log) = (&config.quorum, &config.metadata_log);
-    [
-        (
-            "controller.quorum.election.timeout.ms",
-            i64::from(quorum.election_timeout_ms),
-        ),
-        (
-            "controller.quorum.fetch.timeout.ms",
-            i64::from(quorum.fetch_timeout_ms),
-        ),
-        (
-            "controller.quorum.election.backoff.max.ms",
-            i64::from(quorum.election_backoff_max_ms),
-        ),
-        (
-            "controller.quorum.append.linger.ms",
-            i64::from(quorum.append_linger_ms),
-        ),
-        (
-            "controller.quorum.request.timeout.ms",
-            i64::from(quorum.request_timeout_ms),
-        ),
-        (
-            "controller.quorum.retry.backoff.ms",
-            i64::from(quorum.retry_backoff_ms),
-        ),
-        (
-            "controller.quorum.fetch.max.bytes",
-            i64::from(quorum.fetch_max_bytes),
-        ),
-        (
-            "controller.quorum.fetch.snapshot.max.bytes",
-            i64::from(quorum.fetch_snapshot_max_bytes),
-        ),
+    let quorum_defaults = [
+        ("election.timeout.ms", quorum.election_timeout_ms),
+        ("fetch.timeout.ms", quorum.fetch_timeout_ms),
+        ("election.backoff.max.ms", quorum.election_backoff_max_ms),
+        ("append.linger.ms", quorum.append_linger_ms),
+        ("request.timeout.ms", quorum.request_timeout_ms),
+        ("retry.backoff.ms", quorum.retry_backoff_ms),
+        ("fetch.max.bytes", quorum.fetch_max_bytes),
+        ("fetch.snapshot.max.bytes", quorum.fetch_snapshot_max_bytes),
+    ]
+    .map(|(key, value)| (format!("controller.quorum.{key}"), i64::from(value)));
+    let other_defaults = [
         (
             "broker.heartbeat.interval.ms",
             i64::from(quorum.broker_heartbeat_interval_ms),
@@ -216,6 +195,8 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
         ),
         ("min.insync.replicas", i64::from(config.min_insync_replicas)),
     ]
+    .map(|(key, value)| (key.to_owned(), value));
+    [&quorum_defaults[..], &other_defaults].concat()
 }
 
 #[test]

@@ -5,6 +5,8 @@ use std::fs;
 use kraftsim_tests::cli::{ask, unpack_golden};
 use kraftsim_tests::repository::root;
 
+use crate::support::{assert_contains, write_file};
+
 const SECRET: &str = "hunter2";
 
 /// Keys whose values may be secret: known keys, typing errors, and keys of plugins.
@@ -22,7 +24,7 @@ fn properties_that_no_release_knows_are_hidden_in_every_report() {
     let config = work_dir.config("phase-2/node-1");
     let original_text = fs::read_to_string(&config).unwrap();
     let lines = |value: &str| KEYS.map(|key| format!("{key}={value}\n")).concat();
-    fs::write(&config, format!("{original_text}{}", lines(SECRET))).unwrap();
+    write_file(&config, format!("{original_text}{}", lines(SECRET)));
     let other = work_dir.write(
         "other.properties",
         &format!("{original_text}{}", lines("x")),
@@ -63,10 +65,10 @@ fn records_of_configurations_are_hidden_in_scenarios() {
         let changed = recorded.replace(metric, &password);
         assert_ne!(changed, recorded);
         let folder = tempfile::tempdir().unwrap();
-        fs::write(folder.path().join("r.json"), changed).unwrap();
+        write_file(folder.path().join("r.json"), changed);
         let scenario = folder.path().join("a.scenario");
         let text = "controllers 1\nformat 1\nstart 1\nrun 3s\nwrite r.json/3/15-16\nrun 1s\nlog 1\nimage 1\n";
-        fs::write(&scenario, text).unwrap();
+        write_file(&scenario, text);
         let scenario = scenario.to_str().unwrap();
         for options in [&[][..], &["--json", "--trace"], &["--bless"]] {
             let output = ask(&[&["run", scenario], options].concat());
@@ -76,10 +78,7 @@ fn records_of_configurations_are_hidden_in_scenarios() {
             );
         }
         let blessed = fs::read_to_string(scenario).unwrap();
-        assert!(
-            blessed.contains(&format!("{key} = (redacted)")),
-            "{blessed}"
-        );
+        assert_contains(&blessed, &format!("{key} = (redacted)"));
         assert!(!blessed.contains(SECRET), "{blessed}");
     }
 }
@@ -96,7 +95,7 @@ fn an_error_message_does_not_echo_a_password() {
         "at 5s set 1 ssl.key.password hunter2",
         "set 1 ssl.key.password hunter2\n| x",
     ] {
-        fs::write(&scenario, format!("controllers 1\n{line}\n")).unwrap();
+        write_file(&scenario, format!("controllers 1\n{line}\n"));
         for options in [&[][..], &["--json"]] {
             let output = ask(&[&["run", path], options].concat());
             assert_ne!(output.code, 0, "{line}: {output:?}");

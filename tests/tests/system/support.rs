@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::path::Path;
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::repository::root;
+use serde_json::Value;
 use snapbox::{Data, assert_data_eq};
 
 /// Runs kraftsim in this process. Returns the exit status, stdout and stderr. Panics if the output is not UTF-8.
@@ -43,4 +45,28 @@ pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
     let mut rows = text.lines().map(|line| line.split('\t').map(str::to_owned));
     let header = rows.next().unwrap();
     rows.map(|row| header.clone().zip(row).collect()).collect()
+}
+
+/// Asserts that a command exited with status 2 and an empty stdout. `context` identifies the case in a failure.
+#[track_caller]
+pub(crate) fn assert_bad_input(output: &Answer, context: impl std::fmt::Debug) {
+    let is_rejected = output.code == 2 && output.out.is_empty();
+    assert!(is_rejected, "{context:?}: {output:?}");
+}
+
+/// Iterates over a JSON array. Panics if `value` is not an array.
+#[track_caller]
+pub(crate) fn elements(value: &Value) -> std::slice::Iter<'_, Value> {
+    value.as_array().expect("the value is an array").iter()
+}
+
+/// Reads a text file. `path` is relative to the repository root.
+pub(crate) fn read_repo_file(path: &str) -> String {
+    fs::read_to_string(root().join(path)).expect(path)
+}
+
+/// Writes a file. Panics on an I/O error.
+#[track_caller]
+pub(crate) fn write_file(path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
+    fs::write(path, content).expect("the file is writable");
 }

@@ -4,7 +4,7 @@ use kraftsim::drive::{DrivenSchedule, ScheduleLine};
 use kraftsim_tests::cli::{ask, run_line};
 use releases::Release;
 
-use crate::support::run_scenario;
+use crate::support::{assert_bad_input, assert_contains, run_scenario};
 
 #[test]
 fn ineffective_input_gets_a_warning() {
@@ -34,10 +34,7 @@ fn ineffective_input_gets_a_warning() {
             &[],
         );
         assert_eq!(output.code, 0, "{command}: {output:?}");
-        assert!(
-            output.err.contains(&format!("warning: {warning}")),
-            "{output:?}"
-        );
+        assert_contains(&output.err, &format!("warning: {warning}"));
     }
     assert_eq!(
         run_scenario("controllers 1 2\ntry drop any number 1\ntry cut 1 2\n", &[]).err,
@@ -71,18 +68,13 @@ fn invalid_input_is_refused() {
         ),
     ] {
         let output = run_scenario(&format!("controllers 1\n{command}\n"), &[]);
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{command}: {output:?}"
-        );
+        assert_bad_input(&output, command);
         assert!(output.err.contains(expected), "{command}: {output:?}");
     }
     let bug = "controllers 1\nexpect violation KAFKA-20839\n";
-    assert!(
-        run_scenario(bug, &[])
-            .out
-            .contains("expected a violation of KAFKA-20839")
+    assert_contains(
+        &run_scenario(bug, &[]).out,
+        "expected a violation of KAFKA-20839",
     );
 }
 
@@ -112,11 +104,7 @@ fn an_option_that_would_do_nothing_is_refused() {
         ),
     ] {
         let output = ask(&args);
-        assert_eq!(
-            (output.code, output.out.as_str()),
-            (2, ""),
-            "{args:?}: {output:?}"
-        );
+        assert_bad_input(&output, &args);
         assert!(output.err.contains(expected), "{args:?}: {output:?}");
     }
 }

@@ -15,6 +15,8 @@ use kraftsim_tests::cli::{Answer, Work, ask, unpack_golden};
 use kraftsim_tests::repository::golden;
 use serde_json::Value;
 
+use crate::support::{assert_contains, write_file};
+
 /// Maximum time, which is far more than any of these commands needs.
 const TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -209,7 +211,7 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
     let (work_dir, config, data) = node();
     let scenario = work_dir.path().join("loads.scenario");
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
-    fs::write(&scenario, text).unwrap();
+    write_file(&scenario, text);
     let locked_dirs = [data.parent().unwrap(), &data];
     let outputs = locked_dirs.map(|folder| {
         let config = work_dir.write("server.properties", &fs::read_to_string(&config).unwrap());
@@ -230,7 +232,7 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
         };
         assert_eq!((loaded.code, info.code), (2, 1), "{loaded:?} {info:?}");
         for printed in [loaded.err, info.out] {
-            assert!(printed.contains("Permission denied"), "{printed}");
+            assert_contains(&printed, "Permission denied");
             assert!(!printed.contains("not a directory"), "{printed}");
             assert!(!printed.contains("no such directory"), "{printed}");
         }
@@ -244,7 +246,7 @@ fn a_file_without_read_permission_is_an_error() {
         let (_work, config, data) = node();
         let path = data.join(file_name);
         if !path.exists() {
-            fs::write(&path, b"x").unwrap();
+            write_file(&path, b"x");
         }
         let before = fs::metadata(&path).unwrap().permissions();
         fs::set_permissions(&path, PermissionsExt::from_mode(0o000)).unwrap();
@@ -284,7 +286,7 @@ fn a_file_without_read_permission_is_an_error() {
 fn an_archive_with_unreadable_members_is_incomplete() {
     let (work_dir, _, data) = node();
     let scenario = work_dir.path().join("loads.scenario");
-    fs::write(&scenario, "controllers 1\nload 1 from packed.tar\n").unwrap();
+    write_file(&scenario, "controllers 1\nload 1 from packed.tar\n");
     let tar_path = work_dir.path().join("packed.tar");
     let segment = data.join(REPLACED_FILES[0]);
     let pack = |options: &[&str]| {
@@ -354,7 +356,7 @@ fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
         }
         let scenario = work_dir.path().join("loads.scenario");
         let text = format!("controllers 1\nload 1 from {}\n", data.display());
-        fs::write(&scenario, text).unwrap();
+        write_file(&scenario, text);
         let output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
         assert_eq!(output.code, 2, "{description}: {output:?}");
         assert!(
@@ -368,11 +370,10 @@ fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
 fn traversal_terminates_on_root_links_and_link_loops() {
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path();
-    fs::write(
+    write_file(
         root.join("meta.properties"),
         "version=1\ncluster.id=x\nnode.id=7\n",
-    )
-    .unwrap();
+    );
     symlink("/", root.join("everything")).unwrap();
     symlink(".", root.join("itself")).unwrap();
     symlink("..", root.join("above")).unwrap();
@@ -380,16 +381,13 @@ fn traversal_terminates_on_root_links_and_link_loops() {
     let output = run_with_timeout(&["inspect", root.to_str().unwrap()]);
     assert_eq!(output.code, 2, "{output:?}");
     for link in ["everything", "itself", "above"] {
-        assert!(
-            output.out.contains(&format!("{link}: a symbolic link")),
-            "{output:?}"
-        );
+        assert_contains(&output.out, &format!("{link}: a symbolic link"));
     }
-    assert!(output.out.contains("directories deep"), "{output:?}");
-    fs::write(root.join("a.scenario"), "controllers 1\n").unwrap();
+    assert_contains(&output.out, "directories deep");
+    write_file(root.join("a.scenario"), "controllers 1\n");
     let output = run_with_timeout(&["run", root.to_str().unwrap()]);
     assert_eq!(output.code, 2, "{output:?}");
-    assert!(output.err.contains("itself: a symbolic link"), "{output:?}");
+    assert_contains(&output.err, "itself: a symbolic link");
 }
 
 #[test]
@@ -441,10 +439,10 @@ fn formatting_never_blocks() {
     let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
     let output = run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat());
     assert_eq!(output.code, 1, "{output:?}");
-    assert!(output.err.contains("a FIFO"), "{output:?}");
+    assert_contains(&output.err, "a FIFO");
     let output = run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]);
     assert_eq!(output.code, 1, "{output:?}");
-    assert!(output.out.contains("a FIFO"), "{output:?}");
+    assert_contains(&output.out, "a FIFO");
 }
 
 #[test]
@@ -470,14 +468,13 @@ fn inspect_and_load_refuse_a_decompression_bomb() {
             printed.contains("unpacks to more than 268435456 bytes"),
             "{output:?}"
         );
-        fs::write(
+        write_file(
             path_of("a.scenario"),
             "controllers 1\nload 1 from bomb.tar.gz\n",
-        )
-        .unwrap();
+        );
         let output = run_with_timeout(&["run", path_of("a.scenario").to_str().unwrap()]);
         assert_eq!(output.code, 2, "{output:?}");
-        assert!(output.err.contains("unpacks to more than"), "{output:?}");
+        assert_contains(&output.err, "unpacks to more than");
     }
 }
 
@@ -490,8 +487,8 @@ fn an_xz_archive_can_be_loaded() {
         "controllers 1\nload 1 from {}/final/node-1\nexpect file 1:meta.properties\n",
         archive.display()
     );
-    fs::write(&scenario, text).unwrap();
+    write_file(&scenario, text);
     let output = ask(&["run", scenario.to_str().unwrap()]);
-    assert!(output.out.contains("files"), "{output:?}");
+    assert_contains(&output.out, "files");
     assert!(output.err.is_empty(), "{output:?}");
 }

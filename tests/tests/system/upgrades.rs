@@ -8,7 +8,7 @@ use kraftsim_tests::cli::{Answer, ask, unpack_history};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::assert_contains;
+use crate::support::{assert_contains, write_file};
 
 /// Three controllers of 3.9.2 from a cluster with a broker.
 fn three_controllers() -> (TempDir, Vec<String>) {
@@ -22,6 +22,10 @@ fn rehearse(configs: &[String], options: &[&str]) -> Answer {
     }
     args.extend(options);
     ask(&args)
+}
+
+fn rehearse_line(configs: &[String], options: &str) -> Answer {
+    rehearse(configs, &options.split(' ').collect::<Vec<_>>())
 }
 
 const TO_4_4: [&str; 8] = [
@@ -47,18 +51,12 @@ fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
         "{}",
         output.out
     );
-    assert!(output.out.contains("3. roll to 4.4.0, the leader last"));
+    assert_contains(&output.out, "3. roll to 4.4.0, the leader last");
     assert_contains(&output.out, "metadata.version 3.9-IV0 → 4.4-IV2");
     let no_rollback =
         "cannot roll back to 4.0.2: metadata.version 4.4-IV2: 4.0.2 supports 3.3-IV3 to 4.0-IV3";
     assert!(output.out.contains(no_rollback), "{}", output.out);
-    assert!(
-        output
-            .out
-            .contains("copy every node's directories before step 4"),
-        "{}",
-        output.out
-    );
+    assert_contains(&output.out, "copy every node's directories before step 4");
 }
 
 #[test]
@@ -97,13 +95,13 @@ fn a_path_file_is_equivalent_to_options() {
                 config node-3/server.properties\n\non 3.9.2\nroll 4.0.2\nroll 4.4.0\nupgrade-feature metadata.version=4.4-IV2\n\
                 seeds 2\n";
     let file = work_dir.path().join("upgrade.path");
-    fs::write(&file, text).unwrap();
+    write_file(&file, text);
     let from_file = ask(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(from_file, from_options);
-    fs::write(&file, text.replace("roll 4.0.2", "path other.path")).unwrap();
+    write_file(&file, text.replace("roll 4.0.2", "path other.path"));
     let nested = ask(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(nested.code, 2, "a line that does nothing is refused");
-    fs::write(&file, text.replace("roll 4.0.2", "rol 4.0.2")).unwrap();
+    write_file(&file, text.replace("roll 4.0.2", "rol 4.0.2"));
     let refused = ask(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(refused.code, 2);
     assert_contains(&refused.err, "upgrade.path:7");
@@ -113,27 +111,12 @@ fn a_path_file_is_equivalent_to_options() {
 #[test]
 fn every_order_of_a_roll_is_a_run_of_its_own() {
     let (_work, configs) = three_controllers();
-    let output = rehearse(
-        &configs,
-        &[
-            "--on",
-            "3.9.2",
-            "--roll",
-            "4.0.2",
-            "every-order",
-            "--seeds",
-            "1",
-        ],
-    );
+    let output = rehearse_line(&configs, "--on 3.9.2 --roll 4.0.2 every-order --seeds 1");
     assert_eq!(output.code, 0, "{}", output.err);
     for order in [
         "1, 2, 3", "1, 3, 2", "2, 1, 3", "2, 3, 1", "3, 1, 2", "3, 2, 1",
     ] {
-        assert!(
-            output.out.contains(&format!("nodes {order}")),
-            "{}",
-            output.out
-        );
+        assert_contains(&output.out, &format!("nodes {order}"));
     }
 }
 
@@ -147,7 +130,7 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
             work_dir.path().display()
         );
         let path = work_dir.path().join(format!("n{id}.properties"));
-        fs::write(&path, text).unwrap();
+        write_file(&path, text);
         path.to_str().unwrap().to_owned()
     };
     let cluster = "c2NlbmFyaW8tY2x1c3Rlcg";
@@ -158,17 +141,9 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
     let standalone = config(1, "1@localhost:29091");
     format(&standalone);
     let output_dir = work_dir.path().join("kept");
-    let first_run = ask(&[
-        "rehearse",
-        "-c",
-        &standalone,
-        "--on",
-        "3.9.2",
-        "--seeds",
-        "1",
-        "--keep",
-        output_dir.to_str().unwrap(),
-    ]);
+    let keep = output_dir.to_str().unwrap();
+    let options = ["--on", "3.9.2", "--seeds", "1", "--keep", keep];
+    let first_run = rehearse(&[standalone], &options);
     assert_eq!(first_run.code, 0, "{}", first_run.err);
     let entries = fs::read_dir(output_dir.join("ending-1/node-1")).unwrap();
     let data = entries
@@ -187,7 +162,7 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
 #[test]
 fn data_loss_is_reported_first_and_fails() {
     let (_work, configs) = grown_quorum();
-    let output = rehearse(&configs, &["--on", "4.0.2"]);
+    let output = rehearse_line(&configs, "--on 4.0.2");
     assert_eq!(output.code, 1, "{}", output.err);
     let mut lines = output.out.lines();
     let first = lines.next().unwrap();
@@ -211,17 +186,7 @@ fn data_loss_is_reported_first_and_fails() {
 #[test]
 fn the_start_order_decides_who_leads() {
     let (_work, configs) = grown_quorum();
-    let output = rehearse(
-        &configs,
-        &[
-            "--on",
-            "4.0.2",
-            "--start-order",
-            "1,2,+20s,3",
-            "--seeds",
-            "8",
-        ],
-    );
+    let output = rehearse_line(&configs, "--on 4.0.2 --start-order 1,2,+20s,3 --seeds 8");
     // Node 1 has more records than node 2, so node 2 cannot win. A majority is running.
     assert_eq!(output.code, 0, "{}", output.out);
     assert_contains(&output.out, "1. start on 4.0.2: node 1 is active");
@@ -295,7 +260,7 @@ fn nothing_is_written_into_the_directories_that_are_read() {
 #[test]
 fn a_crash_at_every_point_of_a_restart_loses_nothing() {
     let (_work, configs) = three_controllers();
-    let output = rehearse(&configs, &["--on", "3.9.2", "--crash-each"]);
+    let output = rehearse_line(&configs, "--on 3.9.2 --crash-each");
     assert_eq!(output.code, 0, "{}", output.out);
     let first = output.out.lines().next().unwrap();
     let count: Vec<u32> = first

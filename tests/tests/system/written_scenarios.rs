@@ -7,7 +7,7 @@ use std::path::Path;
 use kraftsim_tests::cli::{Answer, ask};
 use tempfile::TempDir;
 
-use crate::support::assert_contains;
+use crate::support::{assert_contains, write_file};
 
 /// A scenario that loads a directory that 3.9.2 formatted. After an injected crash, the restarted controller has no
 /// bootstrap records to write, so the last expectation fails.
@@ -26,11 +26,10 @@ fn create_fixture() -> TempDir {
     let work_dir = tempfile::tempdir().unwrap();
     let root = work_dir.path();
     let make = root.join("make.scenario");
-    fs::write(
+    write_file(
         &make,
         "controllers 1\nquorum dynamic\nformat 1 with 3.9.2 standalone\n",
-    )
-    .unwrap();
+    );
     let setup_output = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
     assert!(
         root.join("some data/make/node-1").is_dir(),
@@ -39,7 +38,7 @@ fn create_fixture() -> TempDir {
     for folder in ["one", "other/deep"] {
         fs::create_dir_all(root.join(folder)).unwrap();
     }
-    fs::write(root.join("one/loads.scenario"), LOAD_SCENARIO).unwrap();
+    write_file(root.join("one/loads.scenario"), LOAD_SCENARIO);
     work_dir
 }
 
@@ -72,9 +71,9 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
     );
     assert_eq!(sweep_output.code, 1, "{sweep_output:?}");
     let text = fs::read_to_string(root.join("other/deep/swept/1.scenario")).unwrap();
-    assert!(
-        text.contains("load 1 from \"../../../one/../some data/make/node-1/data\""),
-        "{text}"
+    assert_contains(
+        &text,
+        "load 1 from \"../../../one/../some data/make/node-1/data\"",
     );
     let rerun = run_in(root, &["run", "other/deep/swept/1.scenario"]);
     assert_eq!(rerun.code, 1, "{rerun:?}");
@@ -88,8 +87,8 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
 fn an_existing_target_is_refused_before_the_run() {
     let work_dir = tempfile::tempdir().unwrap();
     let root = work_dir.path();
-    fs::write(root.join("idle.scenario"), "controllers 1\nrun 1s\n").unwrap();
-    fs::write(root.join("kept.txt"), "kept").unwrap();
+    write_file(root.join("idle.scenario"), "controllers 1\nrun 1s\n");
+    write_file(root.join("kept.txt"), "kept");
     for (command, option) in [
         ("sweep", "--write"),
         ("shrink", "--write"),
@@ -115,11 +114,11 @@ fn a_recording_of_another_scenario_is_refused() {
     let work_dir = tempfile::tempdir().unwrap();
     let root = work_dir.path();
     let text = "controllers 1\nformat 1\nstart 1\nrun 2s\n";
-    fs::write(root.join("one.scenario"), text).unwrap();
-    fs::write(root.join("same.scenario"), format!("# The same.\n{text}")).unwrap();
-    fs::write(root.join("other.scenario"), text.replace("2s", "3s")).unwrap();
+    write_file(root.join("one.scenario"), text);
+    write_file(root.join("same.scenario"), format!("# The same.\n{text}"));
+    write_file(root.join("other.scenario"), text.replace("2s", "3s"));
     let recorded = run_in(root, &["run", "--trace", "--json", "one.scenario"]);
-    fs::write(root.join("run.json"), recorded.out).unwrap();
+    write_file(root.join("run.json"), recorded.out);
     let replay = |file| run_in(root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("same.scenario").code, 0);
     let other = replay("other.scenario");
@@ -132,7 +131,7 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
     let work_dir = tempfile::tempdir().unwrap();
     let root = work_dir.path();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
-    fs::write(root.join("one.scenario"), text).unwrap();
+    write_file(root.join("one.scenario"), text);
     let mut counts = Vec::new();
     for trace in [
         "--trace",
@@ -141,7 +140,7 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
         "--trace=messages,disk",
     ] {
         let recorded = run_in(root, &["run", trace, "--json", "one.scenario"]);
-        fs::write(root.join("run.json"), recorded.out).unwrap();
+        write_file(root.join("run.json"), recorded.out);
         let replayed = run_in(root, &["replay", "one.scenario", "--recorded", "run.json"]);
         assert_eq!(replayed.code, 0, "{trace}: {replayed:?}");
         let count = replayed.out.strip_prefix("identical: ").unwrap();
@@ -165,7 +164,7 @@ fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
     let root = work_dir.path();
     let museum = kraftsim_tests::repository::root().join("simulations/museum");
     let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
-    fs::write(root.join("given.scenario"), &text).unwrap();
+    write_file(root.join("given.scenario"), &text);
     let shrunk = run_in(root, &["shrink", "given.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");
     assert_contains(&shrunk.err, "a larger --effort tries more");

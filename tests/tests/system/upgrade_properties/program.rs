@@ -6,6 +6,8 @@ use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::tier;
 use serde_json::{Value, json};
 
+use crate::support::elements;
+
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
 fn command(line: &str) -> Answer {
@@ -48,10 +50,7 @@ fn the_program_and_the_library_agree_on_every_path() {
                 "explore --from 3.9.2 --to 4.4.0 --seeds {first}..{} --no-failures {options}",
                 first + 20
             ));
-            let mut reported_failures: Vec<_> = result["failures"]
-                .as_array()
-                .unwrap()
-                .iter()
+            let mut reported_failures: Vec<_> = elements(&result["failures"])
                 .map(|failure| json!([failure["seed"], failure["outcome"]]))
                 .collect();
             reported_failures.sort_by_key(|failure| failure[0].as_u64());

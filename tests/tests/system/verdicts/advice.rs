@@ -1,6 +1,6 @@
 //! Tests that `diagnose` proposes a lossless recovery procedure for faults whose obvious fix would lose data.
 
-use super::fixture::{Fixture, assert_output, edit_file, files, list, set, strings_at};
+use super::fixture::{Fixture, edit_file, files, list, set, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 3.9.2 --seeds 2";
 
@@ -15,7 +15,7 @@ fn assert_repaired_by(fixture: &Fixture, kind: &str) {
         fixture.run(DIAGNOSE).out
     );
     fixture.apply_procedure(first);
-    assert_output(&fixture.run(DIAGNOSE), 0, &["no problem found"]);
+    fixture.check(DIAGNOSE, 0, &["no problem found"]);
 }
 
 #[test]
@@ -48,16 +48,12 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
 fn a_directory_with_partitions_returns_to_log_dirs() {
     let fixture = Fixture::combined();
     fixture.shell("mkdir new");
-    set(
-        &fixture.configs[0],
+    fixture.set_config(
+        0,
         "metadata.log.dir",
         fixture.path("data-1").to_str().unwrap(),
     );
-    set(
-        &fixture.configs[0],
-        "log.dirs",
-        fixture.path("new").to_str().unwrap(),
-    );
+    fixture.set_config(0, "log.dirs", fixture.path("new").to_str().unwrap());
     assert_repaired_by(&fixture, "change-config");
 }
 
@@ -65,7 +61,7 @@ fn a_directory_with_partitions_returns_to_log_dirs() {
 fn a_renamed_log_gets_its_name_back() {
     let fixture = Fixture::combined();
     fixture.shell("cd data-1 && mv __cluster_metadata-0 __cluster_metadata-0.bak");
-    assert_output(&fixture.run(DIAGNOSE), 1, &["LOSS", "topic orders"]);
+    fixture.check(DIAGNOSE, 1, &["LOSS", "topic orders"]);
     assert_repaired_by(&fixture, "move-directory");
 }
 
@@ -75,6 +71,6 @@ fn trailing_garbage_in_one_log_is_damage_without_loss() {
     edit_file(&files(&fixture.log(2), ".log")[0], |bytes| {
         bytes.extend([7; 100]);
     });
-    assert_output(&fixture.run(DIAGNOSE), 1, &["DAMAGE"]);
+    fixture.check(DIAGNOSE, 1, &["DAMAGE"]);
     assert_repaired_by(&fixture, "copy-log");
 }

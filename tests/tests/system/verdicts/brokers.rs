@@ -9,8 +9,8 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-use super::fixture::{Fixture, assert_output, files, get, list, set};
-use crate::support::assert_contains;
+use super::fixture::{Fixture, VOTERS_KEY, assert_output, files, get, list};
+use crate::support::{assert_contains, write_file};
 
 fn recorded_phases(name: &str) -> Vec<Value> {
     let path = root()
@@ -178,11 +178,7 @@ fn a_registered_broker_is_rolled_even_without_its_config() {
             &phrases,
         );
     }
-    assert_output(
-        &fixture.run("rehearse --on 3.9.2 --require available"),
-        0,
-        &[],
-    );
+    fixture.check("rehearse --on 3.9.2 --require available", 0, &[]);
 
     let fixture = Fixture::with_brokers("path-003");
     for configs in [&fixture.configs[..], &fixture.configs[..1]] {
@@ -194,14 +190,9 @@ fn a_registered_broker_is_rolled_even_without_its_config() {
 #[test]
 fn a_fenced_broker_is_not_healthy() {
     let fixture = Fixture::with_brokers("path-002");
-    set(
-        &fixture.configs[2],
-        "controller.quorum.voters",
-        "1@nowhere:9093",
-    );
-    let output = fixture.run("rehearse --on 3.9.2 --require healthy");
-    assert_output(
-        &output,
+    fixture.set_config(2, VOTERS_KEY, "1@nowhere:9093");
+    fixture.check(
+        "rehearse --on 3.9.2 --require healthy",
         1,
         &["12", "below min.insync.replicas at the end of this step"],
     );
@@ -211,8 +202,8 @@ fn a_fenced_broker_is_not_healthy() {
 fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
     let fixture = Fixture::with_brokers("path-002");
-    assert_output(
-        &fixture.run(line),
+    fixture.check(
+        line,
         0,
         &["3a. roll brokers 11, 12 to 4.4.0", "3b. upgrade"],
     );
@@ -224,7 +215,7 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
         "finalized at level 33",
         "wrong metadata",
     ];
-    assert_output(&fixture.run(&line), 0, &phrases);
+    fixture.check(&line, 0, &phrases);
 }
 
 #[test]
@@ -238,19 +229,15 @@ fn suspicious_broker_settings_and_directories_are_reported() {
     );
     // With the shutdown marker, the checkpoints would prove that the partition was empty.
     fixture.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
-    set(&fixture.configs[1], "broker.heartbeat.interval.ms", "9000");
-    let voters = get(&fixture.configs[2], "controller.quorum.voters").unwrap();
-    set(
-        &fixture.configs[2],
-        "controller.quorum.voters",
-        &voters.replace("127.0.0.1", "localhost"),
-    );
+    fixture.set_config(1, "broker.heartbeat.interval.ms", "9000");
+    let voters = get(&fixture.configs[2], VOTERS_KEY).unwrap();
+    fixture.set_config(2, VOTERS_KEY, &voters.replace("127.0.0.1", "localhost"));
     let phrases = [
         "no controller lists (node 12)",
         "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
         "broker 11: fenced repeatedly",
     ];
-    assert_output(&fixture.run(line), 1, &phrases);
+    fixture.check(line, 1, &phrases);
 }
 
 #[test]
@@ -310,11 +297,10 @@ fn a_rehearsal_continues_from_its_own_directories() {
 #[test]
 fn a_bad_release_in_a_path_file_is_located() {
     let fixture = Fixture::with_brokers("path-002");
-    fs::write(
+    write_file(
         fixture.path("p"),
         "config 1.properties\non 3.9.2\nroll-brokers 7.9.0\n",
-    )
-    .unwrap();
+    );
     let output = ask(&["rehearse", "--path", fixture.path("p").to_str().unwrap()]);
     assert_eq!(output.code, 2);
     assert!(

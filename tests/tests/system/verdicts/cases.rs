@@ -1,16 +1,12 @@
 //! Tests the verdicts and recovery procedures for the cases in `tests/operators`. Most tests are named after their case.
 
-use super::fixture::{Fixture, assert_output, get, list, set, strings_at};
+use super::fixture::{Fixture, VOTERS_KEY, assert_output, get, list, strings_at};
 
 /// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
 fn assert_repairs(case: &str, release: &str, index: usize) -> Fixture {
     let (fixture, line) = (Fixture::from_case(case), format!("diagnose --on {release}"));
     fixture.apply_procedure(&fixture.json(&line)["ways_out"][index]);
-    assert_output(
-        &fixture.run(&line),
-        0,
-        &["no problem found", "not checked: "],
-    );
+    fixture.check(&line, 0, &["no problem found", "not checked: "]);
     fixture
 }
 
@@ -43,11 +39,7 @@ fn changed_node_id() {
         strings_at(&fixture.json("diagnose --on 3.9.2")["ways_out"], "kind"),
         ["change-config"]
     );
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2"),
-        1,
-        &["set node.id back to 1"],
-    );
+    fixture.check("diagnose --on 3.9.2", 1, &["set node.id back to 1"]);
     let fixture = assert_repairs("changed-node-id", "3.9.2", 0);
     assert_eq!(get(&fixture.configs[0], "node.id").unwrap(), "1");
 }
@@ -55,11 +47,7 @@ fn changed_node_id() {
 #[test]
 fn a_property_over_several_lines_is_replaced_whole() {
     let fixture = Fixture::from_case("changed-node-id");
-    set(
-        &fixture.configs[0],
-        "controller.quorum.voters",
-        "\\\n  2@127.0.0.1:17101",
-    );
+    fixture.set_config(0, VOTERS_KEY, "\\\n  2@127.0.0.1:17101");
     fixture.apply_procedure(&fixture.json("diagnose --on 3.9.2")["ways_out"][0]);
     assert_eq!(
         fixture.shell("grep @ 1.properties"),
@@ -93,21 +81,17 @@ fn bootstrap_dropped() {
     let fixture = Fixture::from_case("bootstrap-dropped");
     let format = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0 -r 4.3 -S SCRAM-SHA-256=[name=alice,password=dummy]";
     assert_eq!(fixture.run(format).code, 0);
-    assert_output(
-        &fixture.run("rehearse --on 4.3.1"),
+    fixture.check(
+        "rehearse --on 4.3.1",
         1,
         &["LOSS", "the SCRAM user alice; 5 feature levels"],
     );
-    assert_output(
-        &fixture.run("diagnose --on 4.3.1"),
+    fixture.check(
+        "diagnose --on 4.3.1",
         1,
         &["LOSS", "start all nodes on 4.4.0"],
     );
-    assert_output(
-        &fixture.run("rehearse --on 4.4.0"),
-        0,
-        &["starts as a new cluster"],
-    );
+    fixture.check("rehearse --on 4.4.0", 0, &["starts as a new cluster"]);
 }
 
 #[test]
@@ -119,16 +103,8 @@ fn removed_topic_configs() {
         "message.timestamp.difference.max.ms of topic",
         "step 2",
     ];
-    assert_output(
-        &fixture.run("rehearse --on 3.9.2 --then 4.4.0"),
-        1,
-        &phrases,
-    );
-    assert_output(
-        &fixture.run("rehearse --on 3.9.2 --then 4.1.2"),
-        0,
-        &["metadata is kept"],
-    );
+    fixture.check("rehearse --on 3.9.2 --then 4.4.0", 1, &phrases);
+    fixture.check("rehearse --on 3.9.2 --then 4.1.2", 0, &["metadata is kept"]);
 }
 
 #[test]
@@ -142,13 +118,13 @@ fn live_copies() {
         "3 minutes apart",
         "add --live-copies",
     ];
-    assert_output(&fixture.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
+    fixture.check("rehearse --on 3.9.2 --seeds 8", 1, &phrases);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    assert_output(&fixture.run(live), 0, &["metadata is kept", "catch up"]);
+    fixture.check(live, 0, &["metadata is kept", "catch up"]);
     // `--live-copies` tolerates lagging logs, but not missing logs.
     fixture.shell("rm -r node-[12]/data/__cluster_metadata-0");
-    assert_output(
-        &fixture.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
+    fixture.check(
+        "rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy",
         1,
         &["--live-copies extends no metadata log"],
     );
@@ -204,15 +180,17 @@ fn authorizer_blocks_votes() {
 
 #[test]
 fn scram_between_controllers() {
-    let output = Fixture::from_case("scram-between-controllers").run("diagnose --on 4.0.2");
-    assert_output(&output, 1, &["there is no leader", "why: ", "SCRAM"]);
+    Fixture::from_case("scram-between-controllers").check(
+        "diagnose --on 4.0.2",
+        1,
+        &["there is no leader", "why: ", "SCRAM"],
+    );
 }
 
 #[test]
 fn voters_share_an_address() {
-    let output = Fixture::from_case("voters-share-an-address").run("diagnose --on 3.9.2");
-    assert_output(
-        &output,
+    Fixture::from_case("voters-share-an-address").check(
+        "diagnose --on 3.9.2",
         1,
         &["there is no leader", "why: ", "127.0.0.1:9093", "own"],
     );
@@ -220,10 +198,8 @@ fn voters_share_an_address() {
 
 #[test]
 fn removed_class() {
-    let output = Fixture::from_case("removed-class")
-        .run("rehearse --on 3.9.2 --roll 4.0.2 --require active");
-    assert_output(
-        &output,
+    Fixture::from_case("removed-class").check(
+        "rehearse --on 3.9.2 --roll 4.0.2 --require active",
         1,
         &[
             "no controller is active at the end",
@@ -243,11 +219,7 @@ fn old_broker_feature() {
         "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
-    assert_output(
-        &Fixture::from_case("old-broker-feature").run(line),
-        0,
-        &phrases,
-    );
+    Fixture::from_case("old-broker-feature").check(line, 0, &phrases);
 }
 
 #[test]
@@ -267,7 +239,7 @@ fn a_config_value_that_can_prevent_startup_fails() {
         ("socket.send.buffer.bytes", "-1", [0, 0]),
     ] {
         let fixture = Fixture::combined();
-        set(&fixture.configs[0], key, value);
+        fixture.set_config(0, key, value);
         let line = "rehearse --on 3.9.2 --require healthy";
         let actual = ["", " --assume low-limits"]
             .map(|extra_args| fixture.run(&format!("{line}{extra_args}")).code);

@@ -55,7 +55,7 @@ fn a_lossless_verdict_requires_the_logs_of_all_voters() {
     );
     for command in ["rehearse --require no-loss", "diagnose"] {
         let line = format!("{command} --on 4.4.0 --seeds 2");
-        assert_output(&fixture.run(&line), 0, &["nothing is lost"]);
+        fixture.check(&line, 0, &["nothing is lost"]);
         let output = fixture.run_with(&line, &fixture.configs[..2], &[]);
         assert_output(&output, 0, &["the given logs are kept"]);
         assert!(!output.out.contains("nothing is lost"), "{}", output.out);

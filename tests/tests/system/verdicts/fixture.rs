@@ -10,6 +10,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 pub(super) const LOG: &str = "__cluster_metadata-0";
+pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// A temporary folder with a cluster's files. `configs` has the path of each node's configuration.
 pub(super) struct Fixture {
@@ -155,12 +156,8 @@ impl Fixture {
     /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
     pub(super) fn combined() -> Fixture {
         let fixture = Fixture::from_case("changed-node-id");
-        set(&fixture.configs[0], "node.id", "1");
-        set(
-            &fixture.configs[0],
-            "controller.quorum.voters",
-            "1@127.0.0.1:17101",
-        );
+        fixture.set_config(0, "node.id", "1");
+        fixture.set_config(0, VOTERS_KEY, "1@127.0.0.1:17101");
         fixture
     }
 
@@ -181,6 +178,17 @@ impl Fixture {
 
     pub(super) fn run(&self, line: &str) -> Answer {
         self.run_with(line, &self.configs, &[])
+    }
+
+    /// Runs a command line, and checks the result with [`assert_output`].
+    #[track_caller]
+    pub(super) fn check(&self, line: &str, code: u8, parts: &[&str]) {
+        assert_output(&self.run(line), code, parts);
+    }
+
+    /// Sets a property in the configuration at `index`.
+    pub(super) fn set_config(&self, index: usize, key: &str, value: &str) {
+        set(&self.configs[index], key, value);
     }
 
     pub(super) fn run_with(&self, line: &str, configs: &[String], extra_args: &[&str]) -> Answer {

@@ -4,7 +4,7 @@ use std::fs;
 
 use raft_log::batch::read_batches;
 
-use super::fixture::{Fixture, assert_output, edit_file, files, set, strings_at};
+use super::fixture::{Fixture, VOTERS_KEY, assert_output, edit_file, files, set, strings_at};
 
 #[test]
 fn recorded_clusters_lose_nothing() {
@@ -75,11 +75,7 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
             let index = bytes.len() - last.size() + field;
             bytes[index] ^= 1;
         });
-        assert_output(
-            &fixture.run("rehearse --on 3.9.2 --seeds 1"),
-            1,
-            &["is damaged"],
-        );
+        fixture.check("rehearse --on 3.9.2 --seeds 1", 1, &["is damaged"]);
     }
 }
 
@@ -89,8 +85,8 @@ fn a_torn_append_is_a_warning() {
     edit_file(&files(&fixture.log(0), ".log")[0], |bytes| {
         bytes.extend_from_within(..70);
     });
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2"),
+    fixture.check(
+        "diagnose --on 3.9.2",
         0,
         &["the quorum works, but", "incomplete batch"],
     );
@@ -102,8 +98,8 @@ fn damage_that_the_leader_repairs_still_fails() {
     edit_file(&files(&fixture.log(1), ".log")[0], |bytes| {
         bytes[1_000] ^= 1
     });
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2"),
+    fixture.check(
+        "diagnose --on 3.9.2",
         1,
         &["DAMAGE in the files of node 2", "copy __cluster_metadata-0"],
     );
@@ -113,11 +109,7 @@ fn damage_that_the_leader_repairs_still_fails() {
 fn a_deleted_segment_is_loss() {
     let fixture = Fixture::from_history("l4-upgrade-static", "final");
     fixture.shell("rm node-*/data/*/*.log");
-    assert_output(
-        &fixture.run("rehearse --on 4.4.0"),
-        1,
-        &["LOSS", "shows that it reached"],
-    );
+    fixture.check("rehearse --on 4.4.0", 1, &["LOSS", "shows that it reached"]);
 }
 
 #[test]
@@ -132,13 +124,13 @@ fn partition_folders_need_their_topic_and_their_broker() {
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
-        assert_output(
-            &fixture.run("rehearse --on 3.9.2"),
+        fixture.check(
+            "rehearse --on 3.9.2",
             1,
             &["LOSS", "partition folder orders-0"],
         );
         fixture.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        assert_output(&fixture.run("rehearse --on 3.9.2"), 0, &[final_message]);
+        fixture.check("rehearse --on 3.9.2", 0, &[final_message]);
     }
 }
 
@@ -164,11 +156,7 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
                 0
             );
         }
-        assert_output(
-            &fixture.run("rehearse --on 4.4.0 --seeds 8"),
-            code,
-            &[headline],
-        );
+        fixture.check("rehearse --on 4.4.0 --seeds 8", code, &[headline]);
     }
 }
 
@@ -176,9 +164,9 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
 fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
     let fixture = Fixture::from_case("way-out-kills-nodes");
     let line = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
-    assert_output(&fixture.run(line), 1, &["loss is possible: nodes 2 and 3"]);
-    assert_output(
-        &fixture.run(&format!("{line} --start-order 1,2,+20s,3")),
+    fixture.check(line, 1, &["loss is possible: nodes 2 and 3"]);
+    fixture.check(
+        &format!("{line} --start-order 1,2,+20s,3"),
         0,
         &["metadata is kept"],
     );
@@ -208,11 +196,7 @@ fn renamed_log_files_fail_the_diagnosis() {
     ] {
         let fixture = Fixture::combined();
         fixture.shell(&mistake);
-        assert_output(
-            &fixture.run("diagnose --on 3.9.2 --seeds 1"),
-            1,
-            &[expected_text],
-        );
+        fixture.check("diagnose --on 3.9.2 --seeds 1", 1, &[expected_text]);
     }
 }
 
@@ -221,7 +205,7 @@ fn an_unconfigured_log_directory_is_found_in_a_copy() {
     let fixture = Fixture::combined();
     fixture.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
     fixture.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
-    set(&fixture.configs[0], "log.dirs", "/data-1");
+    fixture.set_config(0, "log.dirs", "/data-1");
     for copy in ["host", "host.tar"] {
         let data = format!("1={}", fixture.path(copy).display());
         let output = fixture.run_with(
@@ -237,8 +221,8 @@ fn an_unconfigured_log_directory_is_found_in_a_copy() {
 fn stray_folders_are_reported() {
     let fixture = Fixture::combined();
     fixture.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
+    fixture.check(
+        "diagnose --on 3.9.2 --seeds 1",
         0,
         &["not checked: the messages in folders named -stray"],
     );
@@ -268,15 +252,11 @@ fn three_hosts() -> Fixture {
         );
         set(
             config,
-            "controller.quorum.voters",
+            VOTERS_KEY,
             "1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093",
         );
     }
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
-        0,
-        &["no problem found"],
-    );
+    fixture.check("diagnose --on 3.9.2 --seeds 1", 0, &["no problem found"]);
     fixture
 }
 
@@ -287,15 +267,11 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
         set(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
         set(
             config,
-            "controller.quorum.voters",
+            VOTERS_KEY,
             "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
         );
     }
-    assert_output(
-        &fixture.run("diagnose --on 3.9.2 --seeds 1"),
-        1,
-        &["no leader"],
-    );
+    fixture.check("diagnose --on 3.9.2 --seeds 1", 1, &["no leader"]);
 
     let mut fixture = three_hosts();
     for (config, host) in fixture.configs.iter().zip([2, 1]) {
@@ -314,11 +290,7 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
 fn partitions_need_a_broker_among_their_replicas() {
     let fixture = three_hosts();
     fixture.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
-    assert_output(
-        &fixture.run("rehearse --on 3.9.2 --seeds 1"),
-        1,
-        &["orders-0"],
-    );
+    fixture.check("rehearse --on 3.9.2 --seeds 1", 1, &["orders-0"]);
 }
 
 #[test]
@@ -328,8 +300,11 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
         edit_file(&files(&fixture.log(node), ".log")[0], |bytes| {
             bytes.extend_from_within(..70);
         });
-        let output = fixture.run("rehearse --on 3.9.2 --seeds 2 --require no-loss");
-        assert_output(&output, code, &["incomplete batch"]);
+        fixture.check(
+            "rehearse --on 3.9.2 --seeds 2 --require no-loss",
+            code,
+            &["incomplete batch"],
+        );
     }
 }
 
@@ -387,7 +362,7 @@ fn messages_are_unchecked_without_a_registered_broker() {
     let saved_configs = fixture.shell("find \"$PWD/kept\" -name server.properties | sort");
     fixture.configs = saved_configs.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
-    assert_output(&fixture.run(&line), 0, &["nothing is lost"]);
+    fixture.check(&line, 0, &["nothing is lost"]);
     let output = fixture.run_with(&line, &fixture.configs[..1], &[]);
     assert_output(&output, 1, &["messages were not checked", "broker 2"]);
 }
@@ -401,11 +376,11 @@ fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
     )
     .unwrap();
     let health_check = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
-    assert_output(&fixture.run(health_check), 1, &[]);
+    fixture.check(health_check, 1, &[]);
     let diagnosis = fixture.json("diagnose --on 4.4.0 --seeds 2");
     assert!(strings_at(&diagnosis["findings"], "cause").contains(&"damaged-file"));
     fixture.apply_procedure(&diagnosis["procedures"][0]);
-    assert_output(&fixture.run(health_check), 0, &[]);
+    fixture.check(health_check, 0, &[]);
 }
 
 #[test]
@@ -428,7 +403,7 @@ fn the_procedure_for_diverged_logs_repairs_them() {
     ));
     let line = "diagnose --on 4.4.0 --seeds 4";
     fixture.apply_procedure(&fixture.json(line)["procedures"][0]);
-    assert_output(&fixture.run(line), 0, &[]);
+    fixture.check(line, 0, &[]);
 }
 
 /// Node 1 has another ACL than the others, at the same offset and in the same epoch.

@@ -13,7 +13,7 @@ use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
 
-use super::fixture::{Fixture, LOG, edit_file, files, get, list, metadata_dir, set};
+use super::fixture::{Fixture, LOG, VOTERS_KEY, edit_file, files, get, list, metadata_dir, set};
 
 /// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
 fn entities(log: &Path) -> BTreeSet<String> {
@@ -111,10 +111,10 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
         9 => {
             let id = get(config, "node.id").unwrap();
             set(config, "node.id", &format!("7{id}"));
-            let voters = get(config, "controller.quorum.voters")?;
+            let voters = get(config, VOTERS_KEY)?;
             set(
                 config,
-                "controller.quorum.voters",
+                VOTERS_KEY,
                 &voters.replace(&format!("{id}@"), &format!("7{id}@")),
             );
         }

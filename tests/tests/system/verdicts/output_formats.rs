@@ -52,8 +52,11 @@ fn all_formats_and_the_exit_status_agree() {
 fn without_a_leader_no_requirement_is_met() {
     let fixture = Fixture::from_case("moved-metadata-dir");
     for requirement in ["active", "no-loss", "way-back", "healthy"] {
-        let output = fixture.run(&format!("rehearse --on 3.9.2 --require {requirement}"));
-        assert_output(&output, 1, &["no controller is active", "is not met"]);
+        fixture.check(
+            &format!("rehearse --on 3.9.2 --require {requirement}"),
+            1,
+            &["no controller is active", "is not met"],
+        );
     }
 }
 
@@ -108,6 +111,9 @@ fn an_unmet_requirement_is_named_once() {
 fn quoted_file_content_is_truncated() {
     let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
     std::fs::write(fixture.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
-    let output = fixture.run("diagnose --on 3.9.2 --seeds 1");
-    assert_output(&output, 1, &["found `\\u0000\\u0000…`"]);
+    fixture.check(
+        "diagnose --on 3.9.2 --seeds 1",
+        1,
+        &["found `\\u0000\\u0000…`"],
+    );
 }

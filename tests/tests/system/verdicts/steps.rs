@@ -5,7 +5,7 @@ use std::fs;
 use kraftsim_tests::cli::Answer;
 use serde_json::{Value, json};
 
-use super::fixture::{Fixture, assert_output, list, set, strings_at};
+use super::fixture::{Fixture, VOTERS_KEY, assert_output, list, set, strings_at};
 
 const LEFTOVER: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
@@ -171,7 +171,7 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
         "--no-initial-controllers",
         "unregister-controller --id 2",
     ];
-    assert_output(&fixture.run("diagnose --on 4.4.0"), 0, &remedy);
+    fixture.check("diagnose --on 4.4.0", 0, &remedy);
     assert_output(&run(&fixture, TO_4_4), 0, &remedy);
     assert_problems(&fixture, TO_4_4, &[LEFTOVER, "refused"]);
     assert_problems(
@@ -208,19 +208,15 @@ fn the_remedy_works_in_a_static_quorum() {
     let mut fixture = three_controllers("4.1.2", "");
     fixture.configs.pop();
     for config in &fixture.configs {
-        set(
-            config,
-            "controller.quorum.voters",
-            "1@node-1:9093,2@node-2:9093",
-        );
+        set(config, VOTERS_KEY, "1@node-1:9093,2@node-2:9093");
     }
-    assert_output(
-        &fixture.run("diagnose --on 4.1.2"),
+    fixture.check(
+        "diagnose --on 4.1.2",
         0,
         &["controller 3", "raise kraft.version"],
     );
     let config = add_controller(&mut fixture, 3);
-    set(&config, "controller.quorum.voters", "");
+    set(&config, VOTERS_KEY, "");
     set(
         &config,
         "controller.quorum.bootstrap.servers",
