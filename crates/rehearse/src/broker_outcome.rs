@@ -64,23 +64,19 @@ impl fmt::Display for PartitionList {
         } else {
             ""
         };
-        write!(
-            f,
-            "{} ({}{more})",
-            counted(self.count as u64, "partition"),
-            self.first.join(", ")
-        )
+        let count = counted(self.count as u64, "partition");
+        write!(f, "{count} ({}{more})", self.first.join(", "))
     }
 }
 
 /// Maps a topic and partition number to `true` if the partition is offline, or `false` if it is only below `min.insync.replicas`.
-type Affected = BTreeMap<(String, i32), bool>;
+type UnavailablePartitions = BTreeMap<(String, i32), bool>;
 
-fn availability(affected: &Affected) -> Availability {
-    let list = |wanted: bool| {
+fn availability(affected: &UnavailablePartitions) -> Availability {
+    let list = |offline: bool| {
         let all = affected
             .iter()
-            .filter(|(_, is_offline)| **is_offline == wanted);
+            .filter(|(_, is_offline)| **is_offline == offline);
         let first = all
             .clone()
             .take(MAX_NAMED)
@@ -98,16 +94,16 @@ fn availability(affected: &Affected) -> Availability {
 
 /// Collects the outcome while a phase runs.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct BrokerWatch {
-    before: Affected,
-    during: Affected,
+pub(crate) struct BrokerMonitor {
+    before: UnavailablePartitions,
+    during: UnavailablePartitions,
     warnings: BTreeSet<(NodeId, String)>,
     pub(crate) implied_roll: Option<(Release, BTreeSet<OldBroker>)>,
 }
 
-impl BrokerWatch {
-    /// Records the partitions that are affected now that these nodes are down.
-    pub(crate) fn note_outage(&mut self, run: &Run, ids: &[NodeId]) {
+impl BrokerMonitor {
+    /// Records the unavailable partitions after the nodes `ids` have stopped.
+    pub(crate) fn record_outage(&mut self, run: &Run, ids: &[NodeId]) {
         let is_broker = |id: &NodeId| {
             run.world()
                 .machine(*id)
@@ -129,10 +125,8 @@ impl BrokerWatch {
         self.before.clear();
         let under_replicated = add_affected(run, &mut self.before);
         let fenced = run.brokers().filter_map(|broker| {
-            Some((
-                broker.id(),
-                format!("fenced, because {}", run.why_fenced(broker)?),
-            ))
+            let why = run.why_fenced(broker)?;
+            Some((broker.id(), format!("fenced, because {why}")))
         });
         let exited = run.registered_brokers().iter().filter_map(|(id, broker)| {
             Some((*id, format!("exited, because {}", broker.fault.as_ref()?)))
@@ -160,7 +154,7 @@ impl BrokerWatch {
 
 /// Adds the unavailable partitions to `affected`, and returns the number of under-replicated partitions. Without an active controller,
 /// it uses the most recent image of any node.
-fn add_affected(run: &Run, affected: &mut Affected) -> usize {
+fn add_affected(run: &Run, affected: &mut UnavailablePartitions) -> usize {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
         run.world()

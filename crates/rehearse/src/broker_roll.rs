@@ -1,4 +1,4 @@
-//! Rolling restarts of brokers.
+//! Rolling restarts of brokers, including those that are simulated only from their registrations in the metadata.
 
 use std::collections::BTreeSet;
 
@@ -10,30 +10,22 @@ use scenario::action::ClientAction;
 use world::STOP_LIMIT;
 
 use crate::broker_outcome::OldBroker;
-use crate::facts::{deciding_feature, max_level, supported};
+use crate::facts::{max_level, supported_range, underlying_feature};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
     /// The broker-only nodes that no step has stopped. A combined node is upgraded with its controller.
     pub(super) fn separate_brokers(&self) -> Vec<NodeId> {
-        let given = self
-            .cluster
-            .ids()
-            .into_iter()
-            .filter(|id| !self.is_controller(*id));
-        let all: BTreeSet<NodeId> = given
-            .chain(self.run().registered_brokers().keys().copied())
-            .collect();
+        let mut all = BTreeSet::from_iter(self.cluster.ids());
+        all.retain(|id| !self.is_controller(*id));
+        all.extend(self.run().registered_brokers().keys());
         all.difference(&self.stopped).copied().collect()
     }
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
     pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
-        let changes = NodeChanges {
-            releases: ids.iter().map(|id| (*id, release)).collect(),
-            ..NodeChanges::default()
-        };
+        let changes = NodeChanges::for_release(ids, release);
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
@@ -54,21 +46,21 @@ impl PlanRunner<'_> {
         if !self.cluster.run_until(STOP_LIMIT, is_down) {
             return false;
         }
-        self.brokers.note_outage(&self.cluster.run, &[id]);
+        self.brokers.record_outage(&self.cluster.run, &[id]);
         true
     }
 
     /// Before a feature is raised, rolls the brokers that do not support the level to the release of the active controller. Returns
     /// whether the plan can continue.
     pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
-        let feature = deciding_feature(feature);
+        let feature = underlying_feature(feature);
         let is_explicit = self
             .plan
             .steps
             .iter()
             .any(|step| matches!(step, Step::RollBrokers(_)));
         let active = self.run().active_process().filter(|node| {
-            supported(feature, node.rules()).is_some_and(|range| range.contains(level))
+            supported_range(feature, node.rules()).is_some_and(|range| range.contains(level))
         });
         let Some(active) = active.filter(|_| !is_explicit) else {
             return true;

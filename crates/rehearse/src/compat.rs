@@ -12,7 +12,7 @@ pub use crate::upgrade::{
     UnsupportedOperation as Beyond, fault_names as troubles,
 };
 
-/// The names in the crate root, where `Ending` was another type.
+/// The aliases that the crate root exports. Its `Ending` is a different type than `upgrade::Ending`.
 pub(crate) mod root {
     pub use crate::{
         NodeChanges as Exchange, RollbackCheck as LookBack, RunGroup as Ending, StartEvent as Beat,

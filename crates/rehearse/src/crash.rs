@@ -1,5 +1,7 @@
 //! The points at which a process can be killed while a plan runs.
 
+use std::collections::BTreeSet;
+
 use engine::observer::JournalEvent;
 use world::{Detail, Machine, TraceEvent};
 
@@ -13,12 +15,12 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         messages: true,
         ..Detail::default()
     });
-    let mut busy = Vec::new();
+    let mut busy_periods = Vec::new();
     let steps = plan.steps.iter().map(Some);
     for step in std::iter::once(None::<&Step>).chain(steps) {
         let start = runner.run().now();
         runner.run_phase(step);
-        busy.push(start..=runner.quiet_since);
+        busy_periods.push(start..=runner.quiet_since);
     }
     let run = runner.run();
     let disk = run.world().machines().flat_map(|machine: &Machine| {
@@ -26,18 +28,14 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
         let count = u32::try_from(count).unwrap_or(u32::MAX);
         (1..=count).map(move |nth| CrashPoint::Disk { node, nth })
     });
-    let mut points: Vec<CrashPoint> = disk.collect();
     let journal = run.observer().journal().iter();
-    let mut arrivals: Vec<CrashPoint> = journal
+    let arrivals: BTreeSet<CrashPoint> = journal
         .filter(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })))
-        .filter(|entry| busy.iter().any(|span| span.contains(&entry.at)))
+        .filter(|entry| busy_periods.iter().any(|span| span.contains(&entry.at)))
         .filter_map(|entry| {
             let (node, at) = (entry.node?, entry.at);
             Some(CrashPoint::Message { node, at })
         })
         .collect();
-    arrivals.sort_unstable();
-    arrivals.dedup();
-    points.extend(arrivals);
-    points
+    disk.chain(arrivals).collect()
 }

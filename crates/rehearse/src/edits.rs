@@ -6,10 +6,9 @@ use config::ServerConfig;
 use determinism::Time;
 use disk::{Disk, path};
 use node::{Advertised, NodeConfig};
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
-use scenario::action::{DiskAction, Format, Nodes};
+use scenario::action::{DiskAction, Nodes};
 use world::SimDisk;
 
 use super::plan::{Edit, Plan, PlannedNode};
@@ -88,15 +87,11 @@ impl PlanRunner<'_> {
                 let nodes =
                     Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
                 // A selector such as `all` needs no translation.
-                let nodes = if nodes.0.len() == format.nodes.0.len() {
-                    nodes
-                } else {
-                    format.nodes.clone()
-                };
-                self.cluster.act(DiskAction::Format(Format {
-                    nodes,
-                    ..format.clone()
-                }));
+                let mut format = format.clone();
+                if nodes.0.len() == format.nodes.0.len() {
+                    format.nodes = nodes;
+                }
+                self.cluster.act(DiskAction::Format(format));
                 self.cluster.run_for(Time::ZERO);
             }
         }
@@ -109,8 +104,7 @@ impl PlanRunner<'_> {
         else {
             return;
         };
-        let [dir, target_dir] = [source, target]
-            .map(|machine| path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME));
+        let [dir, target_dir] = [source, target].map(|machine| machine.partition_dir().to_owned());
         let files = source.disk().files_in(&dir);
         let files = files.filter(|file| file.name != quorum_state::FILE_NAME);
         let quorum_state_file = target
@@ -138,17 +132,17 @@ impl PlanRunner<'_> {
     }
 }
 
-/// Removing a file or folder that does not exist is not an error.
+/// Removes a file or folder if it exists.
 fn remove(disk: &mut SimDisk, name: &str) {
     let _ = disk.remove(name).or_else(|_| disk.remove_dir(name));
 }
 
 fn rename(disk: &mut SimDisk, from: &str, to: &str) {
-    let below = disk
+    let nested_files = disk
         .files_in(from)
         .map(|file| (path::join(from, file.name), path::join(to, file.name)));
     let single_file = disk.look(from).map(|_| (from.to_owned(), to.to_owned()));
-    let files: Vec<(String, String)> = below.chain(single_file).collect();
+    let files: Vec<(String, String)> = nested_files.chain(single_file).collect();
     remove(disk, to);
     for (from, to) in files {
         // If a file blocks the rename, the run shows a node that does not start.

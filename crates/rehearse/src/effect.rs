@@ -78,7 +78,7 @@ impl PlanRunner<'_> {
                 let mut ids = self.separate_brokers();
                 if ids.is_empty() {
                     ids.extend(self.stopped.iter().filter(|id| {
-                        !self.is_controller(**id) && !starts(later, **id, Some(*release))
+                        !self.is_controller(**id) && !starts_node(later, **id, Some(*release))
                     }));
                 } else {
                     // A broker that is known only from its registration is always started on the release, or the roll stops.
@@ -91,7 +91,9 @@ impl PlanRunner<'_> {
             Step::Kill(id) | Step::Reformat(id) => {
                 self.missing_release(*id, self.cluster.machine(*id).rules().release)
             }
-            Step::Stop(id) => self.running(*id).map(|_| MissingEffect::StillRunning(*id)),
+            Step::Stop(id) => self
+                .running_process(*id)
+                .map(|_| MissingEffect::StillRunning(*id)),
             Step::UpdateFeature { feature, .. } => {
                 missing_level(step, feature, &QuorumFacts::of(self.run())?)
             }
@@ -117,17 +119,17 @@ impl PlanRunner<'_> {
         }
     }
 
-    fn running(&self, id: NodeId) -> Option<NodeView<'_>> {
+    fn running_process(&self, id: NodeId) -> Option<NodeView<'_>> {
         self.run().world().machine(id)?.process()
     }
 
-    fn runs(&self, id: NodeId, release: Release) -> bool {
-        self.running(id)
+    fn runs_release(&self, id: NodeId, release: Release) -> bool {
+        self.running_process(id)
             .is_some_and(|node| node.rules().release == release)
     }
 
     fn missing_release(&self, id: NodeId, release: Release) -> Option<MissingEffect> {
-        (!self.runs(id, release)).then_some(MissingEffect::Release(id, release))
+        (!self.runs_release(id, release)).then_some(MissingEffect::Release(id, release))
     }
 
     /// The release that the steps before a phase have assigned to a node, even if it is stopped.
@@ -143,10 +145,11 @@ impl PlanRunner<'_> {
                 Step::Start(id, release) if *id == node => Some(*release),
                 _ => None,
             });
-        assigned.or(self.plan.node(node).map(|given| given.release))
+        assigned.or(self.plan.node(node).map(|planned| planned.release))
     }
 
-    /// A roll of the whole cluster may skip stopped nodes, and an order may leave nodes out, as long as another node gets the release.
+    /// The first release or configuration that was not applied. A roll may skip stopped or unlisted nodes if another node gets the
+    /// release.
     fn missing_node_changes(
         &self,
         changes: &NodeChanges,
@@ -156,7 +159,8 @@ impl PlanRunner<'_> {
         let later = &self.plan.steps[phase..];
         let is_listed = |id: NodeId| order.is_none_or(|order| order.contains(&id));
         let will_run = |id, release| {
-            self.runs(id, release) || self.stopped.contains(&id) && starts(later, id, Some(release))
+            self.runs_release(id, release)
+                || self.stopped.contains(&id) && starts_node(later, id, Some(release))
         };
         let is_new = |id, release| self.assigned_before(phase, id) != Some(release);
         let mut ids = self.cluster.ids();
@@ -185,14 +189,14 @@ impl PlanRunner<'_> {
         changes.configs.iter().find_map(|(id, config)| {
             let machine = self.run().world().machine(*id)?;
             let is_used = machine.config().server().lines == config.server().lines
-                && (machine.process().is_some() || starts(later, *id, None));
+                && (machine.process().is_some() || starts_node(later, *id, None));
             (!is_used).then_some(MissingEffect::Configuration(*id))
         })
     }
 }
 
 /// Whether one of the steps starts a stopped node, on this release if one is given.
-fn starts(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
+fn starts_node(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
     steps.iter().any(|step| match step {
         Step::Start(id, started) => {
             *id == node && release.is_none_or(|release| release == *started)

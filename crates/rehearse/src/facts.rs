@@ -24,7 +24,7 @@ pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
     leader.is_some_and(|leader| leader.role() == Role::Leader)
 }
 
-pub(crate) fn key_of(node: NodeView<'_>) -> ReplicaKey {
+pub(crate) fn replica_key(node: NodeView<'_>) -> ReplicaKey {
     ReplicaKey::new(node.id(), node.directory_id())
 }
 
@@ -75,7 +75,7 @@ impl QuorumFacts {
 
 /// Describes a level that a release does not support, with the range that it does support. Returns `None` for a supported level.
 pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<String> {
-    let range = supported(name, rules);
+    let range = supported_range(name, rules);
     if range.is_some_and(|range| range.contains(level)) {
         return None;
     }
@@ -92,7 +92,7 @@ pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<Strin
 }
 
 /// The levels of a feature that a release supports.
-pub(super) fn supported(name: &str, rules: &Rules) -> Option<VersionRange> {
+pub(super) fn supported_range(name: &str, rules: &Rules) -> Option<VersionRange> {
     let features = rules.features;
     let mut all = features
         .supported_features(UnstableFeatureVersions::Disabled)
@@ -102,7 +102,7 @@ pub(super) fn supported(name: &str, rules: &Rules) -> Option<VersionRange> {
 }
 
 /// Maps `release-version` to metadata.version. A node that supports a release's metadata.version supports its other levels too.
-pub(crate) fn deciding_feature(feature: &str) -> &str {
+pub(crate) fn underlying_feature(feature: &str) -> &str {
     if feature == RELEASE_VERSION {
         METADATA_VERSION
     } else {
@@ -120,7 +120,7 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     else {
         return Vec::new();
     };
-    let mut levels = vec![(deciding_feature(feature), *level)];
+    let mut levels = vec![(underlying_feature(feature), *level)];
     if let Some(newest) = Line::ALL.last().filter(|_| feature == RELEASE_VERSION) {
         for (name, level) in FeatureTable::of(*newest).default_levels(MetadataVersion(*level)) {
             if *change != Change::Upgrade || level > 0 {
@@ -133,7 +133,7 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
 
 /// Formats a level as Kafka's tools do: by name for metadata.version, and as a number for other features.
 pub fn level_name(feature: &str, level: i16) -> String {
-    if deciding_feature(feature) == METADATA_VERSION {
+    if underlying_feature(feature) == METADATA_VERSION {
         version_name(MetadataVersion(level))
     } else {
         level.to_string()
@@ -141,13 +141,14 @@ pub fn level_name(feature: &str, level: i16) -> String {
 }
 
 /// The nodes that are not voters, although a voter with another directory id has their node id.
-pub(super) fn replaced(run: &Run) -> Vec<NodeId> {
+pub(super) fn replaced_voters(run: &Run) -> Vec<NodeId> {
     let Some(leader) = run.leading_process() else {
         return Vec::new();
     };
     let voters = leader.voters();
-    let is_replaced =
-        |node: &NodeView<'_>| voters.voter(node.id()).is_some() && !voters.is_voter(key_of(*node));
+    let is_replaced = |node: &NodeView<'_>| {
+        voters.voter(node.id()).is_some() && !voters.is_voter(replica_key(*node))
+    };
     let nodes = run.world().machines().filter_map(Machine::process);
     nodes.filter(is_replaced).map(NodeView::id).collect()
 }
@@ -159,7 +160,10 @@ pub(super) fn quorum_needs(run: &Run, ids: &[NodeId]) -> bool {
         let others = run.world().machines().filter_map(Machine::process);
         let others = others
             .filter(|node| !ids.contains(&node.id()) && has_running_leader(run.world(), *node));
-        others.filter(|node| voters.is_voter(key_of(*node))).count() <= voters.len() / 2
+        others
+            .filter(|node| voters.is_voter(replica_key(*node)))
+            .count()
+            <= voters.len() / 2
     })
 }
 
@@ -176,14 +180,14 @@ pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
     feature.map_or(0, |feature| feature.max_supported_version)
 }
 
-/// The brokers among `not_given` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
+/// The brokers among `absent_brokers` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
 /// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
-pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
+pub(super) fn unused_brokers(run: &Run, absent_brokers: &[NodeId]) -> Vec<NodeId> {
     let Some(image) = run.active_process().map(NodeView::image) else {
         return Vec::new();
     };
     let registrations = || {
-        not_given
+        absent_brokers
             .iter()
             .filter_map(|id| image.cluster().broker(*id))
     };
@@ -191,7 +195,8 @@ pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
     let newest = registrations().map(level).max().unwrap_or(0);
     let mut brokers = image.cluster().brokers();
     let is_in_use = !image.topics().is_empty()
-        || brokers.any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
+        || brokers
+            .any(|broker| !broker.fenced || !absent_brokers.contains(&NodeId(broker.broker_id)));
     let has_replica = |id: i32| {
         image.topics().iter().any(|topic| {
             let mut partitions = topic.partitions();

@@ -32,7 +32,8 @@ impl PlanRunner<'_> {
         self.request(step);
     }
 
-    /// A voter can need one fetch timeout to find the leader, and reports to it after another one.
+    /// Waits until all voters have reported their supported levels. A voter can need one fetch timeout to find the leader, and reports to
+    /// it after another one.
     fn await_voters(&mut self) {
         let machines = self.run().world().machines();
         let timeouts = machines.map(|machine| machine.config().server().quorum.fetch_timeout_ms);
@@ -58,7 +59,7 @@ impl PlanRunner<'_> {
 }
 
 /// Shows a step's request with the name of its level. The run itself keeps the number, so that its script and hash stay the same.
-pub(super) fn name_level(step: Option<&Step>, responses: &mut [(String, String)]) {
+pub(super) fn show_level_name(step: Option<&Step>, responses: &mut [(String, String)]) {
     let Some(Step::UpdateFeature {
         feature,
         level,

@@ -5,7 +5,7 @@ use node::NodeView;
 use records::NodeId;
 use records::feature::Capability;
 
-use crate::facts::{max_level, requested_levels, supported};
+use crate::facts::{max_level, requested_levels, supported_range};
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
@@ -35,7 +35,7 @@ pub(crate) enum Owner {
 
 impl LeftoverRegistration {
     /// Whether it is a voter that is only missing from the input, and presumably runs.
-    pub(crate) fn is_voter_not_given(&self) -> bool {
+    pub(crate) fn is_absent_voter(&self) -> bool {
         self.owner == Owner::Voter && !self.is_stopped
     }
 }
@@ -49,7 +49,7 @@ impl PlanRunner<'_> {
         let mut requested = step.map(requested_levels).unwrap_or_default();
         // A level that the active controller lacks is refused whatever the registrations say.
         let is_possible = requested.iter().all(|(feature, level)| {
-            supported(feature, active.rules()).is_some_and(|range| range.contains(*level))
+            supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))
         });
         if !is_possible || self.run().is_granted() {
             requested.clear();
@@ -63,11 +63,11 @@ impl PlanRunner<'_> {
                 .find(|(feature, level)| max_level(feature) < *level)
                 .map(|(feature, _)| ((*feature).to_owned(), max_level(feature))),
         };
-        let (cluster, mut found) = (active.image().cluster(), Vec::new());
+        let (cluster, mut leftovers) = (active.image().cluster(), Vec::new());
         for controller in cluster.controllers() {
             let id = NodeId(controller.controller_id);
             if self.stopped.contains(&id) || !self.is_controller(id) {
-                found.push(leftover(id, controller_owner(active, id), &|name| {
+                leftovers.push(leftover(id, controller_owner(active, id), &|name| {
                     let mut features = controller.features.iter();
                     let feature = features.find(|feature| feature.name == name);
                     feature.map_or(0, |feature| feature.max_supported_version)
@@ -80,11 +80,11 @@ impl PlanRunner<'_> {
             let lost_role =
                 machine.is_some_and(|machine| !machine.has_role(config::ProcessRole::Broker));
             if lost_role || self.stopped.contains(&id) || self.unused_brokers.contains(&id) {
-                found.push(leftover(id, Owner::Broker, &|name| max_level(broker, name)));
+                leftovers.push(leftover(id, Owner::Broker, &|name| max_level(broker, name)));
             }
         }
-        found.retain(|leftover| leftover.blocks.is_some() || !leftover.is_voter_not_given());
-        found
+        leftovers.retain(|leftover| leftover.blocks.is_some() || !leftover.is_absent_voter());
+        leftovers
     }
 }
 

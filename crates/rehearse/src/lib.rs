@@ -1,4 +1,4 @@
-//! Starts, restarts and upgrades on copies of real controller directories.
+//! Simulates starts, restarts and upgrades on copies of real Kafka directories. A node or file is "given" if it is part of that input.
 //!
 //! Reading order: [`load`] (reads a directory into memory), [`Plan`] and its [`Step`]s (what to rehearse), [`rehearse`] (runs a plan with
 //! one seed), [`Rehearsal`] (the result), [`Inventory`] (the given data), [`Loss`], [`Audit`] and [`Messages`] (lost data),

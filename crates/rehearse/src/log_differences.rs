@@ -7,7 +7,7 @@ use engine::describe::nodes;
 use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::inventory::{Inventory, Relation, Source};
+use super::inventory::{Inventory, Relation, StoredLog};
 use super::loss::changes_state;
 use super::plan::Plan;
 
@@ -36,13 +36,13 @@ impl Inventory {
             if let Some(offset) = snapshot_fork.or_else(|| self.first_state_change(log, common_end))
             {
                 let both = nodes(&[longest.node, log.node]);
-                let place = if snapshot_fork.is_some() {
+                let location = if snapshot_fork.is_some() {
                     "at or before"
                 } else {
                     "at"
                 };
                 differences.push(format!(
-                    "the logs of {both} diverge {place} offset {offset}"
+                    "the logs of {both} diverge {location} offset {offset}"
                 ));
             } else if self.first_state_change(longest, common_end).is_some() {
                 // A broker cannot be elected, and fetches the records that it lacks.
@@ -60,13 +60,13 @@ impl Inventory {
             } else {
                 ("are", "their logs")
             };
-            let place = if behind.keys().any(|other| other > end) {
+            let location = if behind.keys().any(|other| other > end) {
                 format!("are not in {pronoun}")
             } else {
                 format!("are only in the log of {}", nodes(&holders))
             };
             differences.push(format!(
-                "{} {verb} behind: offsets {end} to {last} {place}",
+                "{} {verb} behind: offsets {end} to {last} {location}",
                 nodes(ids)
             ));
         }
@@ -78,7 +78,7 @@ impl Inventory {
         let Some(best) = self.configured().max_by_key(|log| log.position()) else {
             return Vec::new();
         };
-        let is_behind = |log: &&Source| {
+        let is_behind = |log: &&StoredLog| {
             self.first_state_change(best, Relation::of(log, best).fork.unwrap_or(log.end))
                 .is_some()
         };
@@ -88,7 +88,7 @@ impl Inventory {
             .collect()
     }
 
-    fn first_state_change(&self, log: &Source, from: i64) -> Option<i64> {
+    fn first_state_change(&self, log: &StoredLog, from: i64) -> Option<i64> {
         if from < log.start() {
             return Some(from);
         }
@@ -99,7 +99,7 @@ impl Inventory {
 }
 
 /// The offset after the last record that is not a no-op.
-fn content_end(log: &Source) -> i64 {
+fn content_end(log: &StoredLog) -> i64 {
     log.batches
         .values()
         .next_back()

@@ -50,7 +50,7 @@ impl PlanRunner<'_> {
     }
 
     pub(super) fn unregister_broker(&mut self, id: NodeId) {
-        // Such a broker runs only because the rehearsal has started it from its registration.
+        // A broker without a machine runs only because the rehearsal has started it from its registration.
         if self.run().world().machine(id).is_none() {
             self.keep_stopped(id);
         }

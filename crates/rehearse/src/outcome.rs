@@ -164,8 +164,7 @@ impl PhaseOutcome {
     /// The nodes that have exited, hang, know no leader or have a fenced broker at its end, unless a step has stopped them.
     pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
         let unhealthy = self.nodes.iter().filter(|(id, node)| {
-            node.refusal.is_some()
-                || node.hangs.is_some()
+            node.is_down()
                 || node.leader.is_none()
                 || self.audit.brokers.not_serving.contains_key(id)
         });
@@ -176,6 +175,11 @@ impl PhaseOutcome {
 }
 
 impl NodeOutcome {
+    /// Whether the process has exited or hangs.
+    pub(crate) fn is_down(&self) -> bool {
+        self.refusal.is_some() || self.hangs.is_some()
+    }
+
     /// The activation that decided where bootstrap records came from: the last one that had a source, else the last.
     pub fn deciding_activation(&self) -> Option<&ActivationOutcome> {
         let with_source = self

@@ -182,6 +182,34 @@ pub enum RollOrder {
     Given(Vec<NodeId>),
 }
 
+impl Step {
+    /// The new releases and configurations of a restart or a roll; `None` for any other step.
+    pub(crate) fn node_changes(&self) -> Option<&NodeChanges> {
+        match self {
+            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes),
+            _ => None,
+        }
+    }
+}
+
+impl NodeChanges {
+    /// Switches the nodes to `release`, and keeps their configurations.
+    pub(crate) fn for_release(ids: &[NodeId], release: Release) -> Self {
+        NodeChanges {
+            releases: ids.iter().map(|id| (*id, release)).collect(),
+            configs: BTreeMap::new(),
+        }
+    }
+}
+
+impl Edit {
+    /// Sets a property, or removes it if `value` is `None`.
+    pub(crate) fn set(node: NodeId, key: &str, value: Option<String>) -> Self {
+        let key = key.to_owned();
+        Edit::Set { node, key, value }
+    }
+}
+
 impl PlannedNode {
     pub(crate) fn id(&self) -> NodeId {
         self.config.node_id()
@@ -248,12 +276,9 @@ impl Plan {
     /// The configurations of the first start, and those of later steps.
     #[doc(hidden)]
     pub fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
-        let later = self.steps.iter().filter_map(|step| match step {
-            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.values()),
-            _ => None,
-        });
+        let later = self.steps.iter().filter_map(Step::node_changes);
         let first = self.nodes.iter().map(|node| &node.config);
-        first.chain(later.flatten())
+        first.chain(later.flat_map(|changes| changes.configs.values()))
     }
 
     /// A plan that only starts `nodes`, with seed 1 and a limit of 12 simulated seconds per phase.

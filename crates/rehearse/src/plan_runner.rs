@@ -15,7 +15,7 @@ use scenario::{Command, Spanned};
 use search::cluster::{Cluster, Faults, Supervision};
 use world::{Machine, STOP_LIMIT, World};
 
-use super::broker_outcome::BrokerWatch;
+use super::broker_outcome::BrokerMonitor;
 use super::facts::{quorum_needs, unused_brokers};
 use super::loss::LogsByNode;
 use super::messages::Replication;
@@ -24,7 +24,7 @@ use super::plan::{
     update_request,
 };
 use super::preamble;
-use super::quiet::{Quiet, brokers_to_start, time_to_register};
+use super::quiet::{QuiescenceDetector, brokers_to_start, time_to_register};
 use super::step_audit::StepAudit;
 
 /// The longest time between the first node's start and the last node's, if the order is random.
@@ -45,10 +45,10 @@ pub(super) struct PlanRunner<'a> {
     pub(super) quiet_since: Time,
     /// The nodes that this phase took down although the quorum needed them.
     pub(super) no_quorum_without: BTreeSet<NodeId>,
-    pub(super) brokers: BrokerWatch,
+    pub(super) brokers: BrokerMonitor,
     pub(super) replication: Replication,
     /// Brokers that are registered in the metadata but are not started.
-    pub(super) given_up: Vec<NodeId>,
+    pub(super) abandoned_brokers: Vec<NodeId>,
     /// The nodes that are down because the plan says so.
     pub(super) stopped: BTreeSet<NodeId>,
     /// Brokers that are simulated from their registrations, although they may be gone.
@@ -93,9 +93,9 @@ impl<'a> PlanRunner<'a> {
             stopped_after: None,
             quiet_since: Time::ZERO,
             no_quorum_without: BTreeSet::new(),
-            brokers: BrokerWatch::default(),
+            brokers: BrokerMonitor::default(),
             replication: Replication::default(),
-            given_up: Vec::new(),
+            abandoned_brokers: Vec::new(),
             stopped: plan.joins_later().into_iter().collect(),
             unused_brokers: Vec::new(),
             audit: None,
@@ -161,7 +161,7 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    fn note_outage(&mut self, ids: &[NodeId]) {
+    fn record_outage(&mut self, ids: &[NodeId]) {
         if quorum_needs(self.run(), ids) {
             self.no_quorum_without.extend(ids);
         }
@@ -266,7 +266,7 @@ impl<'a> PlanRunner<'a> {
 
     /// Stops nodes cleanly, and keeps them down.
     pub(super) fn stop(&mut self, ids: &[NodeId]) {
-        self.note_outage(ids);
+        self.record_outage(ids);
         for id in ids {
             self.cluster.director.hold(*id);
         }
@@ -279,7 +279,7 @@ impl<'a> PlanRunner<'a> {
             .act(ProcessAction::Stop(Nodes::some(running.clone()), None));
         let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
         self.run_until(STOP_LIMIT, all_down);
-        self.brokers.note_outage(&self.cluster.run, &running);
+        self.brokers.record_outage(&self.cluster.run, &running);
     }
 
     /// Sets the release and the configuration of the node's next process.
@@ -294,7 +294,7 @@ impl<'a> PlanRunner<'a> {
 
     pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
         let before = self.run().setting().properties_of(id);
-        for declaration in preamble::changed(id, &before, &config.server().lines) {
+        for declaration in preamble::config_changes(id, &before, &config.server().lines) {
             self.cluster.note(declaration);
         }
         self.replication.configure(config.server());
@@ -328,7 +328,7 @@ impl<'a> PlanRunner<'a> {
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
 
-    /// Returns whether the node could be stopped.
+    /// Restarts a node with `changes`. Returns `false` if it could not be stopped.
     fn restart(&mut self, id: NodeId, changes: &NodeChanges) -> bool {
         if self.run().world().machine(id).is_none() {
             return self.restart_registered(id, changes.releases.get(&id).copied());
@@ -370,11 +370,11 @@ impl<'a> PlanRunner<'a> {
     }
 
     fn kill(&mut self, id: NodeId) {
-        self.note_outage(&[id]);
+        self.record_outage(&[id]);
         self.cluster.hold_down(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.phase_limit, has_leader);
-        self.brokers.note_outage(&self.cluster.run, &[id]);
+        self.brokers.record_outage(&self.cluster.run, &[id]);
         self.start(&[id], &StartOrder::default());
     }
 
@@ -414,10 +414,10 @@ impl<'a> PlanRunner<'a> {
 
     /// Runs the simulation until the cluster is quiet or the phase times out. Returns whether the cluster is quiet.
     pub(super) fn settle(&mut self) -> bool {
-        let mut quiet = Quiet::default();
+        let mut quiet = QuiescenceDetector::default();
         let limit = self.plan.phase_limit;
-        let given = self.plan.node_ids();
-        let known: Vec<NodeId> = given.chain(self.given_up.clone()).collect();
+        let planned_ids = self.plan.node_ids();
+        let known: Vec<NodeId> = planned_ids.chain(self.abandoned_brokers.clone()).collect();
         let mut is_quiet = false;
         // Only an active controller knows which other brokers there are.
         self.run_until(limit, |run| {
@@ -431,7 +431,7 @@ impl<'a> PlanRunner<'a> {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }
             self.cluster.run_for(Time::ZERO);
-            quiet = Quiet::default();
+            quiet = QuiescenceDetector::default();
             is_quiet = self.run_until(limit, |run| quiet.is_reached(run));
         }
         if let Some(more) = time_to_register(self.run()).filter(|_| !is_quiet) {

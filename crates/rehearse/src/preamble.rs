@@ -45,14 +45,14 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     for node in &plan.nodes {
         let id = node.id();
         let defaults = setting.properties_of(id);
-        declarations.extend(changed(id, &defaults, &node.server().lines));
+        declarations.extend(config_changes(id, &defaults, &node.server().lines));
     }
     declarations
 }
 
 /// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
-pub(super) fn changed(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
+pub(super) fn config_changes(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
     let node = Some(Spanned::made(id));
     let spanned = |key: &str| Spanned::made(key.to_owned());
     let unset = before.keys().filter(|key| !after.contains_key(*key));

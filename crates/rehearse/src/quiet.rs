@@ -11,12 +11,12 @@ const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
 /// Waits until the running controllers are active, registered and quiet, or no process is running.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Quiet {
+pub(super) struct QuiescenceDetector {
     last: ClusterState,
     since: Time,
 }
 
-impl Quiet {
+impl QuiescenceDetector {
     /// The time of the last significant change.
     pub(super) fn since(&self) -> Time {
         self.since
@@ -84,8 +84,8 @@ pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
         .into_iter()
         .flat_map(|loader| loader.image.cluster().brokers())
         .map(|broker| NodeId(broker.broker_id));
-    let is_given = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
-    ids.filter(|id| !is_given(*id)).collect()
+    let is_in_input = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
+    ids.filter(|id| !is_in_input(*id)).collect()
 }
 
 /// The extra time that a broker may need after a phase: it cannot register until the session of its previous process expires.

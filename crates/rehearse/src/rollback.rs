@@ -48,13 +48,9 @@ fn rollback_obstacle(
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
     let before = trial.logs();
-    let releases = trial.cluster.ids().into_iter().map(|id| (id, release));
-    let changes = NodeChanges {
-        releases: releases.collect(),
-        ..NodeChanges::default()
-    };
+    let changes = NodeChanges::for_release(&trial.cluster.ids(), release);
     trial.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
-    let run = trial.run();
+    let run = &trial.cluster.run;
     let exit = |machine: &Machine| {
         let down = machine.down().filter(|down| down.by_itself())?;
         Some(format!("node {} exits: {down}", machine.id()))
@@ -76,10 +72,6 @@ fn rollback_obstacle(
         return Some(format!("it loses {}", entity_list(&missing)));
     }
     let is_lost = !losses(&before, run, Some(active), auditor.inventory).is_empty()
-        || !trial
-            .replication
-            .compare(&trial.cluster.run)
-            .losses
-            .is_empty();
+        || !trial.replication.compare(run).losses.is_empty();
     is_lost.then(|| "records are lost".to_owned())
 }

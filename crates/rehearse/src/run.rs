@@ -10,7 +10,7 @@ use search::cluster::{Cluster, SCRIPTED_BROKERS};
 use world::{Down, Machine, SimDisk, World};
 
 use super::diagnose::findings;
-use super::facts::{QuorumFacts, has_running_leader, replaced};
+use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
 use super::messages::{Placement, Replication};
@@ -37,17 +37,17 @@ pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
 pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
     let mut runner = PlanRunner::with_cluster(plan, cluster);
     if audit.is_some() {
-        runner.given_up.extend(SCRIPTED_BROKERS);
+        runner.abandoned_brokers.extend(SCRIPTED_BROKERS);
     }
     runner.audit = audit;
     run_phases(runner, &Inventory::default(), Placement::of(plan), None)
 }
 
-/// Replaces the edits, first start and steps of a plan. Returns whether it completed.
+/// A callback that runs instead of the plan's edits, first start and steps. It returns whether it completed.
 type Operator<'a> = &'a dyn Fn(&mut PlanRunner<'_>) -> bool;
 
 /// A run of one phase, in which `operator` acts.
-pub(crate) fn rehearse_by(
+pub(crate) fn rehearse_with_operator(
     plan: &Plan,
     inventory: &Inventory,
     placement: Placement,
@@ -75,14 +75,15 @@ fn run_phases(
             .filter_map(|log| Some(log.last()?.next_offset()));
         ends.max().unwrap_or(0)
     };
-    let given_end = log_end(&runner);
+    let initial_end = log_end(&runner);
     let last = operator.map_or(plan.steps.len(), |_| 0);
-    let origin = (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
-    let phases = (0..=last).map(|at| {
-        let mut outcome = run_phase(&mut runner, &mut auditor, at, operator);
+    let initial_state =
+        (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
+    let phases = (0..=last).map(|phase| {
+        let mut outcome = run_phase(&mut runner, &mut auditor, phase, operator);
         past_releases.extend(running_releases(runner.run()));
-        if let Some(origin) = &origin {
-            let copy = || copy_after(at, &runner, origin, operator);
+        if let Some(initial_state) = &initial_state {
+            let copy = || copy_after(phase, &runner, initial_state, operator);
             outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
             outcome.tools = tools::outputs(copy());
         }
@@ -98,7 +99,7 @@ fn run_phases(
         violations: run.observer().invariants().violations().to_vec(),
         remarks: run.remarks(),
         hash: run.hash(),
-        written_records: (log_end(&runner) - given_end).max(0).unsigned_abs(),
+        written_records: (log_end(&runner) - initial_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,
     }
 }
@@ -107,15 +108,15 @@ fn run_phases(
 fn copy_after<'a>(
     last: usize,
     runner: &PlanRunner<'a>,
-    origin: &(PlanRunner<'a>, Auditor<'_>),
+    initial_state: &(PlanRunner<'a>, Auditor<'_>),
     operator: Option<Operator<'_>>,
 ) -> PlanRunner<'a> {
     if !runner.run().has_real_node() {
         return runner.clone();
     }
-    let (mut copy, mut auditor) = origin.clone();
-    for at in 0..=last {
-        run_phase(&mut copy, &mut auditor, at, operator);
+    let (mut copy, mut auditor) = initial_state.clone();
+    for phase in 0..=last {
+        run_phase(&mut copy, &mut auditor, phase, operator);
     }
     copy.run().require_same_as(runner.run());
     copy
@@ -131,26 +132,26 @@ pub fn first_leader(plan: &Plan) -> Option<NodeId> {
 
 /// The state at the beginning of a phase.
 struct PhaseStart {
-    at: Time,
+    time: Time,
     logs: LogsByNode,
     /// The length of the journal.
     journal: usize,
 }
 
-/// Phase 0 is the first start, phase 1 the first step.
+/// Runs one phase. Phase 0 is the first start, and phase 1 is the first step.
 fn run_phase(
     runner: &mut PlanRunner<'_>,
     auditor: &mut Auditor<'_>,
-    at: usize,
+    phase: usize,
     operator: Option<Operator<'_>>,
 ) -> PhaseOutcome {
     let before = PhaseStart {
-        at: runner.run().now(),
+        time: runner.run().now(),
         logs: runner.logs(),
         journal: runner.run().observer().journal().len(),
     };
-    let fault = runner.plan.troubles.get(&at);
-    let step = at.checked_sub(1).map(|step| &runner.plan.steps[step]);
+    let fault = runner.plan.troubles.get(&phase);
+    let step = phase.checked_sub(1).map(|step| &runner.plan.steps[step]);
     if let Some((audit, step)) = runner.audit.as_ref().zip(step) {
         audit.before(&mut runner.cluster, step);
     }
@@ -178,7 +179,7 @@ fn run_phase(
         quiet = runner.settle();
     }
     let mut outcome = observe_phase(runner, &before, quiet, auditor.inventory);
-    crate::feature_update::name_level(step, &mut outcome.answers);
+    crate::feature_update::show_level_name(step, &mut outcome.answers);
     // Replacing a disk also disarms its crash, although the crash has not happened.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
@@ -189,19 +190,19 @@ fn run_phase(
         no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
         old_brokers,
         stopped: runner.stopped.clone(),
-        missing_effect: runner.missing_effect(at),
+        missing_effect: runner.missing_effect(phase),
         leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &mut outcome.losses)
     };
-    auditor.add_doubtful_folders(&mut outcome.audit.messages);
+    auditor.add_unverified_folders(&mut outcome.audit.messages);
     if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {
         outcome
             .findings
-            .extend(crate::diagnose::resigning(runner.run().world()));
+            .extend(crate::diagnose::resignation_finding(runner.run().world()));
     }
     if let Some(audit) = &mut runner.audit {
-        audit.after(&mut runner.cluster, at == runner.plan.steps.len());
+        audit.after(&mut runner.cluster, phase == runner.plan.steps.len());
     }
     outcome
 }
@@ -254,11 +255,11 @@ fn observe_phase(
         } else {
             PhaseEnd::TimeLimit
         },
-        took: run.now().since(before.at),
+        took: run.now().since(before.time),
         hash: run.hash(),
         findings: findings(world),
         facts: QuorumFacts::of(run),
-        replaced: replaced(run),
+        replaced: replaced_voters(run),
         losses: losses(&before.logs, run, leader, inventory),
         answers: responses,
         codes,
@@ -335,7 +336,7 @@ mod tests {
     use super::without_directory_ids;
 
     #[test]
-    fn responses_of_different_runs_are_equal() {
+    fn directory_ids_are_removed_from_responses() {
         for (response, stripped) in [
             (
                 "2@pNeJbCeRQlGQ0mtC-0B31A is not caught up",

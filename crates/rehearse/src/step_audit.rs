@@ -24,7 +24,7 @@ impl StepAudit {
         StepAudit { request_rng }
     }
 
-    /// The scripted brokers are upgraded with the controllers, or they would prevent the update of a feature.
+    /// Upgrades the scripted brokers before a feature update, which their old registrations would block.
     pub(crate) fn before(&self, cluster: &mut Cluster, step: &Step) {
         if matches!(step, Step::UpdateFeature { .. }) {
             self.upgrade_brokers(cluster);

@@ -83,13 +83,14 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
 }
 
 /// Joins node ids with commas, in the given order.
+#[deprecated = "RENAME join_ids"]
 pub fn sequence(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }
 
 /// Joins the first few names with commas, and adds an ellipsis if there are more.
-pub(crate) fn abbreviated(names: &[String]) -> String {
+pub(crate) fn truncated_list(names: &[String]) -> String {
     const MAX_NAMED: usize = 6;
     let more = if names.len() > MAX_NAMED { ", …" } else { "" };
     names[..names.len().min(MAX_NAMED)].join(", ") + more

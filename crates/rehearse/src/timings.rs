@@ -1,5 +1,6 @@
 //! Groups the runs of one plan with many seeds by their outcome.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use records::NodeId;
@@ -12,6 +13,7 @@ use super::plan::CrashPoint;
 
 /// Rehearsals of one plan with several seeds, grouped by outcome.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME RunResults"]
 pub struct Timings {
     /// The outcomes, the most frequent first. Ties are in order of first occurrence.
     pub endings: Vec<RunGroup>,
@@ -63,15 +65,9 @@ impl Timings {
         let signature = Signature::of(&rehearsal);
         let mut groups = self.endings.iter();
         match groups.position(|group| group.signature == signature) {
-            Some(mut index) => {
+            Some(index) => {
                 self.endings[index].runs.push(RunKey { seed, crash });
-                // Keep the groups sorted by size.
-                while index > 0
-                    && self.endings[index - 1].runs.len() < self.endings[index].runs.len()
-                {
-                    self.endings.swap(index - 1, index);
-                    index -= 1;
-                }
+                self.endings.sort_by_key(|group| Reverse(group.runs.len()));
             }
             None => self.endings.push(RunGroup {
                 runs: vec![RunKey { seed, crash }],
@@ -90,7 +86,7 @@ impl Timings {
                 logs: logs.find(|logs| !logs.is_empty()).unwrap_or_default(),
                 losses: phases.iter().flat_map(|phase| &phase.losses).collect(),
                 loses_metadata: phases.iter().any(PhaseOutcome::loses_metadata),
-                ends_compared: phases.last().is_some_and(|phase| phase.audit.is_compared),
+                is_end_compared: phases.last().is_some_and(|phase| phase.audit.is_compared),
             }
         });
         audits.collect()
@@ -102,6 +98,12 @@ impl Timings {
         groups.map(move |group| &group.example.phases[index])
     }
 
+    /// The last phase of one run of each group.
+    pub(crate) fn last_phases(&self) -> impl Iterator<Item = &PhaseOutcome> {
+        let groups = self.endings.iter();
+        groups.filter_map(|group| group.example.phases.last())
+    }
+
     /// The total number of runs.
     pub fn count(&self) -> usize {
         self.endings.iter().map(|group| group.runs.len()).sum()
@@ -109,8 +111,8 @@ impl Timings {
 
     /// The number of runs that satisfy a predicate, which is evaluated on one example of each outcome.
     pub fn count_where(&self, predicate: impl Fn(&Rehearsal) -> bool) -> usize {
-        let endings = self.endings.iter();
-        let matching = endings.filter(|group| predicate(&group.example));
+        let groups = self.endings.iter();
+        let matching = groups.filter(|group| predicate(&group.example));
         matching.map(|group| group.runs.len()).sum()
     }
 }
@@ -131,7 +133,7 @@ struct PhaseSignature {
     unhealthy: Vec<NodeId>,
     replaced: Vec<NodeId>,
     audit: Audit,
-    answers: Vec<String>,
+    responses: Vec<String>,
     facts: Option<QuorumFacts>,
     is_complete: bool,
 }
@@ -144,16 +146,16 @@ impl Signature {
             down: phase
                 .nodes
                 .iter()
-                .filter(|(_, node)| node.refusal.is_some() || node.hangs.is_some())
+                .filter(|(_, node)| node.is_down())
                 .map(|(id, _)| *id)
                 .collect(),
             unhealthy: phase.unhealthy().collect(),
             replaced: phase.replaced.clone(),
             audit: phase.audit.clone(),
-            answers: phase
+            responses: phase
                 .answers
                 .iter()
-                .map(|(_, answer)| answer.clone())
+                .map(|(_, response)| response.clone())
                 .collect(),
             facts: phase.facts.clone(),
             is_complete: phase.stopped_after.is_none(),

@@ -25,22 +25,15 @@ pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     copy.send(ClientAction::DescribeQuorum);
     let run = copy.run();
     let mut outputs = Vec::new();
+    let mut add = |command, lines: Option<Vec<String>>| {
+        outputs.extend(lines.map(|lines| ToolOutput { command, lines }));
+    };
     if let Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) = run.answers().last() {
-        let printed =
-            |command, lines: Option<Vec<String>>| lines.map(|lines| ToolOutput { command, lines });
-        outputs.extend(printed(
-            "kafka-metadata-quorum describe --status",
-            status(run, quorum),
-        ));
-        outputs.extend(printed(
-            "kafka-metadata-quorum describe --replication",
-            replication(quorum),
-        ));
+        let (status, replication) = (status(run, quorum), replication(quorum));
+        add("kafka-metadata-quorum describe --status", status);
+        add("kafka-metadata-quorum describe --replication", replication);
     }
-    outputs.extend(features(run).map(|lines| ToolOutput {
-        command: "kafka-features describe",
-        lines,
-    }));
+    add("kafka-features describe", features(run));
     outputs
 }
 
@@ -157,10 +150,10 @@ fn features(run: &Run) -> Option<Vec<String>> {
     let (node, rules) = (machine.process()?, machine.rules());
     let finalized = node.image().features();
     let metadata_version = finalized.metadata_version()?.0;
-    let mut supported = rules
+    let mut ranges = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
-    supported.sort_unstable_by_key(|(name, _)| *name);
+    ranges.sort_unstable_by_key(|(name, _)| *name);
     let epoch = node.model()?.features_epoch()?;
     let form = ClientForms::of(rules.features.line).feature_table;
     let line = |(name, range): (&str, records::feature::VersionRange)| {
@@ -180,5 +173,5 @@ fn features(run: &Run) -> Option<Vec<String>> {
             ),
         }
     };
-    Some(supported.into_iter().map(line).collect())
+    Some(ranges.into_iter().map(line).collect())
 }

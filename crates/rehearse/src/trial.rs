@@ -33,9 +33,7 @@ impl Trial {
     /// Summarizes the runs of one plan.
     pub fn of(results: &Timings) -> Self {
         let runs = || results.endings.iter().map(|group| &group.example.phases);
-        let left_out = runs()
-            .filter_map(|phases| phases.last())
-            .flat_map(PhaseOutcome::unhealthy);
+        let left_out = results.last_phases().flat_map(PhaseOutcome::unhealthy);
         let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
         let without_version = results.count_where(|run| {
             let facts = run.phases.last().and_then(|phase| phase.facts.as_ref());
@@ -46,12 +44,10 @@ impl Trial {
         runs()
             .flatten()
             .for_each(|phase| messages.add(&phase.audit.messages));
+        let offline = |phase: &PhaseOutcome| phase.audit.brokers.at_end.offline.count;
         Trial {
             messages,
-            offline: runs()
-                .filter_map(|phases| Some(phases.last()?.audit.brokers.at_end.offline.count))
-                .max()
-                .unwrap_or(0),
+            offline: results.last_phases().map(offline).max().unwrap_or(0),
             runs: results.count(),
             led_by: last
                 .filter_map(|(node, count)| Some(((*node)?, *count)))
@@ -64,6 +60,7 @@ impl Trial {
     }
 
     /// Whether a controller is active at the end of every run.
+    #[deprecated = "RENAME always_has_leader"]
     pub fn always_leads(&self) -> bool {
         self.led_by.values().sum::<usize>() == self.runs
     }
@@ -77,6 +74,7 @@ impl Trial {
     }
 
     /// Whether this result justifies a recovery procedure: every run has a leader, and something improved since `before`.
+    #[deprecated = "RENAME improves_on"]
     pub fn helps_after(&self, before: &Trial) -> bool {
         let has_improved = !before.always_leads()
             || before.without_version > 0

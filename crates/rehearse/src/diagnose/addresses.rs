@@ -12,8 +12,8 @@ use world::Machine;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::created::listeners_with_address;
-use super::directories::{VOTERS, set};
+use super::created_node::listeners_with_address;
+use super::directories::VOTERS;
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
@@ -39,15 +39,15 @@ fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Addre
     let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
         let voters = server.quorum_voters.iter();
         return voters
-            .map(|(id, at)| (*id, Address::new(at.host.as_str(), at.port)))
+            .map(|(id, endpoint)| (*id, Address::new(endpoint.host.as_str(), endpoint.port)))
             .collect();
     };
     let name = server.controller_listener_names.first();
     let addresses = voters.iter().filter_map(|voter| {
         let mut endpoints = voter.endpoints.iter();
-        let at =
-            endpoints.find(|at| name.is_some_and(|name| name.eq_ignore_ascii_case(&at.name)))?;
-        let address = Address::new(at.host.as_str(), at.port);
+        let endpoint = endpoints
+            .find(|endpoint| name.is_some_and(|name| name.eq_ignore_ascii_case(&endpoint.name)))?;
+        let address = Address::new(endpoint.host.as_str(), endpoint.port);
         Some((NodeId(voter.voter_id), address))
     });
     addresses.collect()
@@ -65,7 +65,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
     let server = config.server();
     let matches_address = |listener: &Listener| {
         let is_host = |host: &str| {
-            *host == *address.host || ip(host).is_some_and(|own| Some(own) == ip(&address.host))
+            *host == *address.host || ip(host).is_some_and(|local| Some(local) == ip(&address.host))
         };
         server.controller_listener_names.contains(&listener.name)
             && listener.port == i32::from(address.port)
@@ -103,10 +103,10 @@ fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
         .filter(|_| !listener.binds_everywhere())
         .and_then(ip);
     match (bound, ip(&address.host)) {
-        (Some(own), Some(target)) if own.is_loopback() && target.is_loopback() => {
+        (Some(local), Some(target)) if local.is_loopback() && target.is_loopback() => {
             AddressMatch::Wrong
         }
-        (Some(own), target) if own.is_loopback() || target.is_some() => AddressMatch::Assumed,
+        (Some(local), target) if local.is_loopback() || target.is_some() => AddressMatch::Assumed,
         (None, Some(target)) if target.is_loopback() && listener.binds_everywhere() => {
             AddressMatch::Verified
         }
@@ -116,14 +116,14 @@ fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
 }
 
 /// Whether no request to this address reaches the controller. A sole voter's port may be forwarded, unless its broker listener uses it.
-fn is_unreachable(own: &NodeConfig, address: &Address, voters: usize) -> bool {
-    let is_taken = own
+fn is_unreachable(local: &NodeConfig, address: &Address, voters: usize) -> bool {
+    let is_taken = local
         .server()
         .listeners
         .iter()
         .any(|listener| listener.port == i32::from(address.port));
-    own.server().has_role(ProcessRole::Controller)
-        && own.reached_at(address) == Reach::No
+    local.server().has_role(ProcessRole::Controller)
+        && local.reached_at(address) == Reach::No
         && (voters > 1 || is_taken)
 }
 
@@ -131,7 +131,7 @@ fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Op
     let is_own = quorum
         .world
         .machine(*id)
-        .is_some_and(|own| has_address(own.config(), address));
+        .is_some_and(|local| has_address(local.config(), address));
     let mut machines = quorum.world.machines();
     machines.find(|machine| !is_own && has_address(machine.config(), address))
 }
@@ -165,9 +165,10 @@ pub(super) fn before_start<'a>(
             // A leader of a dynamic quorum stores the new address of a voter.
             let is_wrong = match_of(voter) == AddressMatch::Wrong
                 && (lacks_verified_majority || facts.kraft_version == 0);
-            // The others can elect a leader without this voter, until it wins an election itself.
+            // An unreachable voter can go unnoticed in a run until it wins an election.
             let is_unreachable = facts.kraft_version == 0
-                && config(voter.0).is_some_and(|own| is_unreachable(own, &voter.1, voters.len()));
+                && config(voter.0)
+                    .is_some_and(|local| is_unreachable(local, &voter.1, voters.len()));
             let is_wrong = is_wrong || is_unreachable;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
@@ -186,7 +187,7 @@ pub(super) fn before_start<'a>(
 }
 
 /// The voters that a node without a leader cannot reach. Voters that are not given are skipped, because they may be running.
-pub(super) fn unreachable(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
+pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let voters = voter_addresses(node);
     let wrong = voters.iter().filter(|voter| is_misplaced(quorum, voter));
     wrong
@@ -195,11 +196,11 @@ pub(super) fn unreachable(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Findin
 }
 
 fn is_misplaced(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
-    let own = quorum.world.machine(voter.0).map(Machine::config);
+    let local = quorum.world.machine(voter.0).map(Machine::config);
     other_owner(quorum, voter).is_some()
-        || own.is_some_and(|own| {
-            own.reached_at(&voter.1) == Reach::No
-                || address_match(own, &voter.1) == AddressMatch::Wrong
+        || local.is_some_and(|local| {
+            local.reached_at(&voter.1) == Reach::No
+                || address_match(local, &voter.1) == AddressMatch::Wrong
         })
 }
 
@@ -209,11 +210,14 @@ fn finding(
     voters: &Voters,
     voter: &(NodeId, Address),
 ) -> Finding {
-    let instead = other_owner(quorum, voter).map_or_else(
+    let actual_listener = other_owner(quorum, voter).map_or_else(
         || "and no configuration given has a controller listener there".to_owned(),
         |other| format!("where node {} listens", other.id()),
     );
-    let description = format!("voter {} is expected at {}, {instead}", voter.0, voter.1);
+    let description = format!(
+        "voter {} is expected at {}, {actual_listener}",
+        voter.0, voter.1
+    );
     let finding = Finding::new(Cause::OtherAddress, description).with_key(Some(voter.0), "");
     if quorum.is_static(source.node) && source.kraft_version == 0 {
         // If the list has an unknown id, the node that listens at that address is probably meant.
@@ -222,16 +226,12 @@ fn finding(
                 other_owner(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
             other.map_or(voter.0, Machine::id)
         });
-        let intended: BTreeSet<NodeId> = intended.collect();
-        return finding.with_procedures(set_static_voters(
-            quorum,
-            voters,
-            &Vec::from_iter(intended),
-        ));
+        let intended = Vec::from_iter(intended.collect::<BTreeSet<_>>());
+        return finding.with_procedures(set_static_voters(quorum, voters, &intended));
     }
-    let place = source.voters.as_ref().map(|(place, _)| place.clone());
+    let location = source.voters.as_ref().map(|(location, _)| location.clone());
     finding
-        .with_evidence(place)
+        .with_evidence(location)
         .with_procedures([move_listeners(quorum, voters)])
 }
 
@@ -242,31 +242,32 @@ pub(super) fn set_static_voters(
     voters: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let address = |id: &NodeId| {
-        let given = quorum
+        let configured_endpoint = quorum
             .world
             .machine(*id)
             .and_then(|machine| machine.config().endpoints().iter().next());
         let listed_address = known
             .iter()
             .find(|(voter, _)| voter == id)
-            .map(|(_, at)| at);
+            .map(|(_, endpoint)| endpoint);
         Some(format!(
             "{id}@{}",
-            given.map(|(_, at)| at).or(listed_address)?
+            configured_endpoint
+                .map(|(_, endpoint)| endpoint)
+                .or(listed_address)?
         ))
     };
     let entries: Option<Vec<String>> = voters.iter().map(address).collect();
     let value = entries.filter(|entries| !entries.is_empty())?.join(",");
     // A controller that is not in its own list exits, and with its old list it could join a second quorum.
-    let is_listed = |machine: &&Machine| {
-        voters.contains(&machine.id()) || !machine.has_role(ProcessRole::Controller)
-    };
-    let (listed, others): (Vec<_>, Vec<_>) = quorum.world.machines().partition(is_listed);
-    let [listed, others] =
-        [listed, others].map(|all| all.into_iter().map(Machine::id).collect::<Vec<_>>());
+    let controllers = quorum.controllers();
+    let is_listed = |id: &NodeId| voters.contains(id) || !controllers.contains(id);
+    let ids = quorum.world.machines().map(Machine::id);
+    let (listed, others): (Vec<_>, Vec<_>) = ids.partition(is_listed);
+
     let edits = listed
         .iter()
-        .map(|id| set(*id, VOTERS, Some(value.clone())));
+        .map(|id| Edit::set(*id, VOTERS, Some(value.clone())));
     let edits = edits.chain(others.iter().copied().map(Edit::KeepStopped));
     let rest = others
         .first()
@@ -288,7 +289,7 @@ fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
             for key in ["listeners", "advertised.listeners"] {
                 let value =
                     listeners_with_address(machine.config().server(), key, &address.to_string());
-                edits.extend(value.map(|value| set(*id, key, Some(value))));
+                edits.extend(value.map(|value| Edit::set(*id, key, Some(value))));
             }
         }
     }
@@ -300,15 +301,15 @@ fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
 }
 
 /// The controllers of a static quorum that advertise their host name, which resolves locally but may not resolve on their peers.
-pub(super) fn with_machine_names(quorum: &Quorum<'_>) -> Vec<NodeId> {
+pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeId> {
     let is_affected = |machine: &&Machine| {
         let server = machine.config().server();
         let rule = machine.rules().config.unadvertised_controller;
         let listeners = server.effective_advertised_controller_listeners(rule);
-        let own = server.quorum_voter(machine.id());
+        let local = server.quorum_voter(machine.id());
         rule == releases::config::UnadvertisedController::AtMachineName
             && quorum.facts.len() > 1
-            && own.is_some_and(|own| !ip(&own.host).is_some_and(|host| host.is_loopback()))
+            && local.is_some_and(|local| !ip(&local.host).is_some_and(|host| host.is_loopback()))
             && listeners.first().is_some_and(Listener::binds_everywhere)
     };
     quorum

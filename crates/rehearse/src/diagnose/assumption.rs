@@ -6,7 +6,8 @@ use engine::describe::nodes;
 use records::NodeId;
 use releases::Release;
 
-/// Something that the simulation needs to be true, and that the given files do not show. A verdict with one is at best a warning.
+/// A condition that the simulation relies on and that the input files do not prove. Until the operator confirms it, the verdict is at
+/// best a warning.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Assumption {
@@ -55,34 +56,30 @@ impl Assumption {
     /// Its name in `--json` and for `--assume`.
     pub fn name(&self) -> &'static str {
         Self::NAMES[match self {
-            Assumption::VoterAddresses { .. } => 0,
-            Assumption::MachineNames { .. } => 1,
-            Assumption::Deployment { .. } => 2,
-            Assumption::BrokerAddresses { .. } => 3,
-            Assumption::LowLimits { .. } => 4,
+            Self::VoterAddresses { .. } => 0,
+            Self::MachineNames { .. } => 1,
+            Self::Deployment { .. } => 2,
+            Self::BrokerAddresses { .. } => 3,
+            Self::LowLimits { .. } => 4,
         }]
     }
 
     /// Whether no leader can be elected if the assumption is wrong.
     pub fn decides_leader(&self) -> bool {
-        matches!(
-            self,
-            Assumption::VoterAddresses {
-                decides_leader: true,
-                ..
-            } | Assumption::Deployment {
-                decides_leader: true,
-                ..
-            } | Assumption::LowLimits { .. }
-        )
+        match self {
+            Self::VoterAddresses { decides_leader, .. }
+            | Self::Deployment { decides_leader, .. } => *decides_leader,
+            Self::LowLimits { .. } => true,
+            Self::MachineNames { .. } | Self::BrokerAddresses { .. } => false,
+        }
     }
 
     /// Whether `other` implies this assumption.
     pub(crate) fn follows_from(&self, other: &Assumption) -> bool {
         match (self, other) {
             (
-                Assumption::VoterAddresses { addresses, .. },
-                Assumption::VoterAddresses {
+                Self::VoterAddresses { addresses, .. },
+                Self::VoterAddresses {
                     addresses: known, ..
                 },
             ) => addresses.iter().all(|address| known.contains(address)),
@@ -93,15 +90,15 @@ impl Assumption {
 
 impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let list = |role: &str, addresses: &[(NodeId, String)]| {
+            let entry = |(id, address): &(NodeId, String)| format!("{role} {id} at {address}");
+            addresses.iter().map(entry).collect::<Vec<_>>().join(", ")
+        };
         match self {
-            Assumption::VoterAddresses {
+            Self::VoterAddresses {
                 addresses,
                 decides_leader,
             } => {
-                let entries: Vec<String> = addresses
-                    .iter()
-                    .map(|(id, at)| format!("voter {id} at {at}"))
-                    .collect();
                 let otherwise = if *decides_leader {
                     " (there is no leader otherwise)"
                 } else {
@@ -110,10 +107,10 @@ impl fmt::Display for Assumption {
                 write!(
                     f,
                     "the nodes reach {}, although the listeners have other addresses{otherwise}",
-                    entries.join(", ")
+                    list("voter", addresses)
                 )
             }
-            Assumption::MachineNames {
+            Self::MachineNames {
                 nodes: ids,
                 release,
             } => write!(
@@ -121,23 +118,19 @@ impl fmt::Display for Assumption {
                 "all nodes can resolve the machine names of {}, which {release} advertises instead of the voter addresses (KAFKA-20380)",
                 nodes(ids)
             ),
-            Assumption::Deployment { what, .. } => {
+            Self::Deployment { what, .. } => {
                 write!(f, "these unchecked parts do no harm ({what})")
             }
-            Assumption::LowLimits { keys } => write!(
+            Self::LowLimits { keys } => write!(
                 f,
                 "the unusually low {} still lets the nodes start",
                 keys.join(", ")
             ),
-            Assumption::BrokerAddresses { addresses } => {
-                let entries: Vec<String> = addresses
-                    .iter()
-                    .map(|(id, at)| format!("broker {id} at {at}"))
-                    .collect();
+            Self::BrokerAddresses { addresses } => {
                 write!(
                     f,
                     "the brokers reach {}, although no given file shows that these addresses lead there",
-                    entries.join(", ")
+                    list("broker", addresses)
                 )
             }
         }

@@ -1,4 +1,4 @@
-//! What the directories show before any start. Kafka's recovery removes much of this evidence.
+//! Inspects the directories before any node starts, because Kafka's log recovery removes much of the evidence.
 
 use config::{ProcessRole, meta_properties};
 use disk::path;
@@ -9,20 +9,20 @@ use records::NodeId;
 use world::Machine;
 
 use super::cause::Cause;
-use super::directories::{log_elsewhere, resync, set};
+use super::directories::{misplaced_log_procedures, resync};
 use super::facts::Place;
 use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
 use super::shared_procedures::{move_away, newest_release};
-use crate::inventory::{DamageKind, Inventory, Source, original_segment};
+use crate::inventory::{DamageKind, Inventory, StoredLog, original_segment};
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
 
 /// Finds corrupt files, mixed clusters, and logs or partitions in directories that no node reads.
 pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let suspects = inventory.sources().iter();
-    let suspects: Vec<&Source> = suspects
+    let suspects: Vec<&StoredLog> = suspects
         .filter(|log| log.is_corrupt() || !log.is_configured)
         .collect();
     let mut findings: Vec<Finding> = plan
@@ -37,7 +37,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     for cluster in clusters {
-        findings.extend(other_cluster(&quorum, inventory, cluster));
+        findings.extend(cluster_id_mismatch(&quorum, inventory, cluster));
     }
     for log in suspects {
         let Some(machine) = quorum.world.machine(log.node) else {
@@ -56,7 +56,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
                 .with_evidence(Some(Place::whole_file(log.folder())));
             findings.push(
                 finding
-                    .with_procedures(log_elsewhere(&quorum, machine, &log.dir))
+                    .with_procedures(misplaced_log_procedures(&quorum, machine, &log.dir))
                     .with_procedures(remove_leftover_log(inventory, log)),
             );
         }
@@ -65,27 +65,28 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 }
 
 /// Reports a renamed metadata log, unless the node's own log continues it: then it is only a backup.
-fn renamed_log(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Finding> {
+fn renamed_log(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Option<Finding> {
     let (node, from) = (log.node, log.folder());
     let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
     let fact = format!("has a metadata log under the name {}", log.name);
-    let procedure = RecoveryProcedure::new(
-        format!("rename {from} of node {node} to {to}"),
-        vec![Edit::Move { node, from, to }],
-    );
-    remove_leftover_log(inventory, log)
-        .is_none()
-        .then(|| Finding::for_node(Cause::LogElsewhere, node, &fact).with_procedures([procedure]))
+    let title = format!("rename {from} of node {node} to {to}");
+    let finding = Finding::for_node(Cause::LogElsewhere, node, &fact);
+    let is_backup = remove_leftover_log(inventory, log).is_some();
+    (!is_backup).then(|| finding.with_edits(title, [Edit::Move { node, from, to }]))
 }
 
 /// Reports the nodes that do not belong to `cluster`. The cluster that has the metadata is not always the one with most nodes.
-fn other_cluster(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> Option<Finding> {
+fn cluster_id_mismatch(
+    quorum: &Quorum<'_>,
+    inventory: &Inventory,
+    cluster: &str,
+) -> Option<Finding> {
     let formatted = inventory
         .configured()
         .filter(|log| log.cluster_id.is_some());
-    let (own, others): (Vec<&Source>, Vec<&Source>) =
+    let (matching, others): (Vec<&StoredLog>, Vec<&StoredLog>) =
         formatted.partition(|log| log.cluster_id.as_deref() == Some(cluster));
-    let best = own
+    let best = matching
         .into_iter()
         .filter(|log| log.end > 0)
         .max_by_key(|log| log.position())?;
@@ -107,12 +108,9 @@ fn other_cluster(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> O
 fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
     let (id, server) = (node.id(), node.server());
     let mut unread = inventory.partition_dirs(id);
-    unread.retain(|dir| {
-        server
-            .log_dirs
-            .iter()
-            .all(|log_dir| path::clean(log_dir) != *dir)
-    });
+    for dir in &server.log_dirs {
+        unread.remove(path::clean(dir).as_str());
+    }
     let first = unread
         .first()
         .filter(|_| server.has_role(ProcessRole::Broker))?;
@@ -129,22 +127,21 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
         .filter(is_formatted);
     let value = kept.chain(unread).collect::<Vec<_>>().join(",");
     let title = format!("set log.dirs={value} in the configuration of node {id}");
-    Some(
-        Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_procedures([
-            RecoveryProcedure::new(title, vec![set(id, "log.dirs", Some(value))]),
-        ]),
-    )
+    let edit = Edit::set(id, "log.dirs", Some(value));
+    Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))
 }
 
 /// A procedure for a log that was copied to its new location instead of moved.
-fn remove_leftover_log(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
-    let own = inventory.configured().find(|own| own.node == log.node)?;
-    let why = format!("the log in {} holds all of it", own.dir);
-    (own.end >= log.end && crate::inventory::Relation::of(own, log).fork.is_none())
+fn remove_leftover_log(inventory: &Inventory, log: &StoredLog) -> Option<RecoveryProcedure> {
+    let matching = inventory
+        .configured()
+        .find(|matching| matching.node == log.node)?;
+    let why = format!("the log in {} holds all of it", matching.dir);
+    (matching.end >= log.end && crate::inventory::Relation::of(matching, log).fork.is_none())
         .then(|| move_away(log.node, &log.folder(), &why))
 }
 
-fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Finding> {
+fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> Vec<Finding> {
     let intact = inventory
         .configured()
         .filter(|other| !other.is_corrupt() && other.end > 0);
@@ -180,7 +177,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<
     findings.collect()
 }
 
-/// What can explain a loss although every node starts: logs that differ, or bootstrap records that the leader does not read.
+/// Finds the causes of a loss in a cluster whose nodes all start: diverged logs, or bootstrap records that the leader does not read.
 pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     if inventory.is_new_cluster() {
         let description = "no metadata log has content yet, and the first active controller appends only the records of its own bootstrap file, if its release reads that file";

@@ -1,4 +1,4 @@
-/// The category of a finding. The names are stable, so programs can rely on them. `Other` means a mismatch.
+/// The category of a finding. The names are stable, so programs can rely on them. The prefix `Other` means "mismatched".
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     NoVoterKnown,
@@ -71,6 +71,7 @@ impl Cause {
     }
 
     /// A general description of the problem.
+    #[deprecated = "RENAME description"]
     pub fn meaning(self) -> &'static str {
         TEXTS[self as usize].1
     }

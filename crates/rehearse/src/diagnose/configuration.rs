@@ -5,8 +5,8 @@ use records::NodeId;
 use world::World;
 
 use super::cause::Cause;
-use super::directories::set;
-use super::finding::{Finding, RecoveryProcedure};
+use super::finding::Finding;
+use crate::plan::Edit;
 
 /// The findings, and the nodes whose exit they explain.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
@@ -19,11 +19,8 @@ pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
         };
         let edits = changes
             .iter()
-            .map(|change| set(change.node, &change.key, change.value.clone()));
-        finding.with_procedures([RecoveryProcedure::new(
-            problem.fix.to_string(),
-            edits.collect(),
-        )])
+            .map(|change| Edit::set(change.node, &change.key, change.value.clone()));
+        finding.with_edits(problem.fix.to_string(), edits)
     });
     let exits = problems
         .iter()

@@ -10,9 +10,9 @@ use records::NodeId;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::created::listeners_with_address;
-use super::directories::set;
+use super::created_node::listeners_with_address;
 use super::finding::{Finding, RecoveryProcedure};
+use crate::plan::Edit;
 
 /// Finds nodes that cannot connect to a peer. The `isolated` nodes, such as containers, each have their own loopback interface.
 pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
@@ -33,7 +33,8 @@ pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding>
         .collect()
 }
 
-/// A leader announces its advertised address, and followers use that instead of the one in `controller.quorum.voters`.
+/// Reports a controller that advertises a loopback address to other hosts. A leader announces its advertised address, and followers use
+/// that instead of the one in `controller.quorum.voters`.
 fn advertised_loopback(
     server: &ServerConfig,
     all: &[&ServerConfig],
@@ -67,15 +68,11 @@ fn advertised_loopback(
     let fact = format!(
         "advertises {name}://{host}, so its followers connect to themselves when it leads: advertise its host name from controller.quorum.voters"
     );
-    let address = if voter.host.contains(':') {
-        format!("[{}]:{}", voter.host, voter.port)
-    } else {
-        format!("{}:{}", voter.host, voter.port)
-    };
+    let address = voter.to_string();
     let procedure = listeners_with_address(server, KEY, &address).map(|value| {
         RecoveryProcedure::new(
             format!("advertise {name}://{address} on node {id}"),
-            vec![set(id, KEY, Some(value))],
+            vec![Edit::set(id, KEY, Some(value))],
         )
     });
     Some(
@@ -132,9 +129,9 @@ fn is_bound_to_loopback(server: &ServerConfig, name: &str) -> bool {
 }
 
 fn has_local_quorum(server: &ServerConfig) -> bool {
-    let voters = server.quorum_voters.iter().map(|(_, at)| at);
+    let voters = server.quorum_voters.iter().map(|(_, endpoint)| endpoint);
     let mut quorum = voters.chain(&server.quorum_bootstrap_servers).peekable();
-    quorum.peek().is_some() && quorum.all(|at| is_loopback(&at.host))
+    quorum.peek().is_some() && quorum.all(|endpoint| is_loopback(&endpoint.host))
 }
 
 /// Whether both are static voters at different IP addresses.
@@ -145,18 +142,20 @@ fn are_on_different_hosts(first: &ServerConfig, other: &ServerConfig) -> bool {
     };
     ip(first.node_id)
         .zip(ip(other.node_id))
-        .is_some_and(|(own, theirs)| own != theirs)
+        .is_some_and(|(local, peer)| local != peer)
 }
 
-/// A node without static voters needs its bootstrap servers as soon as its stored voters are gone or out of date.
-pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
+/// Reports nodes whose bootstrap servers match no controller. A node without static voters needs its bootstrap servers as soon as its
+/// stored voters are gone or out of date.
+pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
     let controllers = || {
         all.iter()
             .filter(|config| config.server().has_role(ProcessRole::Controller))
     };
-    let is_reached = |at: &HostAndPort| {
-        controllers()
-            .any(|config| config.reached_at(&Address::new(at.host.as_str(), at.port)) != Reach::No)
+    let is_reached = |endpoint: &HostAndPort| {
+        controllers().any(|config| {
+            config.reached_at(&Address::new(endpoint.host.as_str(), endpoint.port)) != Reach::No
+        })
     };
     let servers = all.iter().map(|config| config.server()).filter(|server| {
         let listed = &server.quorum_bootstrap_servers;
@@ -171,7 +170,8 @@ pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
         .collect()
 }
 
-/// Nodes that find their quorum at loopback addresses are on one machine, and so are nodes that bind the same IP address.
+/// Describes a port conflict between two nodes. Nodes that find their quorum at loopback addresses are on one machine, and so are nodes
+/// that bind the same IP address.
 fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let is_local =
         |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
@@ -179,11 +179,11 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
         let host = listener.host.as_deref()?.replace("localhost", "127.0.0.1");
         host.parse::<IpAddr>().ok()
     };
-    let collide = |own: &Listener, other: &Listener| {
-        let same = ip(own).filter(|own| Some(*own) == ip(other) && !own.is_unspecified());
-        let overlap = same.is_some() || own.binds_everywhere() || other.binds_everywhere();
-        own.port == other.port
-            && own.port != 0
+    let collide = |local: &Listener, other: &Listener| {
+        let same = ip(local).filter(|local| Some(*local) == ip(other) && !local.is_unspecified());
+        let overlap = same.is_some() || local.binds_everywhere() || other.binds_everywhere();
+        local.port == other.port
+            && local.port != 0
             && (is_local(from) && is_local(to) && overlap
                 || same.is_some_and(|ip| !ip.is_loopback()))
     };
@@ -191,32 +191,32 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
     let is_broker_listener = |server: &ServerConfig, listener: &Listener| {
         !server.controller_listener_names.contains(&listener.name)
     };
-    let mut own = from
+    let mut local = from
         .listeners
         .iter()
         .filter(|listener| is_broker_listener(from, listener));
-    let port = own
-        .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
+    let port = local
+        .find(|local| to.listeners.iter().any(|other| collide(local, other)))?
         .port;
     Some(format!(
         "listens on port {port}, as another node on its machine does, so one of them exits: correct listeners"
     ))
 }
 
-/// A follower connects to the leader's endpoint with the name of its own inter-broker listener
-/// (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
+/// Explains why `from` cannot fetch from `to`; `None` if it can. A follower connects to the leader's endpoint with the name of its own
+/// inter-broker listener (`4.4:core/…/server/ReplicaManager.scala`, `applyLocalFollowersDelta`).
 fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let name = from
         .inter_broker_listener_name()
         .filter(|_| to.has_role(ProcessRole::Broker))?;
-    let (own, id) = (from.advertised_broker_listener(&name)?, to.node_id);
-    let Some(theirs) = to.advertised_broker_listener(&name) else {
+    let (local, id) = (from.advertised_broker_listener(&name)?, to.node_id);
+    let Some(peer) = to.advertised_broker_listener(&name) else {
         return Some(format!(
             "cannot replicate from broker {id}, which advertises no listener {name}: correct inter.broker.listener.name"
         ));
     };
-    if own.security_protocol != theirs.security_protocol {
-        let (used, expected) = (own.security_protocol, theirs.security_protocol);
+    if local.security_protocol != peer.security_protocol {
+        let (used, expected) = (local.security_protocol, peer.security_protocol);
         return Some(format!(
             "cannot replicate from broker {id}, because its listener {name} uses {used}, and that of broker {id} {expected}: correct listener.security.protocol.map"
         ));
@@ -226,27 +226,29 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
             "cannot replicate from broker {id}, whose listener {name} is bound to the loopback interface of its container: leave the host empty in listeners"
         ));
     }
-    let at = address(theirs)?;
+    let endpoint = address(peer)?;
     let controller = to.controller_listeners().filter_map(address);
     let voter = to
         .quorum_voter(id)
-        .map(|own| format!("{}:{}", own.host.to_lowercase(), own.port));
-    if controller.chain(voter).any(|own| own == at)
-        && to.controller_listeners().any(|own| own.port == theirs.port)
+        .map(|local| format!("{}:{}", local.host.to_lowercase(), local.port));
+    if controller.chain(voter).any(|local| local == endpoint)
+        && to
+            .controller_listeners()
+            .any(|local| local.port == peer.port)
     {
         return Some(format!(
-            "cannot replicate from broker {id}, which advertises {name} at its controller listener, {at}: correct advertised.listeners"
+            "cannot replicate from broker {id}, which advertises {name} at its controller listener, {endpoint}: correct advertised.listeners"
         ));
     }
-    let loops_back = address(own).as_ref() == Some(&at)
+    let loops_back = address(local).as_ref() == Some(&endpoint)
         || (isolated.contains(&from.node_id) || are_on_different_hosts(from, to))
-            && theirs.host.as_deref().is_some_and(is_loopback);
+            && peer.host.as_deref().is_some_and(is_loopback);
     loops_back.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
 }
 
 /// Assumes port forwarding for brokers that advertise an address at which they do not listen, or a loopback address in a cluster that
 /// is not local.
-pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
+pub(super) fn port_forwarding_assumption(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()
         .filter(|server| server.has_role(ProcessRole::Broker));
@@ -258,12 +260,12 @@ pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
             .iter()
             .find(|listener| listener.name == advertised.name)?;
         let is_local = is_loopback(advertised.host.as_deref()?);
-        let is_doubtful = if is_local {
+        let is_uncertain = if is_local {
             !has_local_quorum(server)
         } else {
             is_bound_to_loopback(server, &bound.name)
         };
-        (bound.port != advertised.port || is_doubtful)
+        (bound.port != advertised.port || is_uncertain)
             .then_some((server.node_id, address(advertised)?))
     });
     let addresses: Vec<_> = addresses.collect();

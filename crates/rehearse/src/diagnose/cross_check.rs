@@ -1,6 +1,6 @@
-//! Finds given facts that contradict each other. A run can miss their effect, because it depends on timing or on the network.
+//! Finds contradictions in the input files. A run can miss their effect, because it depends on timing or on the network.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use config::ProcessRole;
 use engine::describe::nodes;
@@ -13,9 +13,10 @@ use super::directories::resync;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
-    damaged_files, damaged_replica, renamed_folders, replicas_behind, with_holes, without_topic_id,
+    damaged_files, damaged_replica, folders_without_topic_id, renamed_folders, replicas_behind,
+    replicas_with_holes,
 };
-use super::quorum::{Quorum, stored_in};
+use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::meta_properties;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
@@ -38,9 +39,8 @@ pub(crate) struct CrossCheck {
 
 fn low_limits(plan: &Plan) -> Option<Assumption> {
     let servers = plan.all_configs().map(node::NodeConfig::server);
-    let mut keys: Vec<_> = servers.flat_map(config::preflight::low_limits).collect();
-    keys.sort_unstable();
-    keys.dedup();
+    let keys: BTreeSet<_> = servers.flat_map(config::preflight::low_limits).collect();
+    let keys = Vec::from_iter(keys);
     (!keys.is_empty()).then_some(Assumption::LowLimits { keys })
 }
 
@@ -50,21 +50,22 @@ impl CrossCheck {
         let mut runner = PlanRunner::new(plan);
         runner.prepare();
         let quorum = Quorum::of(runner.run().world());
-        let (mut faults, assumed) = addresses::before_start(&quorum, |_| None);
-        let mut assumptions = Vec::from_iter(assumed);
+        let (mut faults, assumption) = addresses::before_start(&quorum, |_| None);
+        let mut assumptions = Vec::from_iter(assumption);
         // In a rolling restart, the leader learns each new address in time.
         for step in &plan.steps {
             if let Step::Restart(changes, _) = step {
-                let (_, assumed) = addresses::before_start(&quorum, |id| changes.configs.get(&id));
-                let new = assumed.filter(|new| !assumptions.contains(new));
+                let (_, assumption) =
+                    addresses::before_start(&quorum, |id| changes.configs.get(&id));
+                let new = assumption.filter(|new| !assumptions.contains(new));
                 assumptions.extend(new);
             }
         }
-        let mut named = addresses::with_machine_names(&quorum);
-        named.retain(|id| !containers.contains(id));
-        if let Some(release) = named.first().map(|id| quorum.releases()[id]) {
+        let mut advertisers = addresses::controllers_advertising_hostname(&quorum);
+        advertisers.retain(|id| !containers.contains(id));
+        if let Some(release) = advertisers.first().map(|id| quorum.releases()[id]) {
             assumptions.push(Assumption::MachineNames {
-                nodes: named,
+                nodes: advertisers,
                 release,
             });
         }
@@ -82,8 +83,8 @@ impl CrossCheck {
         faults.extend(replicas_behind(plan, inventory));
         faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
-        warnings.extend(with_holes(inventory));
-        warnings.extend(without_topic_id(inventory));
+        warnings.extend(replicas_with_holes(inventory));
+        warnings.extend(folders_without_topic_id(inventory));
         for ((node, reason), names) in inventory.partitions.damaged_replicas() {
             let finding = damaged_replica(node, reason, &names);
             // A crash can leave an outdated log start in a healthy cluster.
@@ -100,32 +101,31 @@ impl CrossCheck {
     }
 
     /// Checks the connections of brokers, with the configurations of the start and of each later step.
-    pub(crate) fn add_connections(&mut self, plan: &Plan, given_count: usize, isolated: &[NodeId]) {
+    pub(crate) fn add_connections(&mut self, plan: &Plan, input_count: usize, isolated: &[NodeId]) {
         // Skip the nodes that a procedure appended to the plan: the operator has yet to write their configurations.
-        let edited = plan.nodes.iter().take(given_count).map(|node| {
+        let edited = plan.nodes.iter().take(input_count).map(|node| {
             plan.edited_config(node)
                 .unwrap_or_else(|| node.config.clone())
         });
         let mut configs: BTreeMap<NodeId, NodeConfig> =
             edited.map(|config| (config.node_id(), config)).collect();
-        let later = plan.steps.iter().filter_map(|step| match step {
-            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.clone()),
-            _ => None,
-        });
+        let later = plan.steps.iter().filter_map(Step::node_changes);
+        let later = later.map(|changes| changes.configs.clone());
         for changed in std::iter::once(BTreeMap::new()).chain(later) {
             configs.extend(changed);
             let all: Vec<_> = configs.values().map(NodeConfig::server).collect();
             self.faults.extend(connections::faults(&all, isolated));
-            self.warnings.extend(connections::useless_bootstrap_servers(
-                &configs.values().collect::<Vec<_>>(),
-            ));
-            let new = connections::forwarded(&all).filter(|new| !self.assumptions.contains(new));
+            let nodes = Vec::from_iter(configs.values());
+            self.warnings
+                .extend(connections::unreachable_bootstrap_servers(&nodes));
+            let new = connections::port_forwarding_assumption(&all)
+                .filter(|new| !self.assumptions.contains(new));
             self.assumptions.extend(new);
         }
     }
 }
 
-/// The controller refuses a broker with a directory id that another one has registered.
+/// Reports brokers that share a directory id. The controller registers only one of them.
 fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     let mut holders: BTreeMap<Uuid, Vec<(NodeId, &String)>> = BTreeMap::new();
     for machine in quorum
@@ -134,9 +134,7 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
         .filter(|machine| machine.has_role(ProcessRole::Broker))
     {
         for dir in &machine.config().server().log_dirs {
-            if let Some(id) =
-                stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok())
-            {
+            if let Some(id) = directory_id(machine, dir) {
                 holders.entry(id).or_default().push((machine.id(), dir));
             }
         }
@@ -181,28 +179,26 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
 
 /// Reports a node that was formatted with its own voter set, and so forms a second quorum.
 fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
-    let (place, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
-    let (id, own) = (facts.node, facts.voter_ids());
+    let (location, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
+    let (id, voters) = (facts.node, facts.voter_ids());
     let is_formatted =
-        matches!(place.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log.0 == 0;
-    let is_in_other_quorum =
-        |other: &&NodeFacts| !own.contains(&other.node) && other.voter_ids().contains(&other.node);
+        matches!(location.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log.0 == 0;
+    let is_in_other_quorum = |other: &&NodeFacts| {
+        !voters.contains(&other.node) && other.voter_ids().contains(&other.node)
+    };
     let others: Vec<&NodeFacts> = quorum.facts.values().filter(is_in_other_quorum).collect();
-    let theirs = others
+    let peer_voters = others
         .first()
-        .filter(|_| is_formatted && own.contains(&id))?
+        .filter(|_| is_formatted && voters.contains(&id))?
         .voter_ids();
     // A node that was added later has a longer log of the same quorum.
     let is_continued = |other: &&NodeFacts| {
-        facts
-            .batches
-            .common_end(&other.batches)
-            .is_some_and(|end| end > 0 && end == facts.log.1)
+        facts.log.1 > 0 && facts.batches.common_end(&other.batches) == Some(facts.log.1)
     };
     if others.iter().any(is_continued) {
         return None;
     }
-    let flag = if own.len() == 1 {
+    let flag = if voters.len() == 1 {
         "--standalone"
     } else {
         "--initial-controllers"
@@ -214,19 +210,19 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     };
     let description = format!(
         "node {id} was formatted with {flag}, so its voters are {{{}}}, but those of {} are {{{}}}: both quorums can elect a leader{bug}",
-        sequence(&own),
+        sequence(&voters),
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
-        sequence(&theirs)
+        sequence(&peer_voters)
     );
     let finding = Finding::new(Cause::OtherVoters, description).with_key(Some(id), "");
     Some(
         finding
-            .with_evidence(Some(place.clone()))
+            .with_evidence(Some(location.clone()))
             .with_procedures(quorum.world.machine(id).map(resync)),
     )
 }
 
-/// Kafka accepts a size that is too small for one entry of a time index, and fails when it writes one.
+/// Reports an index size limit below one time index entry. Kafka accepts the limit, and fails on the first write.
 fn undersized_index(machine: &world::Machine) -> Option<Finding> {
     const ENTRY_BYTES: u32 = 12;
     let lines = &machine.config().server().lines;
@@ -238,7 +234,7 @@ fn undersized_index(machine: &world::Machine) -> Option<Finding> {
         .then(|| Finding::for_node(Cause::Configuration, machine.id(), &fact))
 }
 
-/// A stored voter may be a broker that was added by mistake. The quorum can need its vote to remove it.
+/// Advice for a voter without the controller role. Even if it was added by mistake, its vote may be needed to remove it.
 fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
     let port = || {
         let (_, voters) = quorum

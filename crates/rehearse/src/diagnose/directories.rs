@@ -15,7 +15,7 @@ use scenario::action::{Format, FormatVoters, Formatted};
 use world::Machine;
 
 use super::finding::RecoveryProcedure;
-use super::quorum::{Quorum, formatted_level, stored, stored_in};
+use super::quorum::{Quorum, formatted_level, meta_property, meta_property_in};
 use super::shared_procedures::supports;
 use crate::edits::NODE_ID;
 use crate::facts::level_name;
@@ -26,11 +26,6 @@ const NEVER_FORMATTED: &str =
     "no given node was ever formatted: kafka-storage.sh random-uuid makes a cluster id";
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const LOG_DIRS: &str = "log.dirs";
-
-pub(super) fn set(node: NodeId, key: &str, value: Option<String>) -> Edit {
-    let key = key.to_owned();
-    Edit::Set { node, key, value }
-}
 
 fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     let file = path::join(dir, name);
@@ -48,15 +43,15 @@ pub fn new_directory_id(node: NodeId) -> Uuid {
 }
 
 /// The node id in a node's directories, if the configuration has another.
-pub(super) fn other_node_id(machine: &Machine) -> Option<NodeId> {
-    let id = NodeId(stored(machine, NODE_ID)?.parse().ok()?);
+pub(super) fn mismatched_node_id(machine: &Machine) -> Option<NodeId> {
+    let id = NodeId(meta_property(machine, NODE_ID)?.parse().ok()?);
     (id != machine.id()).then_some(id)
 }
 
 /// Restores each `node.id` from the node's directories. One procedure keeps the voter list, and another changes its ids too.
 pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
     let machines = || quorum.world.machines();
-    let old = machines().filter_map(|machine| Some((machine.id(), other_node_id(machine)?)));
+    let old = machines().filter_map(|machine| Some((machine.id(), mismatched_node_id(machine)?)));
     let old: BTreeMap<NodeId, NodeId> = old.collect();
     let (mut ids, mut lists) = (Vec::new(), Vec::new());
     for machine in machines() {
@@ -64,7 +59,7 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
         if let Some(id) = old.get(&node) {
             let keys = [NODE_ID, "broker.id"].into_iter();
             let keys = keys.filter(|key| *key == NODE_ID || server.lines.contains_key(*key));
-            ids.extend(keys.map(|key| set(node, key, Some(id.to_string()))));
+            ids.extend(keys.map(|key| Edit::set(node, key, Some(id.to_string()))));
         }
         if server
             .quorum_voters
@@ -74,7 +69,7 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             let voters = server.quorum_voters.iter();
             let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
             let value = voters.collect::<Vec<_>>().join(",");
-            lists.push(set(node, VOTERS, Some(value)));
+            lists.push(Edit::set(node, VOTERS, Some(value)));
         }
     }
     let changes = old
@@ -90,14 +85,13 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             [ids.clone(), lists].concat(),
         )
     });
-    [RecoveryProcedure::new(title, ids)]
-        .into_iter()
-        .chain(with_lists)
-        .collect()
+    let mut procedures = vec![RecoveryProcedure::new(title, ids)];
+    procedures.extend(with_lists);
+    procedures
 }
 
 /// The procedures for a metadata log in `dir`, which the node does not read.
-pub(super) fn log_elsewhere(
+pub(super) fn misplaced_log_procedures(
     quorum: &Quorum<'_>,
     machine: &Machine,
     dir: &str,
@@ -112,7 +106,7 @@ pub(super) fn log_elsewhere(
             Some(value) => format!("set {key}={value} in the configuration of node {node}"),
             None => format!("undo the setting: remove {key} from the configuration of node {node}"),
         };
-        RecoveryProcedure::new(title, vec![set(node, key, value.map(str::to_owned))])
+        RecoveryProcedure::new(title, vec![Edit::set(node, key, value.map(str::to_owned))])
     };
     let mut procedures = vec![match index {
         Some(0) => set_property(METADATA_LOG_DIR, None),
@@ -139,8 +133,8 @@ pub(super) fn log_elsewhere(
         to: path::join(to, name),
     });
     let format = Format {
-        cluster_id: stored_in(machine, dir, "cluster.id"),
-        ..format_of(quorum, machine)
+        cluster_id: meta_property_in(machine, dir, "cluster.id"),
+        ..format_action(quorum, machine)
     };
     procedures.push(RecoveryProcedure::new(
         title,
@@ -151,7 +145,7 @@ pub(super) fn log_elsewhere(
 
 /// Formats the directories without `meta.properties` for the cluster as it is. A newer level in their bootstrap files would
 /// prevent a rollback.
-pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
+pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     let (id, release) = (machine.id(), machine.rules().release);
     let levels = quorum.longest().into_iter().chain(quorum.facts.values());
     let mut levels = levels
@@ -164,7 +158,7 @@ pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     let voters = (!quorum.is_static(id)).then_some(FormatVoters::NoInitialControllers);
     Format {
         formatted: Some(Formatted::IgnoreFormatted),
-        cluster_id: stored(machine, "cluster.id")
+        cluster_id: meta_property(machine, "cluster.id")
             .or_else(|| quorum.cluster_id().map(str::to_owned)),
         metadata_version: level
             .filter(can_format)
@@ -174,7 +168,7 @@ pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
 }
 
 /// Takes directories out of `log.dirs`, if others remain.
-pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<RecoveryProcedure> {
+pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<RecoveryProcedure> {
     let id = machine.id();
     let all = machine.config().server().log_dirs.iter().cloned();
     let (removed, kept): (Vec<String>, Vec<String>) = all.partition(|dir| dirs.contains(dir));
@@ -183,11 +177,11 @@ pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<Recover
         removed.join(" and ")
     );
     (!removed.is_empty() && !kept.is_empty())
-        .then(|| RecoveryProcedure::new(title, vec![set(id, LOG_DIRS, Some(kept.join(",")))]))
+        .then(|| RecoveryProcedure::new(title, vec![Edit::set(id, LOG_DIRS, Some(kept.join(",")))]))
 }
 
 /// The procedures for configured directories without `meta.properties`.
-pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
+pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
     let is_new = |dir: &String| machine.disk().look(&path::join(dir, META)).is_none();
     let mut new = server.all_directories();
@@ -195,15 +189,17 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
     if new.is_empty() {
         return Vec::new();
     }
-    let named = new.join(" and ");
-    let mut procedures: Vec<RecoveryProcedure> = without_dirs(machine, &new).into_iter().collect();
+    let names = new.join(" and ");
+    let mut procedures: Vec<RecoveryProcedure> =
+        remove_log_dirs(machine, &new).into_iter().collect();
     let mut title =
-        format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
-    // The procedures of several nodes are joined, so only the first says this.
+        format!("format {names} of node {id} with kafka-storage format --ignore-formatted");
+    // The procedures of several nodes are joined, so only the first title gets the hint.
     if is_new_cluster(quorum) && quorum.ids().first() == Some(&id) {
         title = format!("{title} ({NEVER_FORMATTED})");
     }
-    let mut format = RecoveryProcedure::new(title, vec![Edit::Format(format_of(quorum, machine))]);
+    let mut format =
+        RecoveryProcedure::new(title, vec![Edit::Format(format_action(quorum, machine))]);
     let others_have_a_log = quorum
         .facts
         .values()
@@ -222,11 +218,10 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
             .all(|file| !file.name.contains('/'))
     };
     if new.iter().any(is_empty) {
-        let condition = empty_condition(&[format!("{named} of node {id}")]);
-        procedures = procedures
-            .into_iter()
-            .map(|procedure| procedure.only_if(&condition))
-            .collect();
+        let condition = empty_condition(&[format!("{names} of node {id}")]);
+        for procedure in &mut procedures {
+            procedure.only_if = Some(condition.clone());
+        }
     }
     procedures
 }
@@ -239,7 +234,7 @@ pub(super) fn empty_condition(dirs: &[String]) -> String {
     )
 }
 
-/// Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
+/// Delays a node's start. Before the others have a leader, a node with a short log could help to elect one that lacks committed records.
 pub(super) fn start_last(id: NodeId) -> RecoveryProcedure {
     let title = format!("start node {id} once the other nodes have a leader");
     RecoveryProcedure::new(title, vec![Edit::StartLast(id)])
@@ -253,7 +248,7 @@ pub(super) fn replace_voter(id: NodeId) -> RecoveryProcedure {
         .then(Step::AddVoter(id))
 }
 
-/// The node keeps its ids, and fetches the log again.
+/// Moves a node's metadata log aside, so that the node keeps its ids and fetches the log again.
 pub(super) fn resync(machine: &Machine) -> RecoveryProcedure {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     let title = format!(
@@ -276,13 +271,13 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
             && server.quorum_bootstrap_servers.len() <= ids.len();
         // A broker's metadata log is a copy from which the cluster could be restored instead.
         let has_copy = !ids.contains(&id) && quorum.facts[&id].holds_metadata;
-        if !has_all_voters || has_copy || other_node_id(machine).is_some() {
+        if !has_all_voters || has_copy || mismatched_node_id(machine).is_some() {
             return None;
         }
         if !ids.contains(&id) {
             continue;
         }
-        let mut format = format_of(quorum, machine);
+        let mut format = format_action(quorum, machine);
         if format.voters.is_some() && id == ids[0] {
             format.voters = Some(FormatVoters::Standalone);
         } else if format.voters.is_some() {
@@ -294,11 +289,11 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
         );
         edits.push(Edit::Format(format));
     }
-    let named = nodes(&ids);
+    let names = nodes(&ids);
     let title = if is_new_cluster(quorum) {
-        format!("format {named} as a new cluster ({NEVER_FORMATTED})")
+        format!("format {names} as a new cluster ({NEVER_FORMATTED})")
     } else {
-        format!("move the metadata files of {named} aside, and format a new, empty cluster")
+        format!("move the metadata files of {names} aside, and format a new, empty cluster")
     };
     let condition = format!("no backup, broker or other directory has a copy of {LOG}");
     Some(RecoveryProcedure {
@@ -309,7 +304,7 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
 
 /// Moves away the folders that keep a broker from starting, such as `lost+found`. A folder with a topic id may be the only copy of a
 /// partition, so it stays unless the partition's original folder exists too.
-pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
+pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
         let renamed = ["-delete", "-future", "-stray"]
             .iter()

@@ -10,7 +10,7 @@ use world::Machine;
 
 use super::cause::Cause;
 use super::facts::{NodeFacts, Place};
-use super::finding::{Finding, RecoveryProcedure};
+use super::finding::Finding;
 use crate::plan::Edit;
 
 pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
@@ -29,9 +29,8 @@ pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     );
     let evidence = Place::whole_file(file.clone());
     let title = format!("move {file} of node {node} aside");
-    let procedure = RecoveryProcedure::new(title, vec![Edit::Remove { node, file }]);
     let finding = Finding::for_node(Cause::DamagedFile, node, &fact).with_evidence(Some(evidence));
-    Some(finding.with_procedures([procedure]))
+    Some(finding.with_edits(title, [Edit::Remove { node, file }]))
 }
 
 /// An offset, with its epoch, that the entries get wrong after a start. A start adds later epochs, and removes entries beyond the end of
@@ -58,10 +57,8 @@ fn first_mismatch(
             entry.map(|entry| entry.epoch) != Some(*epoch)
         };
         let is_needed = offsets.end > start && *epoch <= latest;
-        Some((
-            ends.into_iter().find(is_wrong).filter(|_| is_needed)?,
-            *epoch,
-        ))
+        let offset = ends.into_iter().find(is_wrong)?;
+        is_needed.then_some((offset, *epoch))
     })
 }
 

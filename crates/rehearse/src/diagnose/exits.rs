@@ -10,16 +10,17 @@ use world::{Down, Machine};
 
 use super::cause::Cause;
 use super::directories::{
-    LOG_DIRS, other_node_id, reformat, restore_node_ids, resync, set, start_last, unformatted,
-    without_dirs, without_foreign_folders,
+    LOG_DIRS, format_procedures, mismatched_node_id, reformat, remove_foreign_folders,
+    remove_log_dirs, restore_node_ids, resync, start_last,
 };
 use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::{Quorum, stored, stored_in};
+use super::quorum::{Quorum, directory_id, meta_property};
 use super::shared_procedures::{
-    meta_properties, move_away, newer_release, raise_before, without_version,
+    meta_properties, missing_version_procedures, move_away, newer_release, raise_before,
 };
 use crate::facts::unsupported;
+use crate::plan::Edit;
 
 /// Explains why a machine's process is down, unless it was stopped on purpose.
 pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {
@@ -32,11 +33,12 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let exit_finding = |cause: Cause, why: &str| {
         Finding::for_node(cause, id, &format!("{verb} on {release}: {why}"))
     };
-    if let Some((cause, why, procedure)) = listed_twice(machine).or_else(|| misnamed_files(machine))
+    if let Some((cause, why, procedure)) =
+        duplicate_log_dir(machine).or_else(|| misnamed_files(machine))
     {
         return Some(exit_finding(cause, &why).with_procedures([procedure]));
     }
-    // No change of the metadata log helps here.
+    // Changing the metadata log cannot fix an exit of the broker.
     if let Some(
         ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
     ) = machine.exit_reason()
@@ -44,7 +46,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(
             exit_finding(Cause::BrokerExits, reason)
-                .with_procedures(without_foreign_folders(machine)),
+                .with_procedures(remove_foreign_folders(machine)),
         );
     }
     if let Down::Refused(StartRefusal::Directories(refusal)) = down
@@ -52,26 +54,28 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     {
         return Some(finding);
     }
-    let finding = match reason(quorum, machine, facts, down) {
-        Reason::Damage(place, why) => {
-            let file = path::file_name(&place.file);
-            exit_finding(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).with_evidence(Some(place.clone()))
+    let log = facts.log_location();
+    let (cause, why, evidence) = match reason(quorum, machine, facts, down) {
+        Reason::Damage(location, why) => {
+            let why = format!("{} cannot be used: {why}", path::file_name(&location.file));
+            (Cause::DamagedFile, why, Some(location))
         }
-        Reason::Level(place, _, why) => {
-            let file = path::file_name(&place.file);
-            exit_finding(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).with_evidence(Some(place.clone()))
+        Reason::Level(location, _, why) => {
+            let why = format!("{} has {why}", path::file_name(&location.file));
+            (Cause::UnsupportedMetadataVersion, why, Some(location))
         }
-        Reason::TooEarly => exit_finding(
-            Cause::StartedTooEarly,
-            "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others",
-),
-        Reason::NoMetadataVersion => exit_finding(
-            Cause::NoMetadataVersion,
-            "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation",
-)
-        .with_evidence(Some(facts.log_place())),
-        Reason::Other => exit_finding(Cause::OwnWords, &down.to_string()),
+        Reason::TooEarly => {
+            let why = "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others";
+            (Cause::StartedTooEarly, why.into(), None)
+        }
+        Reason::NoMetadataVersion => {
+            let why = "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation";
+
+            (Cause::NoMetadataVersion, why.into(), Some(&log))
+        }
+        Reason::Other => (Cause::OwnWords, down.to_string(), None),
     };
+    let finding = exit_finding(cause, &why).with_evidence(evidence.cloned());
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
 }
 
@@ -82,50 +86,38 @@ fn directory_finding(
     exit_finding: &dyn Fn(Cause, &str) -> Finding,
 ) -> Option<Finding> {
     let (id, error) = (machine.id(), machine.down()?.to_string());
-    match refusal {
+    let remove = |dir: &String| remove_log_dirs(machine, std::slice::from_ref(dir));
+    Some(match refusal {
         // `before_start` has the procedures: it also finds logs that Kafka does not notice.
-        DirectoryRefusal::MetadataLogElsewhere { .. } => {
-            return Some(exit_finding(Cause::LogElsewhere, &error));
-        }
+        DirectoryRefusal::MetadataLogElsewhere { .. } => exit_finding(Cause::LogElsewhere, &error),
         DirectoryRefusal::OtherNode { dir, found, .. } => {
+            let owner = quorum.world.machine(*found);
+            let swapped = owner.and_then(mismatched_node_id);
+            let hint = swapped.map_or("", |_| "; if the disks were swapped, swap them back");
             let why = format!(
-                "its configuration has node.id={id}, but {dir} belongs to node {found}{}",
-                if quorum
-                    .world
-                    .machine(*found)
-                    .is_some_and(|other| other_node_id(other).is_some())
-                {
-                    "; if the disks were swapped, swap them back"
-                } else {
-                    ""
-                }
+                "its configuration has node.id={id}, but {dir} belongs to node {found}{hint}"
             );
-            let finding =
-                exit_finding(Cause::OtherNodeId, &why).with_procedures(restore_node_ids(quorum));
-            return Some(finding.with_procedures(rewrite_meta_properties(quorum, machine)));
+            exit_finding(Cause::OtherNodeId, &why)
+                .with_procedures(restore_node_ids(quorum))
+                .with_procedures(rewrite_meta_properties(quorum, machine))
         }
         DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
-            return Some(
-                exit_finding(Cause::NotFormatted, &error)
-                    .with_procedures(unformatted(quorum, machine)),
-            );
+            exit_finding(Cause::NotFormatted, &error)
+                .with_procedures(format_procedures(quorum, machine))
         }
         DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
-            let procedures = [second, first]
-                .into_iter()
-                .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
-            return Some(exit_finding(Cause::OwnWords, &error).with_procedures(procedures));
+            exit_finding(Cause::OwnWords, &error)
+                .with_procedures(remove(second))
+                .with_procedures(remove(first))
         }
         DirectoryRefusal::OtherCluster { dir, .. } => {
-            let finding = exit_finding(Cause::OtherClusterId, &error);
-            return Some(finding.with_procedures(without_dirs(machine, std::slice::from_ref(dir))));
+            exit_finding(Cause::OtherClusterId, &error).with_procedures(remove(dir))
         }
-        _ => {}
-    }
-    None
+        _ => return None,
+    })
 }
 
-fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
+fn duplicate_log_dir(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
     let (id, mut dirs) = (machine.id(), Vec::new());
     let mut duplicate = None;
     for dir in &machine.config().server().log_dirs {
@@ -139,13 +131,10 @@ fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)>
     let value = dirs.join(",");
     let procedure = RecoveryProcedure::new(
         format!("set {LOG_DIRS}={value} in the configuration of node {id}"),
-        vec![set(id, LOG_DIRS, Some(value))],
+        vec![Edit::set(id, LOG_DIRS, Some(value))],
     );
-    Some((
-        Cause::Configuration,
-        format!("{LOG_DIRS} has {} twice", duplicate?),
-        procedure,
-    ))
+    let why = format!("{LOG_DIRS} has {} twice", duplicate?);
+    Some((Cause::Configuration, why, procedure))
 }
 
 fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
@@ -155,11 +144,8 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
         .files_in(folder)
         .filter(|file| raft_log::FileKind::is_misnamed(file.name));
     let procedures = files.map(|file| {
-        move_away(
-            machine.id(),
-            &path::join(folder, file.name),
-            "its name has no offset",
-        )
+        let file = path::join(folder, file.name);
+        move_away(machine.id(), &file, "its name has no offset")
     });
     let procedure = procedures.reduce(|all, next| all.and(&next))?;
     Some((
@@ -189,32 +175,29 @@ fn reason<'a>(
     facts: &'a NodeFacts,
     down: &Down,
 ) -> Reason<'a> {
+    // A fatal fault carries only its text, so the damaged file is recognized by its name.
     let error = down.to_string();
-    let is_in_error = |place: &Place| error.contains(path::file_name(&place.file));
-    let is_checkpoint = |place: &Place| place.file.ends_with(".checkpoint");
+    let is_in_error = |location: &Place| error.contains(path::file_name(&location.file));
+    let is_checkpoint = |location: &Place| location.file.ends_with(".checkpoint");
     let damage = |is_selected: &dyn Fn(&Place) -> bool| {
         let mut damage = facts.damage.iter();
-        let found = damage.find(|(place, _)| is_selected(place));
-        found.map(|(place, why)| Reason::Damage(place, why.clone()))
+        let found = damage.find(|(location, _)| is_selected(location));
+        found.map(|(location, why)| Reason::Damage(location, why.clone()))
     };
     let mut levels = facts.metadata_versions.iter();
-    let unsupported_level = levels.find_map(|(place, level)| {
+    let unsupported_level = levels.find_map(|(location, level)| {
         let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
-        Some(Reason::Level(place, *level, why))
+        Some(Reason::Level(location, *level, why))
     });
     let is_new = facts.batches.is_empty() && matches!(down, Down::Ended(_));
     let too_early = is_new && quorum.has_leader();
+    let lacks_version = facts.log.0 == 0 && facts.holds_metadata && facts.finalized().is_none();
     damage(&is_in_error)
         .or(unsupported_level)
         .or(too_early.then_some(Reason::TooEarly))
         .or_else(|| damage(&is_checkpoint))
-        .unwrap_or(
-            if facts.log.0 == 0 && facts.holds_metadata && facts.finalized().is_none() {
-                Reason::NoMetadataVersion
-            } else {
-                Reason::Other
-            },
-        )
+        .or(lacks_version.then_some(Reason::NoMetadataVersion))
+        .unwrap_or(Reason::Other)
 }
 
 /// The candidate procedures, from the least invasive to the most destructive.
@@ -230,11 +213,11 @@ fn recovery_procedures(
         procedures.extend(newer_release(release, level));
         procedures.extend(raise_before(quorum, release, level));
     }
-    for (place, _) in &facts.damage {
-        procedures.extend(remove_damaged_file(facts, place));
+    for (location, _) in &facts.damage {
+        procedures.extend(remove_damaged_file(facts, location));
     }
     if matches!(down, Down::Refused(StartRefusal::Directories(_))) {
-        procedures.extend(unformatted(quorum, machine));
+        procedures.extend(format_procedures(quorum, machine));
         procedures.extend(rewrite_meta_properties(quorum, machine));
     }
     let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
@@ -247,7 +230,7 @@ fn recovery_procedures(
         procedures.push(move_away(id, &file, why));
     }
     if facts.holds_metadata && facts.finalized().is_none() {
-        procedures.extend(without_version(quorum, release));
+        procedures.extend(missing_version_procedures(quorum, release));
     }
     if quorum.facts.len() > 1 {
         procedures.insert(0, start_last(id));
@@ -261,12 +244,12 @@ fn recovery_procedures(
 fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     // Under another id, a broker's partitions become stray. That is harmless only for a clone of a disk that still exists.
-    let is_broker = machine.config().server().has_role(ProcessRole::Broker);
-    let owner = other_node_id(machine);
+    let is_broker = machine.has_role(ProcessRole::Broker);
+    let owner = mismatched_node_id(machine);
     let is_clone = owner
         .and_then(|id| quorum.world.machine(id))
         .is_some_and(|owner| {
-            other_node_id(owner).is_none() && stored(owner, "cluster.id").is_some()
+            mismatched_node_id(owner).is_none() && meta_property(owner, "cluster.id").is_some()
         });
     // An empty directory must be formatted instead: with its old ids, it would vote as if it still had its log.
     let is_empty = machine
@@ -276,21 +259,17 @@ fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<Rec
     if is_empty || (is_broker && owner.is_some() && !is_clone) {
         return None;
     }
-    let own = stored_in(machine, dir, "directory.id").and_then(|text| text.parse().ok());
-    let own = own.filter(|own: &records::Uuid| !own.is_reserved() && !is_clone);
-    let directory = quorum.voter_directory(id).or(own);
-    let cluster = stored(machine, "cluster.id");
-    Some(meta_properties(
-        id,
-        dir,
-        cluster.as_deref().or(quorum.cluster_id()),
-        directory,
-    ))
+    let stored_id = directory_id(machine, dir);
+    let stored_id = stored_id.filter(|id| !id.is_reserved() && !is_clone);
+    let directory = quorum.voter_directory(id).or(stored_id);
+    let cluster = meta_property(machine, "cluster.id");
+    let cluster = cluster.as_deref().or(quorum.cluster_id());
+    Some(meta_properties(id, dir, cluster, directory))
 }
 
 /// A procedure that moves a damaged file away, if the node can start without it.
-fn remove_damaged_file(facts: &NodeFacts, place: &Place) -> Option<RecoveryProcedure> {
-    let name = path::file_name(&place.file);
+fn remove_damaged_file(facts: &NodeFacts, location: &Place) -> Option<RecoveryProcedure> {
+    let name = path::file_name(&location.file);
     let why = match FileKind::of_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",
         FileKind::Checkpoint if !is_checkpoint(name) => "no controller wrote it",
@@ -299,7 +278,7 @@ fn remove_damaged_file(facts: &NodeFacts, place: &Place) -> Option<RecoveryProce
         FileKind::Unknown => "no controller needs it",
         _ => return None,
     };
-    Some(move_away(facts.node, &place.file, why))
+    Some(move_away(facts.node, &location.file, why))
 }
 
 /// Whether Kafka would give this name to a snapshot.

@@ -51,6 +51,7 @@ pub struct NodeFacts {
 
 /// A location on a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[deprecated = "RENAME FileLocation"]
 pub struct Place {
     pub file: String,
     pub at: Position,
@@ -132,24 +133,25 @@ impl NodeFacts {
     }
 
     /// The directory of the metadata log.
-    pub(super) fn log_place(&self) -> Place {
+    pub(super) fn log_location(&self) -> Place {
         Place::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
     /// The level that is in effect in the log and its snapshots. A zero checkpoint counts only for an empty log.
+    #[deprecated = "RENAME finalized_metadata_version"]
     pub fn finalized(&self) -> Option<&(Place, i16)> {
         let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
-        let is_effective = |place: &Place| {
-            let is_zero = place.file.ends_with(&zero_checkpoint);
-            !is_legacy(place) && (!is_zero || !self.holds_metadata)
+        let is_effective = |location: &Place| {
+            let is_zero = location.file.ends_with(&zero_checkpoint);
+            !is_legacy(location) && (!is_zero || !self.holds_metadata)
         };
         let mut versions = self.metadata_versions.iter();
-        versions.find(|(place, _)| is_effective(place))
+        versions.find(|(location, _)| is_effective(location))
     }
 
-    fn add_corruption(&mut self, corrupt: &Corrupt) {
+    fn add_corruption(&mut self, file: &str, corrupt: &Corrupt) {
         let why = format!("expected {}, found {}", corrupt.expected, corrupt.found);
-        self.add_damage(&corrupt.file, Position::Byte(corrupt.position), why);
+        self.add_damage(file, Position::Byte(corrupt.position), why);
     }
 
     fn add_damage(&mut self, file: &str, at: Position, why: impl Into<String>) {
@@ -171,7 +173,7 @@ impl NodeFacts {
                 let properties = Properties::parse(file, &bytes).ok();
                 let id = properties.as_ref().and_then(|all| all.get("cluster.id"));
                 self.cluster_id = id.map(str::to_owned);
-                self.add_corruption(&corrupt);
+                self.add_corruption(&corrupt.file, &corrupt);
             }
         }
     }
@@ -182,7 +184,7 @@ impl NodeFacts {
         };
         match QuorumStateFile::parse(file, &bytes) {
             Ok(state) => self.vote = state.voted_key().map(|key| (key, state.leader_epoch)),
-            Err(corrupt) => self.add_corruption(&corrupt),
+            Err(corrupt) => self.add_corruption(&corrupt.file, &corrupt),
         }
     }
 
@@ -235,10 +237,7 @@ impl NodeFacts {
     fn read_segment(&mut self, disk: &SimDisk, file: &str) {
         let mut batches = LogBatches::default();
         if let Some(corrupt) = disk.file(file).and_then(|file| batches.push_segment(&file)) {
-            self.add_corruption(&Corrupt {
-                file: file.to_owned(),
-                ..corrupt
-            });
+            self.add_corruption(file, &corrupt);
         }
         if let Some(last) = batches.last() {
             self.log.1 = last.next_offset();
@@ -266,15 +265,12 @@ impl NodeFacts {
         let (changes, damage) = &*read;
         self.apply(file, changes);
         if let Some(corrupt) = damage {
-            self.add_corruption(&Corrupt {
-                file: file.to_owned(),
-                ..corrupt.clone()
-            });
+            self.add_corruption(file, corrupt);
         }
     }
 
     fn apply(&mut self, file: &str, changes: &QuorumChanges) {
-        let place = |offset: i64| Place {
+        let location = |offset: i64| Place {
             file: file.to_owned(),
             at: Position::Offset(offset),
         };
@@ -286,26 +282,26 @@ impl NodeFacts {
                 }
                 ControlRecord::KRaftVersion(version) => self.kraft_version = version.kraft_version,
                 ControlRecord::KRaftVoters(voters) => {
-                    self.voters = Some((place(*offset), voters.voters.clone()));
+                    self.voters = Some((location(*offset), voters.voters.clone()));
                 }
                 _ => {}
             }
         }
         let versions = changes.metadata_versions.iter();
         self.metadata_versions
-            .extend(versions.map(|(offset, level)| (place(*offset), *level)));
+            .extend(versions.map(|(offset, level)| (location(*offset), *level)));
     }
 }
 
 /// Whether a location is in `bootstrap.checkpoint`, which is used only for an empty log.
-pub(super) fn is_legacy(place: &Place) -> bool {
-    path::file_name(&place.file) == legacy::FILE_NAME
+pub(super) fn is_legacy(location: &Place) -> bool {
+    path::file_name(&location.file) == legacy::FILE_NAME
 }
 
 /// The control records and `metadata.version` changes of one file.
 #[derive(Default)]
 struct QuorumChanges {
-    /// Each with the base offset of its batch.
+    /// The control records, each with the base offset of its batch.
     control: Vec<(i64, ControlRecord)>,
     /// The offsets and the levels.
     metadata_versions: Vec<(i64, i16)>,

@@ -6,7 +6,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::cause::Cause;
-use super::created::CreatedNode;
+use super::created_node::CreatedNode;
 use super::facts::Place;
 use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 
@@ -14,8 +14,8 @@ use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
     /// The node that the description begins with, if the same fact can apply to other nodes.
-    pub(super) subject: Option<NodeId>,
-    /// What is true of `subject`, as a verb phrase. Findings with equal facts are merged.
+    pub(super) node: Option<NodeId>,
+    /// What is true of `node`, as a verb phrase. Findings with equal facts are merged.
     fact: Option<String>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
     key: (Option<NodeId>, &'static str),
@@ -33,14 +33,14 @@ pub struct Finding {
 impl Finding {
     pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
 
-    pub(crate) fn new(cause: Cause, sentence: impl Into<String>) -> Self {
+    pub(crate) fn new(cause: Cause, description: impl Into<String>) -> Self {
         Finding {
             cause,
-            subject: None,
+            node: None,
             fact: None,
             headline: None,
             key: (None, ""),
-            sentence: with_short_zero_runs(sentence.into()),
+            sentence: with_short_zero_runs(description.into()),
             evidence: None,
             ways_out: Vec::new(),
         }
@@ -49,7 +49,7 @@ impl Finding {
     /// A finding that reads `node {node} {fact}`.
     pub(crate) fn for_node(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
-            subject: Some(node),
+            node: Some(node),
             fact: Some(with_short_zero_runs(fact.to_owned())),
             key: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
@@ -71,12 +71,12 @@ impl Finding {
         self.headline.as_deref().unwrap_or(self.cause.meaning())
     }
 
-    /// Whether `--assume` with this name dismisses it.
+    /// Whether `--assume` with this name dismisses the finding.
     pub(crate) fn is_dismissed_by(&self, name: &str) -> bool {
         super::Assumption::NAMES.contains(&name) && self.key.1 == name
     }
 
-    /// Whether it concerns only the messages of some replicas, and so does not keep the cluster from starting.
+    /// Whether the finding concerns only the messages of some replicas, and so does not keep the cluster from starting.
     pub(crate) fn is_about_replicas(&self) -> bool {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
     }
@@ -89,6 +89,11 @@ impl Finding {
     pub(super) fn with_evidence(mut self, place: Option<Place>) -> Self {
         self.evidence = place;
         self
+    }
+
+    /// Adds a procedure that consists only of edits.
+    pub(super) fn with_edits(self, title: String, edits: impl IntoIterator<Item = Edit>) -> Self {
+        self.with_procedures([RecoveryProcedure::new(title, Vec::from_iter(edits))])
     }
 
     pub(crate) fn with_procedures(
@@ -126,15 +131,12 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
         };
         match groups.iter_mut().find(same) {
             Some((known, nodes)) => {
-                nodes.extend(finding.subject);
-                let procedures = finding.ways_out.iter();
-                let new = procedures
-                    .filter(|procedure| !known.ways_out.contains(procedure))
-                    .cloned();
-                let new: Vec<RecoveryProcedure> = new.collect();
+                nodes.extend(finding.node);
+                let mut new = finding.ways_out.clone();
+                new.retain(|procedure| !known.ways_out.contains(procedure));
                 known.ways_out.extend(new);
             }
-            None => groups.push((finding.clone(), finding.subject.into_iter().collect())),
+            None => groups.push((finding.clone(), finding.node.into_iter().collect())),
         }
     }
     let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
@@ -165,9 +167,9 @@ pub struct RecoveryProcedure {
 }
 
 impl RecoveryProcedure {
-    pub(crate) fn new(words: impl Into<String>, edits: Vec<Edit>) -> Self {
+    pub(crate) fn new(title: impl Into<String>, edits: Vec<Edit>) -> Self {
         RecoveryProcedure {
-            words: words.into(),
+            words: title.into(),
             edits,
             ..RecoveryProcedure::default()
         }
@@ -194,7 +196,9 @@ impl RecoveryProcedure {
     pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
         let created = self.created.iter();
-        let created: Vec<_> = created.filter_map(|node| node.planned(&plan)).collect();
+        let created: Vec<_> = created
+            .filter_map(|node| node.to_planned_node(&plan))
+            .collect();
         plan.nodes.extend(created);
         for node in &mut plan.nodes {
             node.release = self.first.unwrap_or(node.release);

@@ -6,10 +6,10 @@ use super::cause::Cause;
 use super::finding::Finding;
 
 const ASSUMPTION: &str = crate::diagnose::Assumption::HOST_NAMES;
-/// Keeps the first line short. The advice names all hosts.
+/// The maximum number of hosts in the headline. The description lists all of them.
 const MAX_NAMED: usize = 3;
 
-/// Each pair is an unknown host name, and the service that it is meant for.
+/// Reports unknown host names, each paired with the service that was probably intended. `None` if there are none.
 pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -> Option<Finding> {
     let unknown: BTreeSet<_> = unknown.collect();
     let hosts: Vec<&str> = unknown.iter().map(|(host, _)| host.as_str()).collect();

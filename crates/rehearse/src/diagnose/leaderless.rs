@@ -12,15 +12,15 @@ use releases::raft::KRaftVersionUpgrade;
 use scenario::action::Change;
 use world::{Machine, World};
 
-use super::addresses::{set_static_voters, unreachable, voter_addresses};
+use super::addresses::{set_static_voters, unreachable_voters, voter_addresses};
 use super::cause::Cause;
 use super::directories::{VOTERS, reformat, replace_voter, resync, start_last};
 use super::finding::{Finding, RecoveryProcedure, restart_with};
 use super::logs::copy_log;
 use super::lost_voters::recreate_voters;
-use super::quorum::{Quorum, stored_in};
+use super::quorum::{Quorum, directory_id};
 use super::shared_procedures::{meta_properties, published};
-use crate::facts::{has_running_leader, key_of};
+use crate::facts::{has_running_leader, replica_key};
 use crate::plan::{NodeChanges, Step};
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
@@ -34,13 +34,13 @@ pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
 }
 
 /// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
-pub(super) fn replaced(world: &World) -> Vec<Finding> {
+pub(super) fn replaced_voters(world: &World) -> Vec<Finding> {
     let nodes = || world.machines().filter_map(Machine::process);
     let voters = nodes()
         .filter(|node| node.is_active())
         .flat_map(|leader| leader.voters().iter());
     let is_replaced = |voter: &&VoterNode| {
-        nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(key_of(node)))
+        nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(replica_key(node)))
     };
     let findings = voters.filter(is_replaced).map(|voter| {
         let id = voter.voter_key.id;
@@ -51,7 +51,7 @@ pub(super) fn replaced(world: &World) -> Vec<Finding> {
 }
 
 fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
-    let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
+    let mut findings: Vec<Finding> = cluster_id_mismatch(quorum, node).into_iter().collect();
     let voters = node.voters();
     // Without a leader, a broker just waits for one.
     if !node.has_controller() && !quorum.has_leader() {
@@ -61,26 +61,19 @@ fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
         findings.push(no_voter(quorum, node));
         return findings;
     }
-    findings.extend(unreachable(quorum, node));
+    findings.extend(unreachable_voters(quorum, node));
     for voter in voters.iter() {
-        findings.extend(other_directory(quorum, voter));
+        findings.extend(directory_id_mismatch(quorum, voter));
     }
-    let running = voters
-        .iter()
-        .filter(|voter| quorum.is_running(voter))
-        .count();
-    let (all, needed) = (voters.len(), voters.len() / 2 + 1);
-    if running < needed {
-        findings.push(too_few_voters(quorum, node, running, all, needed));
-    }
+    findings.extend(too_few_voters(quorum, node));
     findings
 }
 
-/// Kafka rejects a request with another cluster id with `INCONSISTENT_CLUSTER_ID`.
-fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
-    let (id, own) = (node.id(), node.cluster_id());
+/// Reports a node whose cluster id differs from a peer's. Kafka rejects a request with another cluster id with `INCONSISTENT_CLUSTER_ID`.
+fn cluster_id_mismatch(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
+    let (id, cluster_id) = (node.id(), node.cluster_id());
     let others = quorum.live.iter();
-    let others = others.filter(|process| process.cluster_id() != own);
+    let others = others.filter(|process| process.cluster_id() != cluster_id);
     let others: Vec<NodeId> = others.map(|process| process.id()).collect();
     if others.is_empty() {
         return None;
@@ -94,7 +87,7 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let finding = finding
         .with_key(Some(id), "")
         .with_evidence(Some(facts.meta_properties()));
-    let is_in_minority = quorum.cluster_id() != Some(own);
+    let is_in_minority = quorum.cluster_id() != Some(cluster_id);
     let machine = quorum.world.machine(id)?;
     let join = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
     let procedures = join.map(|join| [join.clone(), join.and(&resync(machine))]);
@@ -105,7 +98,7 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
 fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let procedures = dirs.iter().filter_map(|dir| {
-        let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
+        let directory = directory_id(machine, dir)?;
         Some(meta_properties(machine.id(), dir, cluster, Some(directory)))
     });
     procedures.reduce(|all, next| all.and(&next))
@@ -113,7 +106,7 @@ fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<Recove
 
 fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let id = node.id();
-    let log = quorum.facts[&id].log_place();
+    let log = quorum.facts[&id].log_location();
     if node.log_end_offset() == 0 {
         let state = if quorum.facts[&id].log.1 == 0 {
             "its log is empty"
@@ -176,52 +169,46 @@ fn upgrade_to_dynamic_quorum(
     };
     let configs = quorum.world.machines();
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
-    let procedure = RecoveryProcedure::new(title, restore_voters.edits.clone()).then(raise);
-    let procedure = match first {
-        Some(first) => procedure.starting_on(first),
-        None => procedure,
-    };
+    let mut procedure = RecoveryProcedure::new(title, restore_voters.edits.clone()).then(raise);
+    procedure.first = first;
     procedure.then(restart_with(NodeChanges {
         configs: configs.collect(),
         ..NodeChanges::default()
     }))
 }
 
-fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
+fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let id = voter.voter_key.id;
-    let found = quorum.live.iter().find(|process| process.id() == id)?;
-    let found = key_of(*found);
-    if voter.is_voter(found) {
+    let actual = quorum.live.iter().find(|process| process.id() == id)?;
+    let actual = replica_key(*actual);
+    if voter.is_voter(actual) {
         return None;
     }
     let description = format!(
         "voter {id} is known under another directory id, {}, than node {id} has now, {}",
         display_id(voter.voter_key.directory_id),
-        display_id(found.directory_id)
+        display_id(actual.directory_id)
     );
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherDirectoryId, description);
     let finding = finding
         .with_key(Some(id), "")
         .with_evidence(Some(facts.meta_properties()));
-    let procedure = meta_properties(
+    let mut procedure = meta_properties(
         id,
         &facts.metadata_dir,
         facts.cluster_id.as_deref(),
         Some(voter.voter_key.directory_id?),
     );
-    let procedure = if facts.log.1 == 0 && voter_count(quorum) > 1 {
+    if facts.log.1 == 0 && voter_count(quorum) > 1 {
         // Copy a log first, or two voters with empty logs could elect a leader without metadata.
-        let source = quorum.longest().filter(|source| source.log.1 > 0);
-        let procedure = source.map_or(procedure.clone(), |source| {
-            procedure.and(&copy_log(source.node, &[id]))
-        });
-        procedure.only_if(format!(
+        if let Some(source) = quorum.longest().filter(|source| source.log.1 > 0) {
+            procedure = procedure.and(&copy_log(source.node, &[id]));
+        }
+        procedure = procedure.only_if(format!(
             "no disk that is not given holds newer metadata, since the log of node {id} is gone"
-        ))
-    } else {
-        procedure
-    };
+        ));
+    }
     Some(finding.with_procedures([procedure]))
 }
 
@@ -230,14 +217,15 @@ fn voter_count(quorum: &Quorum<'_>) -> usize {
     counts.max().unwrap_or(0)
 }
 
-fn too_few_voters(
-    quorum: &Quorum<'_>,
-    node: NodeView<'_>,
-    running: usize,
-    all: usize,
-    needed: usize,
-) -> Finding {
-    let is = |count: usize| if count == 1 { "is" } else { "are" };
+fn too_few_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
+    let voters = node.voters();
+    let running = voters.iter().filter(|voter| quorum.is_running(voter));
+    let running_ids: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
+    let (running, all, needed) = (running_ids.len(), voters.len(), voters.len() / 2 + 1);
+    if running >= needed {
+        return None;
+    }
+    let verb = |count: usize| if count == 1 { "is" } else { "are" };
     let missing = node.voters().iter();
     let missing = missing.filter(|voter| !quorum.is_running(voter));
     let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
@@ -250,27 +238,24 @@ fn too_few_voters(
     let states = states.into_iter().map(|wanted| {
         let mut ids = missing.clone();
         ids.retain(|id| state(id) == wanted);
-        format!("{} {} {wanted}", nodes(&ids), is(ids.len()))
+        format!("{} {} {wanted}", nodes(&ids), verb(ids.len()))
     });
     let description = format!(
         "{running} of {all} voters {} given and running, and {needed} are needed: {}",
-        is(running),
+        verb(running),
         states.collect::<Vec<_>>().join("; ")
     );
     let finding = Finding::new(Cause::TooFewVoters, description);
     if !quorum.is_static(node.id()) {
-        return finding.with_procedures(recreate_voters(quorum, node, &missing));
+        return Some(finding.with_procedures(recreate_voters(quorum, node, &missing)));
     }
-    let voters = node.voters();
-    let running = voters.iter().filter(|voter| quorum.is_running(voter));
-    let running: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
-    let procedure = set_static_voters(quorum, &voter_addresses(node), &running);
+    let procedure = set_static_voters(quorum, &voter_addresses(node), &running_ids);
     let procedure = procedure.map(|procedure| {
         procedure.only_if(
             "the other voters never start with their present directories and configurations again",
         )
     });
-    finding.with_procedures(procedure)
+    Some(finding.with_procedures(procedure))
 }
 
 fn display_id(id: Option<Uuid>) -> String {

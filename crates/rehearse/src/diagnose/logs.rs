@@ -4,15 +4,14 @@ use engine::describe::nodes;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
-use scenario::action::Format;
 
 use super::cause::Cause;
-use super::directories::{empty_condition, format_of, other_node_id};
+use super::directories::{empty_condition, format_action, mismatched_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
-use super::quorum::{Quorum, stored_in, voter_directory};
+use super::quorum::{Quorum, directory_id, meta_property_in, voter_directory};
 use super::shared_procedures::meta_properties;
-use crate::inventory::{Inventory, Relation, Source};
+use crate::inventory::{Inventory, Relation, StoredLog};
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
 
@@ -41,14 +40,14 @@ pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
-    let mut intact: Vec<&Source> = inventory
+    let mut intact: Vec<&StoredLog> = inventory
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
         .collect();
     intact.sort_by_key(|log| !log.is_controller);
     for from in intact {
         // A broker fetches what it lacks.
-        let needs_copy = |log: &&Source| {
+        let needs_copy = |log: &&StoredLog| {
             (log.is_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
         };
         let to: Vec<NodeId> = inventory
@@ -77,19 +76,19 @@ pub(super) fn permanent_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Opti
     let logs = machines.filter_map(|machine| {
         let dir = disk::path::clean(machine.metadata_dir());
         let (config, disk) = (machine.config(), machine.disk());
-        Source::read(config, disk, &dir, METADATA_LOG_DIR_NAME)
+        StoredLog::read(config, disk, &dir, METADATA_LOG_DIR_NAME)
     });
-    let logs: Vec<Source> = logs.collect();
+    let logs: Vec<StoredLog> = logs.collect();
     let sources = logs
         .iter()
         .filter(|log| log.is_controller)
         .filter_map(|from| {
-            let forked = |log: &Source| Some((log.node, undetected_fork(log, from)?));
-            let found: Vec<(NodeId, i64)> = logs.iter().filter_map(forked).collect();
-            (!found.is_empty()).then_some((from.node, found))
+            let forked = |log: &StoredLog| Some((log.node, undetected_fork(log, from)?));
+            let forks: Vec<(NodeId, i64)> = logs.iter().filter_map(forked).collect();
+            (!forks.is_empty()).then_some((from.node, forks))
         });
-    let (from, found) = sources.min_by_key(|(_, found)| found.len())?;
-    let (to, offsets): (Vec<NodeId>, Vec<i64>) = found.into_iter().unzip();
+    let (from, forks) = sources.min_by_key(|(_, forks)| forks.len())?;
+    let (to, offsets): (Vec<NodeId>, Vec<i64>) = forks.into_iter().unzip();
     let description = format!(
         "the metadata log of {} has other records than that of node {from} at offset {}, and no leader truncates them, because the epochs match",
         nodes(&to),
@@ -103,16 +102,16 @@ pub(super) fn permanent_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Opti
 
 /// The offset at which the logs diverge, if Raft cannot detect it: `log` has no newer epoch there than `other`, and both have the same
 /// epoch at that offset or later.
-fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
+fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let fork = Relation::of(log, other).fork?;
-    let share_an_epoch = log.known_epochs().any(|(own, epoch)| {
-        other.known_epochs().any(|(theirs, their_epoch)| {
-            epoch == their_epoch && own.start.max(theirs.start).max(fork) < own.end.min(theirs.end)
+    let share_an_epoch = log.known_epochs().any(|(local, epoch)| {
+        other.known_epochs().any(|(peer, peer_epoch)| {
+            epoch == peer_epoch && local.start.max(peer.start).max(fork) < local.end.min(peer.end)
         })
     });
     // Logs that differ from their first batch on are those of different clusters, which has its own finding.
     let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
-    let is_older = epochs.is_none_or(|(own, theirs)| own < theirs || own == theirs && fork > 0);
+    let is_older = epochs.is_none_or(|(local, peer)| local < peer || local == peer && fork > 0);
     (share_an_epoch && is_older).then_some(fork)
 }
 
@@ -130,16 +129,13 @@ pub(super) fn restore_log(
     let has_same_log = |other: &super::NodeFacts| {
         other.cluster_id.as_deref() == quorum.cluster_id()
             && other.log.1 > 0
-            && source
-                .batches
-                .common_end(&other.batches)
-                .is_some_and(|end| end == other.log.1.min(source.log.1))
+            && source.batches.common_end(&other.batches) == Some(other.log.1.min(source.log.1))
     };
-    let own = source
+    let local = source
         .cluster_id
         .as_deref()
         .filter(|_| !quorum.facts.values().any(has_same_log));
-    let cluster_id = own.or(quorum.cluster_id());
+    let cluster_id = local.or(quorum.cluster_id());
     let damaged = (source.cluster_id.is_none() || source.cluster_id.as_deref() != cluster_id)
         .then_some(&from);
     for machine in to
@@ -149,23 +145,21 @@ pub(super) fn restore_log(
     {
         let id = machine.id();
         for dir in machine.config().server().all_directories() {
-            let cluster = stored_in(machine, &dir, "cluster.id");
-            let own = stored_in(machine, &dir, "directory.id").and_then(|text| text.parse().ok());
+            let cluster = meta_property_in(machine, &dir, "cluster.id");
+            let local = directory_id(machine, &dir);
             let is_metadata = dir == machine.metadata_dir();
             let directory = voter_directory([source], id)
                 .filter(|_| is_metadata)
-                .or(own);
+                .or(local);
             if machine.disk().files_in(&dir).next().is_none() {
                 empty.push(format!("{dir} of node {id}"));
             }
             if cluster.is_none() && !is_metadata {
-                let cluster_id = cluster_id.map(str::to_owned);
-                after.push(Edit::Format(Format {
-                    cluster_id,
-                    ..format_of(quorum, machine)
-                }));
-            } else if (cluster.as_deref(), own) != (cluster_id, directory)
-                && other_node_id(machine).is_none()
+                let mut format = format_action(quorum, machine);
+                format.cluster_id = cluster_id.map(str::to_owned);
+                after.push(Edit::Format(format));
+            } else if (cluster.as_deref(), local) != (cluster_id, directory)
+                && mismatched_node_id(machine).is_none()
             {
                 before.extend(meta_properties(id, &dir, cluster_id, directory).edits);
             }
@@ -178,17 +172,15 @@ pub(super) fn restore_log(
     procedure.edits = [before, procedure.edits, after].concat();
     procedure.only_if = (!empty.is_empty()).then(|| empty_condition(&empty));
     let title = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
-    let without_votes = procedure.and(&RecoveryProcedure::new(
-        title,
-        forget_votes(quorum).collect(),
-    ));
+    let vote_removal = RecoveryProcedure::new(title, forget_votes(quorum).collect());
+    let without_votes = procedure.and(&vote_removal);
     [procedure, without_votes]
 }
 
 pub(super) fn forget_votes(quorum: &Quorum<'_>) -> impl Iterator<Item = Edit> {
     quorum.facts.values().map(|facts| Edit::Remove {
         node: facts.node,
-        file: disk::path::join(&facts.log_place().file, quorum_state::FILE_NAME),
+        file: disk::path::join(&facts.log_location().file, quorum_state::FILE_NAME),
     })
 }
 
@@ -199,11 +191,8 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
     runner.prepare();
     let quorum = Quorum::of(runner.run().world());
     let has_snapshot = |facts: &&NodeFacts| {
-        let files = quorum
-            .world
-            .machine(facts.node)
-            .into_iter()
-            .flat_map(|machine| machine.disk().files_in(machine.partition_dir()));
+        let machine = quorum.world.machine(facts.node).into_iter();
+        let files = machine.flat_map(|machine| machine.disk().files_in(machine.partition_dir()));
         files
             .filter_map(|file| raft_log::checkpoint::parse_name(file.name).ok()?)
             .any(|name| name.id.offset > 0)

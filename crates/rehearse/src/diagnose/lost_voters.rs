@@ -5,8 +5,8 @@ use raft_log::quorum_state;
 use records::NodeId;
 use scenario::action::{Format, Nodes};
 
-use super::created::CreatedNode;
-use super::directories::format_of;
+use super::created_node::CreatedNode;
+use super::directories::format_action;
 use super::finding::RecoveryProcedure;
 use super::logs::forget_votes;
 use super::quorum::Quorum;
@@ -66,7 +66,7 @@ pub(super) fn recreate_voters(
     if node.config().server().all_directories().len() > 1 {
         procedure.edits.push(Edit::Format(Format {
             nodes: Nodes::some(absent.iter().copied()),
-            ..format_of(quorum, quorum.world.machine(node.id())?)
+            ..format_action(quorum, quorum.world.machine(node.id())?)
         }));
     }
     procedure.created = created;

@@ -13,7 +13,7 @@ mod before_start;
 mod cause;
 mod configuration;
 mod connections;
-mod created;
+mod created_node;
 mod cross_check;
 mod directories;
 mod epoch_checkpoint;
@@ -34,7 +34,7 @@ mod stuck;
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;
-pub use created::CreatedNode;
+pub use created_node::CreatedNode;
 pub(crate) use cross_check::CrossCheck;
 pub(crate) use directories::is_blank;
 pub use directories::new_directory_id;
@@ -46,7 +46,7 @@ pub(crate) use next_restart::NextRestart;
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;
 pub use shared_procedures::UNKNOWN_CLUSTER_ID;
-pub(crate) use stuck::resigning;
+pub(crate) use stuck::resignation_finding;
 use world::{Machine, World};
 
 use self::quorum::Quorum;
@@ -73,6 +73,6 @@ pub fn findings(world: &World) -> Vec<Finding> {
         findings.extend(machines.filter_map(|machine| exits::finding(&quorum, machine)));
         findings.extend(leaderless::findings(&quorum));
     }
-    findings.extend(leaderless::replaced(world));
+    findings.extend(leaderless::replaced_voters(world));
     findings
 }

@@ -9,11 +9,12 @@ use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
     FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards, snapshot_differences,
 };
-use crate::inventory::{Inventory, Source};
+use crate::inventory::{Inventory, StoredLog};
 use crate::plan::{Plan, Step};
-use crate::text::abbreviated;
+use crate::text::truncated_list;
 
-const SNAPSHOT: &str = "let the node write a snapshot before it stops, which takes up to an hour";
+const SNAPSHOT_ADVICE: &str =
+    "let the node write a snapshot before it stops, which takes up to an hour";
 
 /// The findings about the given logs, on any release on which their nodes start.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +31,7 @@ fn config_list(configs: &BTreeSet<(String, String)>) -> String {
     let names = configs
         .iter()
         .map(|(topic, key)| format!("{key} of {topic}"));
-    abbreviated(&names.collect::<Vec<_>>())
+    truncated_list(&names.collect::<Vec<_>>())
 }
 
 fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
@@ -60,7 +61,7 @@ fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<Repl
 fn absent_nodes_warning(
     plans: &[Plan],
     inventory: &Inventory,
-    longest: &Source,
+    longest: &StoredLog,
 ) -> Option<Finding> {
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
     let replay = Replay::of_absent_node(longest)?;
@@ -90,8 +91,8 @@ fn absent_nodes_warning(
 }
 
 /// Explains a snapshot that an earlier restart has left wrong. The runs show only that it differs from the log.
-fn earlier_damage(log: &Source) -> Option<Finding> {
-    // The files do not say which release has restarted, and this one has both bugs.
+fn earlier_damage(log: &StoredLog) -> Option<Finding> {
+    // The release of the earlier restart is unknown, so assume 4.4.0, which has both bugs.
     let hazards = Replay::of_whole_log(log)?.hazards(&Release::V4_4_0.rules())?;
     let damage = hazards.in_snapshot_of(log);
     let fact = if !damage.inherited.is_empty() {
@@ -100,7 +101,7 @@ fn earlier_damage(log: &Source) -> Option<Finding> {
             "already has {configs} back from a deleted topic ({RETURNING_CONFIG}): set each such key to its intended value now"
         )
     } else if !damage.lost_users.is_empty() {
-        let users = abbreviated(&Vec::from_iter(damage.lost_users));
+        let users = truncated_list(&Vec::from_iter(damage.lost_users));
         format!("has already lost the credentials of {users} ({LOST_USERS}): set them again")
     } else {
         return None;
@@ -110,17 +111,14 @@ fn earlier_damage(log: &Source) -> Option<Finding> {
 }
 
 /// Explains differing snapshots when retention has deleted the records that would show which one is right.
-fn likely_damage(log: &Source, reference: &Source) -> Option<Finding> {
+fn likely_damage(log: &StoredLog, reference: &StoredLog) -> Option<Finding> {
     let fact = format!(
         "differs from node {} only in {}, probably because of an earlier restart ({RETURNING_CONFIG} or {LOST_USERS}): set each to its intended value now",
         reference.node,
         crate::entity_list(&snapshot_differences(log, reference)?)
     );
-    Some(node_finding(
-        log.node,
-        "the snapshots of two nodes differ",
-        &fact,
-    ))
+    let headline = "the snapshots of two nodes differ";
+    Some(node_finding(log.node, headline, &fact))
 }
 
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
@@ -131,36 +129,33 @@ fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
 
 impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
-        let mut found = NextRestart::default();
+        let mut result = NextRestart::default();
         let Some(longest) = inventory
             .configured()
             .max_by_key(|log| (log.position(), log.is_controller))
         else {
-            return found;
+            return result;
         };
         for log in inventory.configured() {
-            found.faults.extend(earlier_damage(log));
+            result.faults.extend(earlier_damage(log));
             let Some(replay) = Replay::of(log, longest) else {
                 continue;
             };
             for release in releases(plans, |id| id == log.node) {
                 match hazards(plans, &replay, release) {
-                    Some(hazards) => found.add(log.node, release, hazards),
-                    None => _ = found.unchecked.insert(log.node),
+                    Some(hazards) => result.add(log.node, release, hazards),
+                    None => _ = result.unchecked.insert(log.node),
                 }
             }
         }
-        if found.faults.is_empty() {
-            found.faults.extend(
-                inventory
-                    .configured()
-                    .filter_map(|log| likely_damage(log, longest)),
-            );
-            found
-                .warnings
-                .extend(absent_nodes_warning(plans, inventory, longest));
+        if result.faults.is_empty() {
+            for log in inventory.configured() {
+                result.faults.extend(likely_damage(log, longest));
+            }
+            let warning = absent_nodes_warning(plans, inventory, longest);
+            result.warnings.extend(warning);
         }
-        found
+        result
     }
 
     fn add(&mut self, node: NodeId, release: Release, hazards: ReplayHazards) {
@@ -192,19 +187,19 @@ impl NextRestart {
             ));
         }
         if !hazards.lost_users.is_empty() {
-            let users = abbreviated(&Vec::from_iter(hazards.lost_users));
+            let users = truncated_list(&Vec::from_iter(hazards.lost_users));
             self.reported_bugs.insert(LOST_USERS);
             self.faults.push(finding(
                 "a restart loses SCRAM users",
                 format!(
-                    "can lose the credentials of {users} at a restart ({LOST_USERS}): set them again, and then {SNAPSHOT}"
+                    "can lose the credentials of {users} at a restart ({LOST_USERS}): set them again, and then {SNAPSHOT_ADVICE}"
                 ),
             ));
         }
         if hazards.fails {
             self.faults.push(finding(
                 "a restart cannot replay the metadata log",
-                format!("cannot replay the log on {release} ({FAILED_REPLAY}): start on 4.2 or later, or {SNAPSHOT}"),
+                format!("cannot replay the log on {release} ({FAILED_REPLAY}): start on 4.2 or later, or {SNAPSHOT_ADVICE}"),
             ));
         }
     }

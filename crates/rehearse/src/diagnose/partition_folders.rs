@@ -1,4 +1,4 @@
-//! What the partition folders and checkpoint files of brokers show before any start.
+//! Inspects the partition folders and checkpoint files of brokers before any node starts.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
 use crate::messages::{Candidacy, Placement, UnknownReason};
 use crate::plan::{Edit, Plan};
-use crate::text::abbreviated;
+use crate::text::truncated_list;
 
 /// Reports electable replicas that lack records. A run can miss them, because the winner depends on the order in which sessions expire.
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
@@ -27,7 +27,7 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
         let fact = format!(
             "is {role} of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs{condition}",
             counted(names.len() as u64, "partition"),
-            abbreviated(&names)
+            truncated_list(&names)
         );
         Finding::for_node(Cause::ReplicaBehind, id, &fact).with_procedures([RecoveryProcedure::default()])
     });
@@ -39,7 +39,7 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
 pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
     let placement = Placement::of(plan);
-    for (node, file, damage) in &inventory.partitions.irregular.damaged {
+    for (node, file, damage) in &inventory.partitions.anomalies.damaged {
         if placement.reads(*node, file) {
             by_node.entry(*node).or_default().push((file, damage));
         }
@@ -47,12 +47,11 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
     let findings = by_node.into_iter().map(|(node, damaged)| {
         let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
         let fact = format!("cannot load a log directory because of {}", damaged[0].1);
-        let title = format!("move {} of node {node} away", abbreviated(&files));
+        let title = format!("move {} of node {node} away", truncated_list(&files));
         let edits = files.into_iter().map(|file| Edit::Remove { node, file });
-        Finding::for_node(Cause::DamagedFile, node, &fact)
-            .with_procedures([RecoveryProcedure::new(title, edits.collect())])
+        Finding::for_node(Cause::DamagedFile, node, &fact).with_edits(title, edits)
     });
-    let padded = inventory.partitions.irregular.padded.iter();
+    let padded = inventory.partitions.anomalies.padded.iter();
     let padded = padded.filter(|(node, file, _)| placement.reads(*node, file));
     let padded = padded.map(|(node, file, bytes)| {
         let fact = format!("has {bytes} invalid bytes at the end of {file}, so it can exit, or delete the segments after it: back the file up, and remove them with `truncate -s -{bytes}`");
@@ -66,7 +65,7 @@ pub(super) fn damaged_replica(
     reason: UnknownReason,
     partitions: &[String],
 ) -> Finding {
-    let names = abbreviated(partitions);
+    let names = truncated_list(partitions);
     let fact = format!(
         "can delete messages of {names} at its start, because {reason}: back those folders up first"
     );
@@ -75,7 +74,7 @@ pub(super) fn damaged_replica(
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
-    let renamed = &inventory.partitions.irregular.renamed;
+    let renamed = &inventory.partitions.anomalies.renamed;
     let findings = renamed.iter().cloned().map(|(node, from, to)| {
         let fact = format!(
             "has the partition {} under the name {}",
@@ -83,34 +82,33 @@ pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
             path::file_name(&from)
         );
         let title = format!("rename {from} of node {node} to {to}");
-        let procedure = RecoveryProcedure::new(title, vec![Edit::Move { node, from, to }]);
-        Finding::for_node(Cause::PartitionsElsewhere, node, &fact).with_procedures([procedure])
+        Finding::for_node(Cause::PartitionsElsewhere, node, &fact)
+            .with_edits(title, [Edit::Move { node, from, to }])
     });
     findings.collect()
 }
 
-pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn replicas_with_holes(inventory: &Inventory) -> Vec<Finding> {
     let mut by_node: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
-    for (node, folder) in inventory.partitions.with_holes() {
+    for (node, folder) in inventory.partitions.replicas_with_holes() {
         by_node.entry(node).or_default().push(folder);
     }
     let findings = by_node.into_iter().map(|(node, folders)| {
-        let names = abbreviated(&folders);
+        let names = truncated_list(&folders);
         let fact =
             format!("lacks older segments of {names}, which a follower does not fetch again");
         let title =
             format!("move {names} of node {node} away, so that it fetches all records again");
         let edits = folders.into_iter().map(|file| Edit::Remove { node, file });
-        Finding::for_node(Cause::ReplicaBehind, node, &fact)
-            .with_procedures([RecoveryProcedure::new(title, edits.collect())])
+        Finding::for_node(Cause::ReplicaBehind, node, &fact).with_edits(title, edits)
     });
     findings.collect()
 }
 
-pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn folders_without_topic_id(inventory: &Inventory) -> Vec<Finding> {
     let mut by_node: BTreeMap<(NodeId, bool), (Vec<String>, Vec<Edit>)> = BTreeMap::new();
     let mut known_topics = BTreeMap::new();
-    for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
+    for (node, folder, topic_id) in inventory.partitions.folders_without_topic_id() {
         // A broker that missed the recreation of a topic has the old topic's records. Writing the new topic id would make them look
         // current.
         let is_current = known_topics
@@ -130,12 +128,12 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
             content,
         });
     }
-    let findings = by_node.into_iter().map(|((node, is_doubtful), (names, edits))| {
-        let names = abbreviated(&names);
+    let findings = by_node.into_iter().map(|((node, is_uncertain), (names, edits))| {
+        let names = truncated_list(&names);
         let fact = format!(
             "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
         );
-        if is_doubtful {
+        if is_uncertain {
             let fact = format!("{fact}; its own metadata log lacks that topic, so the folder may be left from a deleted one");
             return Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_key(Some(node), "unknown topic");
         }

@@ -12,7 +12,7 @@ use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::RecoveryProcedure;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
 
-/// Nine nodes have 126 majorities.
+/// Limits the enumeration of majorities: nine nodes already have 126.
 const MAX_PERMUTED_NODES: usize = 9;
 
 /// The kinds of recovery procedures, from the least destructive to the most.
@@ -63,7 +63,7 @@ impl ProcedureKind {
 }
 
 impl Edit {
-    /// The nodes whose configurations, disks or starts it changes.
+    /// The nodes whose configurations, disks or starts the edit changes.
     pub fn nodes(&self) -> Vec<NodeId> {
         match self {
             Edit::Set { node, .. }
@@ -122,7 +122,8 @@ impl RecoveryProcedure {
             .unwrap_or(Kind::ChangeConfig)
     }
 
-    /// The nodes that it changes, by the ids that they have afterwards.
+    /// The nodes that the procedure changes, by the ids that they have afterwards.
+    #[deprecated = "RENAME affected_nodes"]
     pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
         let plan = self.applied_to(plan);
         let all = plan.node_ids();
@@ -133,8 +134,8 @@ impl RecoveryProcedure {
 
     /// Whether a node takes part in the first election with the log that it has now.
     pub fn votes_with_current_log(&self, id: NodeId) -> bool {
-        let mut own = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
-        own.all(|edit| match edit {
+        let mut node_edits = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
+        node_edits.all(|edit| match edit {
             Edit::Set { key, .. } => key != LOG_DIRS && key != METADATA_LOG_DIR,
             Edit::Put { .. } | Edit::Remove { .. } | Edit::Format(_) => true,
             Edit::CopyLog { .. }
@@ -159,7 +160,7 @@ impl RecoveryProcedure {
         let orders = minorities.map(|late_mask| {
             let first = (0..)
                 .zip(&ids)
-                .filter(|(at, _)| late_mask.unbounded_shr(*at) & 1 == 0);
+                .filter(|(index, _)| late_mask.unbounded_shr(*index) & 1 == 0);
             first
                 .map(|(_, id)| StartEvent::Start(*id))
                 .chain([StartEvent::Wait(plan.phase_limit)])
@@ -176,19 +177,18 @@ impl RecoveryProcedure {
     /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
     pub fn is_possible_on(&self, plan: &Plan) -> bool {
         let plan = self.applied_to(plan);
-        let given = || plan.node_ids();
-        let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
-        let is_started = |id: &NodeId| {
-            given().any(|node| node == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
-        };
+        let node_ids = || plan.node_ids();
+        let ids: BTreeSet<NodeId> = node_ids().map(|id| plan.renumbered(id)).collect();
+        let is_started =
+            |id: &NodeId| plan.node(*id).is_some() && !self.edits.contains(&Edit::KeepStopped(*id));
         ids.len() == plan.nodes.len()
-            && (self.steps.is_empty() || given().all(|id| plan.renumbered(id) == id))
+            && (self.steps.is_empty() || node_ids().all(|id| plan.renumbered(id) == id))
             && plan
                 .nodes
                 .iter()
                 .all(|node| plan.edited_config(node).is_some())
             && self.edits.iter().all(|edit| match edit {
-                Edit::Set { node, .. } | Edit::KeepStopped(node) => given().any(|id| id == *node),
+                Edit::Set { node, .. } | Edit::KeepStopped(node) => plan.node(*node).is_some(),
                 Edit::CopyLog { from, to } => is_started(from) && is_started(to),
                 _ => edit.nodes().iter().all(is_started),
             })

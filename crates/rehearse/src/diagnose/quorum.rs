@@ -11,7 +11,7 @@ use releases::Release;
 use world::{Machine, World};
 
 use super::facts::NodeFacts;
-use crate::facts::{has_running_leader, key_of};
+use crate::facts::{has_running_leader, replica_key};
 
 /// The facts and processes of all nodes.
 pub(super) struct Quorum<'a> {
@@ -90,22 +90,28 @@ impl<'a> Quorum<'a> {
 
     /// Whether a running node has the id and the directory id of this voter.
     pub(super) fn is_running(&self, voter: &VoterNode) -> bool {
-        self.live.iter().any(|node| voter.is_voter(key_of(*node)))
+        self.live
+            .iter()
+            .any(|node| voter.is_voter(replica_key(*node)))
     }
 }
 
 /// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
-pub(super) fn stored_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
+pub(super) fn meta_property_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
     let file = path::join(dir, meta_properties::FILE_NAME);
     let properties = Properties::parse(&file, &machine.disk().look(&file)?).ok()?;
     properties.get(key).map(str::to_owned)
 }
 
-/// Like `stored_in`, for the metadata directory or else any other.
-pub(super) fn stored(machine: &Machine, key: &str) -> Option<String> {
+pub(super) fn directory_id(machine: &Machine, dir: &str) -> Option<Uuid> {
+    meta_property_in(machine, dir, "directory.id")?.parse().ok()
+}
+
+/// Like `meta_property_in`, for the metadata directory or else any other.
+pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
     let server = machine.config().server();
     let mut dirs = std::iter::once(&server.metadata_log_dir).chain(&server.log_dirs);
-    dirs.find_map(|dir| stored_in(machine, dir, key))
+    dirs.find_map(|dir| meta_property_in(machine, dir, key))
 }
 
 /// The metadata.version in the `bootstrap.checkpoint` of any data directory.

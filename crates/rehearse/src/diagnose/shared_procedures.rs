@@ -12,7 +12,7 @@ use scenario::action::Change;
 use super::facts::{NodeFacts, is_legacy};
 use super::finding::{RecoveryProcedure, restart_with};
 use super::quorum::Quorum;
-use crate::facts::{level_name, supported};
+use crate::facts::{level_name, supported_range};
 use crate::plan::{Edit, NodeChanges, Step};
 
 /// A procedure that moves a file away. `why` explains what the node does without it.
@@ -83,7 +83,7 @@ pub(super) fn raise_before(
 /// Like `raise_before`, on a specific release. A level in the log is replayed at every start until a snapshot covers it, so the older
 /// release must write one.
 fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
-    let to = supported(METADATA_VERSION, &older.rules())?.max;
+    let to = supported_range(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
     let mut edits: Vec<Edit> = quorum
         .facts
@@ -95,11 +95,8 @@ fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     } else {
         "move bootstrap.checkpoint away, which counts for an empty log only; "
     };
-    edits.extend(quorum.ids().into_iter().map(|node| Edit::Set {
-        node,
-        key: SNAPSHOT_BYTES.to_owned(),
-        value: Some("1".to_owned()),
-    }));
+    let snapshot_at_once = |node| Edit::set(node, SNAPSHOT_BYTES, Some("1".to_owned()));
+    edits.extend(quorum.ids().into_iter().map(snapshot_at_once));
     let title = format!(
         "{move_step}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
          {}`, wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
@@ -124,19 +121,19 @@ fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
 const SNAPSHOT_BYTES: &str = "metadata.log.max.record.bytes.between.snapshots";
 
 fn remove_bootstrap_checkpoint(facts: &NodeFacts) -> Option<Edit> {
-    let (place, _) = facts
+    let (location, _) = facts
         .metadata_versions
         .iter()
-        .find(|(place, _)| is_legacy(place))?;
+        .find(|(location, _)| is_legacy(location))?;
     (facts.log.1 > 0).then(|| Edit::Remove {
         node: facts.node,
-        file: place.file.clone(),
+        file: location.file.clone(),
     })
 }
 
 /// The procedures for a log that has metadata but no metadata.version (KAFKA-20839). A newer release writes the level if the log has no
 /// other records. 3.9 assumes a default level if there is none, so the level can be raised there.
-pub(super) fn without_version(
+pub(super) fn missing_version_procedures(
     quorum: &Quorum<'_>,
     current: Release,
 ) -> impl Iterator<Item = RecoveryProcedure> {
@@ -153,7 +150,7 @@ pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
 }
 
 pub(super) fn supports(release: Release, level: i16) -> bool {
-    let range = supported(METADATA_VERSION, &release.rules());
+    let range = supported_range(METADATA_VERSION, &release.rules());
     range.is_some_and(|range| range.contains(level))
 }
 

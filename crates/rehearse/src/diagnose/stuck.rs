@@ -7,7 +7,7 @@ use super::cause::Cause;
 use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
-use super::shared_procedures::without_version;
+use super::shared_procedures::missing_version_procedures;
 
 /// A committed log with metadata and without metadata.version, which no release repairs by itself (KAFKA-20839).
 pub(super) fn finding(world: &World) -> Option<Finding> {
@@ -27,17 +27,17 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
         leader.id()
     );
     let quorum = Quorum::of(world);
-    let procedures = without_version(&quorum, leader.rules().release);
+    let procedures = missing_version_procedures(&quorum, leader.rules().release);
     Some(
         Finding::new(Cause::NoMetadataVersion, description)
-            .with_evidence(Some(facts.log_place()))
+            .with_evidence(Some(facts.log_location()))
             .with_procedures(procedures),
     )
 }
 
 /// Reports a controller that resigned because the last batch of a split write was empty (KAFKA-21129). This matters only if the cluster
 /// has not recovered.
-pub(crate) fn resigning(world: &World) -> Option<Finding> {
+pub(crate) fn resignation_finding(world: &World) -> Option<Finding> {
     // The model stores only the error text of a fault. A real node reports its faults as warnings instead.
     let empty_append = AppendError::NoRecords.to_string();
     let controllers = world

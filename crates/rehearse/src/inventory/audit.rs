@@ -9,7 +9,7 @@ use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use world::Machine;
 
-use super::comparison::{judge, lost_span};
+use super::comparison::{compare_with_leader, lost_span};
 use super::contents::Lookup;
 use super::{Entity, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
@@ -25,14 +25,14 @@ use crate::plan::{Plan, Step};
 pub struct Audit {
     /// Whether an active controller had loaded its metadata. If not, an empty `missing` does not rule out a loss.
     pub is_compared: bool,
-    /// What the given directories hold and the active controller lacks, unless an earlier phase lost it.
+    /// The entities that the input holds and the active controller lacks, unless an earlier phase lost it.
     pub missing: BTreeSet<Entity>,
     /// Nodes that the step takes down although the other voters are not a majority.
     pub no_quorum_without: BTreeSet<NodeId>,
     /// Brokers whose registrations would make the controller refuse the step. The rehearsal rolls them first.
     pub old_brokers: BTreeSet<OldBroker>,
     pub brokers: BrokerOutcome,
-    /// What the leaders of partitions lack, unless an earlier phase lost it.
+    /// The messages that partition leaders lack, except those lost in an earlier phase.
     pub messages: Messages,
     /// The nodes that are down because the plan says so.
     pub stopped: BTreeSet<NodeId>,
@@ -94,16 +94,11 @@ impl<'a> Auditor<'a> {
                 Some(ExitReason::PartitionFolders | ExitReason::TopicConfig)
             )
         };
-        let exited = run
-            .world()
-            .machines()
-            .filter(exited_by_broker)
-            .filter_map(Machine::last_process);
-        let leader = run.active_process().or_else(|| {
-            exited
-                .filter(|node| node.is_active())
-                .max_by_key(|node| node.epoch())
-        });
+        let exited = run.world().machines().filter(exited_by_broker);
+        let processes = exited.filter_map(Machine::last_process);
+        let former_leaders = processes.filter(|node| node.is_active());
+        let last_leader = || former_leaders.max_by_key(|node| node.epoch());
+        let leader = run.active_process().or_else(last_leader);
         let Some(leader) = leader.filter(|leader| has_loaded(*leader)) else {
             return Audit::default();
         };
@@ -114,17 +109,14 @@ impl<'a> Auditor<'a> {
         let (image, lookup) = (leader.image(), Lookup::of(leader.image()));
         let entities = self.inventory.expected.iter();
         let entities = entities.filter_map(|(entity, expected)| lookup.missing(entity, expected));
-        let folders = self.inventory.folders.iter().filter(|folder| {
+        let (all_folders, world) = (&self.inventory.folders, run.world());
+        let folders = all_folders.iter().filter(|folder| {
             let id = self.plan.renumbered(folder.node);
-            let machine = run
-                .world()
-                .machine(id)
-                .filter(|_| !self.wiped.contains(&id));
-            !folder.is_kept(image, machine, run.world())
-                && !folder.is_copy(&self.inventory.folders, |other| {
+            let machine = world.machine(id).filter(|_| !self.wiped.contains(&id));
+            !folder.is_kept(image, machine, world)
+                && !folder.is_copy(all_folders, |other| {
                     let id = self.plan.renumbered(other.node);
-                    !self.wiped.contains(&id)
-                        && other.is_kept(image, run.world().machine(id), run.world())
+                    !self.wiped.contains(&id) && other.is_kept(image, world.machine(id), world)
                 })
         });
         let missing = entities.chain(folders.map(super::Folder::entity));
@@ -151,8 +143,8 @@ impl<'a> Auditor<'a> {
 
     /// Marks the folders of topics that vanished in a gap between logs as unknown. They are unassigned, so the replica comparison
     /// misses them.
-    pub(crate) fn add_doubtful_folders(&self, messages: &mut Messages) {
-        for folder in &self.inventory.doubtful_folders {
+    pub(crate) fn add_unverified_folders(&self, messages: &mut Messages) {
+        for folder in &self.inventory.unverified_folders {
             if let Entity::PartitionFolder { name, node } = folder {
                 let mut known = messages.unknown.iter();
                 let is_new = known.all(|replica| replica.partition != *name);
@@ -167,10 +159,12 @@ impl<'a> Auditor<'a> {
     }
 
     fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<LogStatus> {
-        let given = self.inventory;
-        let judgements = judge(&given.sources, &given.histories, &given.uncommitted, leader);
-        for (source, judgement) in self.inventory.sources.iter().zip(&judgements) {
-            let Some(offsets) = judgement.lost else {
+        let Inventory {
+            sources, histories, ..
+        } = self.inventory;
+        let results = compare_with_leader(sources, histories, &self.inventory.uncommitted, leader);
+        for (source, result) in sources.iter().zip(&results) {
+            let Some(offsets) = result.lost else {
                 continue;
             };
             let is_known =
@@ -182,10 +176,8 @@ impl<'a> Auditor<'a> {
                 .known_epochs()
                 .find(|(known, _)| known.end > offsets.0);
             let epoch = epoch.map_or(source.position().0, |(_, epoch)| epoch);
-            match losses
-                .iter_mut()
-                .find(|loss| (loss.offsets, loss.epoch) == (offsets, epoch))
-            {
+            let is_same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+            match losses.iter_mut().find(is_same) {
                 Some(existing) => {
                     existing.held_by.push(source.node);
                     existing.held_by.sort_unstable();
@@ -198,14 +190,11 @@ impl<'a> Auditor<'a> {
                 }),
             }
         }
-        judgements
-            .into_iter()
-            .map(|judgement| judgement.status)
-            .collect()
+        results.into_iter().map(|result| result.status).collect()
     }
 }
 
-/// The broker whose `min.insync.replicas` this is. The name is empty for the default of the cluster.
+/// The broker name of a `min.insync.replicas` config, empty for the cluster default. `None` for any other entity.
 fn min_isr_of(entity: &Entity) -> Option<&str> {
     match entity {
         Entity::Config {
@@ -229,7 +218,7 @@ pub(crate) fn losses(
     before: &LogsByNode,
     run: &Run,
     leader: Option<NodeId>,
-    given: &Inventory,
+    inventory: &Inventory,
 ) -> Vec<Loss> {
     let logs = run.observer().invariants().logs();
     let mut losses: Vec<Loss> = Vec::new();
@@ -249,7 +238,7 @@ pub(crate) fn losses(
             .without_no_ops()
             .rev()
             .take_while(|batch| batch.base_offset() >= first.base_offset());
-        let Some(offsets) = lost_span(tail, None, &given.uncommitted) else {
+        let Some(offsets) = lost_span(tail, None, &inventory.uncommitted) else {
             continue;
         };
         let epoch = first.leader_epoch();

@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 
 use records::feature::METADATA_VERSION;
 
-use super::contents::{Contents, Expected};
+use super::contents::{Contents, Expectation};
 use super::entity::Entity;
 use super::history::History;
-use super::source::{Snapshot, Source};
+use super::stored_log::{Snapshot, StoredLog};
 
 /// The entities that must exist because of the bootstrap files, and that the logs' `contents` do not have.
 pub(super) fn expected(
-    sources: &[Source],
+    sources: &[StoredLog],
     histories: &[History],
     contents: &[Contents],
-) -> Vec<(Entity, Expected)> {
+) -> Vec<(Entity, Expectation)> {
     let in_a_log = |entity: &Entity| {
         contents
             .iter()
@@ -27,9 +27,9 @@ pub(super) fn expected(
     for file in files() {
         let mut replayed = Contents::default();
         replayed.replay(0, &file.batches);
-        has_whole_copy |= file.is_whole && !replayed.entities.is_empty();
+        has_whole_copy |= file.is_intact && !replayed.entities.is_empty();
         for (entity, (_, expected)) in replayed.entities {
-            if let Expected::Exactly(value) = expected {
+            if let Expectation::Exactly(value) = expected {
                 formatted.entry(entity).or_default().push(value);
             }
         }
@@ -44,13 +44,13 @@ pub(super) fn expected(
         formatted
             .into_iter()
             .map(|(entity, values)| match (&entity, values.iter().max()) {
-                (Entity::Feature(_), Some(highest)) => (entity, Expected::Exactly(*highest)),
+                (Entity::Feature(_), Some(highest)) => (entity, Expectation::Exactly(*highest)),
                 // Each node salts the same password differently, so any node's value counts.
-                _ => (entity, Expected::OneOf(values)),
+                _ => (entity, Expectation::OneOf(values)),
             });
-    let is_needed = |file: &&Snapshot| !file.is_whole && !is_bootstrapped && !has_whole_copy;
+    let is_needed = |file: &&Snapshot| !file.is_intact && !is_bootstrapped && !has_whole_copy;
     let unreadable = files().filter(is_needed);
-    let unreadable =
-        unreadable.map(|file| (Entity::UnreadableFile(file.file.clone()), Expected::Present));
+    let unreadable = unreadable.map(|file| Entity::UnreadableFile(file.file.clone()));
+    let unreadable = unreadable.map(|entity| (entity, Expectation::Present));
     records.chain(unreadable).collect()
 }

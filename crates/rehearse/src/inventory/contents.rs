@@ -21,7 +21,7 @@ use crate::messages::Metadata;
 
 /// The state in which a cluster must have an entity.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Expected {
+pub(super) enum Expectation {
     Present,
     Deleted,
     /// A feature level, or the digest of a value.
@@ -36,7 +36,7 @@ pub(super) enum Expected {
 /// The entities after some records, each with the offset of its last change. Unlike an image, it accepts any sequence of records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
-    pub(super) entities: BTreeMap<Entity, (i64, Expected)>,
+    pub(super) entities: BTreeMap<Entity, (i64, Expectation)>,
     /// The last voter set, with the directory ids. It is empty in a static quorum.
     pub(super) voters: BTreeMap<NodeId, Uuid>,
     pub(super) topic_names: BTreeMap<Uuid, String>,
@@ -127,18 +127,18 @@ impl Contents {
         mut self,
         offset: i64,
         now_ms: i64,
-    ) -> impl Iterator<Item = (Entity, Expected)> {
+    ) -> impl Iterator<Item = (Entity, Expectation)> {
         for (id, (changed_at, last)) in self.last_partitions {
             if let Some(topic) = self.topic_names.remove(&id) {
                 self.entities.insert(
                     Entity::Partitions { topic, id },
-                    (changed_at, Expected::AtLeast(last.into())),
+                    (changed_at, Expectation::AtLeast(last.into())),
                 );
             }
         }
         let entities = self.entities.into_iter();
         entities.filter_map(move |(entity, (changed_at, expected))| {
-            let is_expired = matches!(expected, Expected::Until(end) if end <= now_ms);
+            let is_expired = matches!(expected, Expectation::Until(end) if end <= now_ms);
             (changed_at >= offset && !is_expired).then_some((entity, expected))
         })
     }
@@ -170,14 +170,16 @@ impl Contents {
         let registrations = std::mem::take(&mut self.registrations);
         for (entity, expected) in self.expected(i64::MIN, i64::MIN) {
             let (digest, counter) = match (&entity, expected) {
-                (_, Expected::Deleted) | (Entity::Feature(_), Expected::Exactly(0)) => continue,
+                (_, Expectation::Deleted) | (Entity::Feature(_), Expectation::Exactly(0)) => {
+                    continue;
+                }
                 (Entity::Broker(id), _) => {
                     let registration = registrations.get(id);
                     (0, registration.map_or(0, |record| record.broker_epoch))
                 }
-                (_, Expected::Exactly(value) | Expected::Until(value)) => (value, 0),
-                (_, Expected::AtLeast(value)) => (0, value),
-                (_, Expected::Present | Expected::OneOf(_)) => (0, 0),
+                (_, Expectation::Exactly(value) | Expectation::Until(value)) => (value, 0),
+                (_, Expectation::AtLeast(value)) => (0, value),
+                (_, Expectation::Present | Expectation::OneOf(_)) => (0, 0),
             };
             state.insert(entity, Value { digest, counter });
         }
@@ -185,24 +187,21 @@ impl Contents {
     }
 
     fn apply(&mut self, offset: i64, record: MetadataRecord) {
-        // The gaps that compaction leaves remain after the policy changes.
         if let MetadataRecord::Config(r) = &record
-            && (r.resource_type, r.name.as_str()) == (TOPIC, "cleanup.policy")
-            && r.value
-                .as_ref()
-                .is_some_and(|value| value.contains("compact"))
+            && r.resource_type == TOPIC
         {
-            self.compacted.insert(r.resource_name.clone());
-        }
-        if let MetadataRecord::Config(r) = &record
-            && (r.resource_type, r.name.as_str()) == (TOPIC, "remote.storage.enable")
-        {
-            match r.value.as_deref().map(str::trim) {
-                Some(value) if value.eq_ignore_ascii_case("true") => {
-                    self.tiered.insert(r.resource_name.clone())
+            let (topic, value) = (&r.resource_name, r.value.as_deref().unwrap_or_default());
+            match r.name.as_str() {
+                // The gaps that compaction leaves remain after the policy changes.
+                "cleanup.policy" if value.contains("compact") => {
+                    self.compacted.insert(topic.clone());
                 }
-                _ => self.tiered.remove(&r.resource_name),
-            };
+                "remote.storage.enable" if value.trim().eq_ignore_ascii_case("true") => {
+                    self.tiered.insert(topic.clone());
+                }
+                "remote.storage.enable" => _ = self.tiered.remove(topic),
+                _ => {}
+            }
         }
         if let Some((entity, expected)) = self.change(offset, record) {
             self.entities.insert(entity, (offset, expected));
@@ -210,8 +209,8 @@ impl Contents {
     }
 
     /// Updates the indexes, and returns the entity that the record changes, with its new state; `None` if there is none.
-    fn change(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expected)> {
-        use Expected::{AtLeast, Deleted, Exactly, Present, Until};
+    fn change(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expectation)> {
+        use Expectation::{AtLeast, Deleted, Exactly, Present, Until};
         Some(match record {
             MetadataRecord::Topic(r) => {
                 self.topic_names.insert(r.topic_id, r.name.clone());
@@ -311,25 +310,27 @@ impl<'a> Lookup<'a> {
         Lookup { image, listed }
     }
 
-    /// What is lost if the image does not have the entity as expected.
-    pub(super) fn missing(&self, entity: &Entity, expected: &Expected) -> Option<Entity> {
-        let found = self.value(entity, expected);
+    /// The entity to report as lost, or `None` if the image matches the expectation.
+    pub(super) fn missing(&self, entity: &Entity, expected: &Expectation) -> Option<Entity> {
+        let actual = self.value(entity, expected);
         let holds = match expected {
-            Expected::Deleted => return found.map(|_| Entity::Deletion(Box::new(entity.clone()))),
-            Expected::Present | Expected::Until(_) => found.is_some(),
-            Expected::Exactly(value) => found == Some(*value),
-            Expected::OneOf(values) => found.is_some_and(|found| values.contains(&found)),
-            Expected::AtLeast(value) => found >= Some(*value),
+            Expectation::Deleted => {
+                return actual.map(|_| Entity::Deletion(Box::new(entity.clone())));
+            }
+            Expectation::Present | Expectation::Until(_) => actual.is_some(),
+            Expectation::Exactly(value) => actual == Some(*value),
+            Expectation::OneOf(values) => actual.is_some_and(|actual| values.contains(&actual)),
+            Expectation::AtLeast(value) => actual >= Some(*value),
         };
         (!holds).then(|| entity.clone())
     }
 
-    fn value(&self, entity: &Entity, expected: &Expected) -> Option<i64> {
+    fn value(&self, entity: &Entity, expected: &Expectation) -> Option<i64> {
         let (image, features) = (self.image, self.image.features());
         match (entity, expected) {
             (Entity::Topic { id, .. }, _) => image.topics().with_id(*id).map(|_| 0),
             // A missing topic is reported once, not again for its partitions.
-            (Entity::Partitions { id, .. }, Expected::AtLeast(last)) => {
+            (Entity::Partitions { id, .. }, Expectation::AtLeast(last)) => {
                 let topic = image.topics().with_id(*id);
                 topic
                     .is_none_or(|topic| topic.partition(*last as i32).is_some())

@@ -1,4 +1,4 @@
-//! Metadata in an operator's terms.
+//! The metadata entities, such as topics, ACLs and configs, by which losses are reported.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -45,7 +45,7 @@ pub enum Entity {
     },
     Feature(String),
     Broker(NodeId),
-    /// Without the record, producer ids are handed out twice.
+    /// The producer id allocation. If it is lost, ids are assigned twice.
     ProducerIds,
     /// Something that was deleted, and exists again.
     Deletion(Box<Entity>),

@@ -10,7 +10,7 @@ use world::{Machine, World, is_metadata_log};
 use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
-use super::source::Source;
+use super::stored_log::StoredLog;
 use crate::messages::Partitions;
 use crate::plan::PlannedNode;
 
@@ -78,7 +78,7 @@ pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
 }
 
 /// Folders of the metadata topic whose segments were not read or not given, on a node without any other metadata.
-pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDamage> {
+pub(super) fn unread_logs(node: &PlannedNode, sources: &[StoredLog]) -> Vec<FileDamage> {
     let id = node.id();
     let node_logs = || sources.iter().filter(|source| source.node == id);
     if node_logs().any(|source| source.end > 0) {
@@ -91,7 +91,7 @@ pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDam
     let files = files.filter(|file| {
         let folder = path::parent(file.name);
         let is_read = node_logs().any(|source| source.is_configured && source.folder() == folder)
-            || !super::source::by_offset(&node.disk, folder, ".log").is_empty();
+            || !super::stored_log::files_by_offset(&node.disk, folder, ".log").is_empty();
         !is_read
             && PartitionMetadata::parse(file.name, &file.content())
                 .is_ok_and(|found| found.topic_id == Uuid::METADATA_TOPIC_ID)
@@ -139,7 +139,7 @@ impl Folder {
             let is_broker = |id: &i32| {
                 world
                     .machine(NodeId(*id))
-                    .is_none_or(|other| other.config().server().has_role(ProcessRole::Broker))
+                    .is_none_or(|other| other.has_role(ProcessRole::Broker))
             };
             partition
                 .replicas

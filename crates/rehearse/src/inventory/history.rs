@@ -1,4 +1,4 @@
-//! Logs that are copies of one log. Together they fill each other's gaps, and a deletion in one counts for all.
+//! Groups the replicas of one metadata log into a history. They fill each other's gaps, and a deletion in one applies to all.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use records::Uuid;
 
 use super::contents::Contents;
 use super::relation::Relation;
-use super::source::{Snapshot, Source};
+use super::stored_log::{Snapshot, StoredLog};
 
 /// The union of logs that are not known to diverge. It defines the expected entities; `comparison` decides whether each log survives.
 #[derive(Clone, Debug, Default)]
@@ -27,7 +27,7 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn group(sources: &[Source]) -> Vec<History> {
+    pub(super) fn group(sources: &[StoredLog]) -> Vec<History> {
         let mut order: Vec<usize> = (0..sources.len())
             .filter(|index| sources[*index].end > 0)
             .collect();
@@ -35,7 +35,7 @@ impl History {
         let mut histories: Vec<History> = Vec::new();
         for index in order {
             let source = &sources[index];
-            let fits = |history: &&mut History| history.admits(source, sources);
+            let fits = |history: &&mut History| history.is_compatible(source, sources);
             if let Some(history) = histories.iter_mut().find(fits) {
                 history.members.push(index);
                 continue;
@@ -59,7 +59,7 @@ impl History {
         histories
     }
 
-    fn admits(&self, log: &Source, sources: &[Source]) -> bool {
+    fn is_compatible(&self, log: &StoredLog, sources: &[StoredLog]) -> bool {
         for member in self.member_sources(sources) {
             let relation = Relation::of(member, log);
             if relation.fork.is_some() {
@@ -77,84 +77,72 @@ impl History {
     /// instead, because the log that has them is not known to be a prefix of a newer log.
     pub(super) fn add_deleted_topics(
         &self,
-        sources: &[Source],
+        sources: &[StoredLog],
         contents: &mut Contents,
     ) -> BTreeSet<Uuid> {
         let mut verified = Vec::from_iter(
             self.member_sources(sources)
                 .find(|log| log.snapshot_end() == self.base),
         );
-        let mut doubtful = BTreeSet::new();
+        let mut uncertain = BTreeSet::new();
         for log in self.member_sources(sources).filter(|_| self.base > 0) {
             let is_verified = verified
                 .iter()
                 .any(|newer| Relation::of(newer, log).is_prefix());
             verified.extend(is_verified.then_some(log));
-            let older = log.mentioned();
+            let older = log.entity_history();
             for id in older.topic_names.keys().chain(&older.deleted_topics) {
                 let is_new =
                     !contents.topic_names.contains_key(id) && contents.deleted_topics.insert(*id);
                 if is_new && !is_verified && !older.deleted_topics.contains(id) {
-                    doubtful.insert(*id);
+                    uncertain.insert(*id);
                 }
             }
         }
-        doubtful
+        uncertain
     }
 
     pub(super) fn member_sources<'a>(
         &self,
-        sources: &'a [Source],
-    ) -> impl Iterator<Item = &'a Source> {
+        sources: &'a [StoredLog],
+    ) -> impl Iterator<Item = &'a StoredLog> {
         self.members.iter().map(|index| &sources[*index])
     }
 
-    fn snapshots<'a>(&self, sources: &'a [Source]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
+    fn snapshots<'a>(&self, sources: &'a [StoredLog]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
         let all = self
             .member_sources(sources)
             .flat_map(|source| &source.snapshots);
         all.map(|(id, snapshot)| (id.offset, snapshot))
     }
 
-    fn merge(&mut self, sources: &[Source]) {
-        let whole = self
-            .snapshots(sources)
-            .filter(|(_, snapshot)| snapshot.is_whole);
-        self.base = whole.map(|(offset, _)| offset).max().unwrap_or(0);
-        self.batches = self
-            .member_sources(sources)
-            .flat_map(|source| source.batches.clone())
-            .collect();
-        let end = self
-            .member_sources(sources)
-            .map(|source| source.end)
-            .max()
-            .unwrap_or(0);
-        let read = self
-            .member_sources(sources)
-            .flat_map(|source| &source.epochs);
-        let mut read: Vec<(i64, i64)> = read
-            .map(|(offsets, _)| (offsets.start, offsets.end))
-            .collect();
-        read.sort_unstable();
+    fn merge(&mut self, sources: &[StoredLog]) {
+        let members: Vec<&StoredLog> = self.member_sources(sources).collect();
+        let snapshot_ends = members.iter().map(|log| log.snapshot_end());
+        self.base = snapshot_ends.max().unwrap_or(0);
+        self.batches = members.iter().flat_map(|log| log.batches.clone()).collect();
+        let end = members.iter().map(|log| log.end).max().unwrap_or(0);
+        let epochs = members.iter().flat_map(|log| &log.epochs);
+        let mut readable: Vec<_> = epochs.map(|(range, _)| (range.start, range.end)).collect();
+        readable.sort_unstable();
         let mut next = self.base.max(self.forked_at);
-        for (start, end) in read.into_iter().chain([(end, end)]) {
+        for (start, end) in readable.into_iter().chain([(end, end)]) {
             if start > next {
                 self.holes.push(next..start);
             }
             next = next.max(end);
         }
         // Stray bytes after a log hold no committed record if most logs end right before them.
-        let ending = self
+        let shorter_logs = self
             .member_sources(sources)
             .filter(|source| !source.is_corrupt() && source.end == end - 1);
-        if ending.count() > sources.len() / 2 {
+        if shorter_logs.count() > sources.len() / 2 {
             self.holes.pop_if(|hole| hole.start == end - 1);
         }
     }
 
     /// The metadata at the end of the history, as far as it can be read.
-    pub(super) fn contents(&self, sources: &[Source], with_partitions: bool) -> Contents {
+    pub(super) fn contents(&self, sources: &[StoredLog], with_partitions: bool) -> Contents {
         enum Part<'a> {
             Snapshot(&'a Snapshot),
             Hole,
@@ -162,7 +150,7 @@ impl History {
         }
         let base = self
             .snapshots(sources)
-            .find(|(offset, snapshot)| snapshot.is_whole && *offset == self.base);
+            .find(|(offset, snapshot)| snapshot.is_intact && *offset == self.base);
         // The remains of a damaged snapshot may be the only trace of the records in a hole.
         let damaged = self
             .snapshots(sources)

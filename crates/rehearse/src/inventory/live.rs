@@ -1,4 +1,4 @@
-//! Copies that were taken from running nodes at different moments.
+//! Aligns metadata logs that were copied from running nodes at different times.
 
 use std::fmt;
 
@@ -11,11 +11,11 @@ use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 use world::SimDisk;
 
-use super::source::by_offset;
-use super::{Inventory, Relation, Source};
+use super::stored_log::files_by_offset;
+use super::{Inventory, Relation, StoredLog};
 use crate::plan::Plan;
 
-/// Logs that are prefixes of the longest one.
+/// The lag of the logs that are prefixes of the longest log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Skew {
@@ -63,7 +63,7 @@ impl Inventory {
     }
 
     /// The longest log, and those that can catch up with it batch by batch.
-    fn lagging(&self) -> Option<(&Source, Vec<&Source>)> {
+    fn lagging(&self) -> Option<(&StoredLog, Vec<&StoredLog>)> {
         let intact = || {
             self.configured()
                 .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
@@ -71,7 +71,7 @@ impl Inventory {
         let ahead = intact()
             .max_by_key(|log| log.end)
             .filter(|_| self.histories.len() == 1)?;
-        let lags = |log: &&Source| {
+        let lags = |log: &&StoredLog| {
             !self.stopped.contains(&log.node)
                 && ahead.has(log.end)
                 && Relation::of(log, ahead).is_prefix()
@@ -95,14 +95,14 @@ pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
     }
 }
 
-fn extend_log(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
-    let own = by_offset(disk, &log.folder(), ".log").pop();
-    if let Some((_, file, bytes)) = own.as_ref().filter(|_| !log.damage.is_empty()) {
+fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
+    let local = files_by_offset(disk, &log.folder(), ".log").pop();
+    if let Some((_, file, bytes)) = local.as_ref().filter(|_| !log.damage.is_empty()) {
         disk.put(file, bytes.slice(..size_below(bytes, log.end)));
     }
-    for (base, _, bytes) in by_offset(from, &ahead.folder(), ".log") {
+    for (base, _, bytes) in files_by_offset(from, &ahead.folder(), ".log") {
         // Nodes roll their segments independently. If the base offsets match, the longer segment replaces the shorter.
-        let is_same = own.as_ref().is_some_and(|(own, ..)| *own == base);
+        let is_same = local.as_ref().is_some_and(|(local, ..)| *local == base);
         let first = if is_same { base } else { base.max(log.end) };
         let rest = bytes.slice(size_below(&bytes, first)..size_below(&bytes, ahead.end));
         if size_below(&rest, log.end) < rest.len() {
@@ -132,13 +132,13 @@ fn extend_log(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) 
     disk.settle();
 }
 
-/// An election can happen between two copies. Its winner would exit if the others named it as leader, and it did not know that itself.
-fn follow_election(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
-    let file = |log: &Source| path::join(&log.folder(), quorum_state::FILE_NAME);
+/// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers name it as leader.
+fn follow_election(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
+    let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
     let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.look(file)?).ok();
     let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
-    if let Some((own, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
-        && progress(&own) < progress(&newer)
+    if let Some((local, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
+        && progress(&local) < progress(&newer)
     {
         disk.put(&file(log), newer.to_bytes());
     }

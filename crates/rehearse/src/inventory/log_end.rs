@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::source::Source;
+use super::stored_log::StoredLog;
 use crate::messages::Partitions;
 
 /// A node and the path of its file or folder that shows later records than any log has. `None` if there is no such trace.
 ///
 /// The result holds only for stopped nodes, because the files of a running node are copied at different times.
 pub(super) fn trace_of_later_records(
-    sources: &[Source],
+    sources: &[StoredLog],
     voters: &BTreeSet<NodeId>,
     partitions: &Partitions,
 ) -> Option<(NodeId, String)> {
@@ -22,7 +22,7 @@ pub(super) fn trace_of_later_records(
     if voter_logs.clone().count() < voters.len() {
         return None;
     }
-    let (last_epoch, end) = sources.iter().map(Source::position).max()?;
+    let (last_epoch, end) = sources.iter().map(StoredLog::position).max()?;
     let intact = voter_logs.filter(|log| log.end > 0 && !log.lacks_last_segment);
     let has_intact_majority = intact.count() > voters.len() / 2;
     // A leader flushes the first record of its epoch before any other node hears of it.

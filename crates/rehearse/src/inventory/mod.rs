@@ -1,6 +1,6 @@
-//! Everything that the given directories hold, whether or not Kafka's recovery would keep it.
+//! Lists all data in the input directories, whether or not Kafka's recovery would keep it.
 //!
-//! Reading order: `salvage` (the valid batches of a file, including those after damage), `source` (one metadata log directory), `history`
+//! Reading order: `salvage` (the valid batches of a file, including those after damage), `stored_log` (one metadata log), `history`
 //! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic data),
 //! `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost), `audit` (each phase of a run),
 //! `log_end` (records that all logs lack), `live` (copies of running nodes).
@@ -10,7 +10,7 @@
 
 mod audit;
 mod bootstrap;
-mod cached;
+mod cache;
 mod comparison;
 mod contents;
 mod entity;
@@ -22,8 +22,8 @@ mod obligation;
 mod relation;
 pub(crate) mod replay_hazards;
 mod salvage;
-mod source;
 mod state;
+mod stored_log;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,28 +35,28 @@ use world::is_metadata_log;
 
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
-pub(crate) use self::comparison::{Doubt, LogStatus, RunAudit, Uncommitted};
+pub(crate) use self::comparison::{LogStatus, RunAudit, Uncertainty, UncommittedBatches};
 use self::comparison::{image_after, log_after};
-use self::contents::{Contents, Expected};
+use self::contents::{Contents, Expectation};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
-pub(crate) use self::obligation::{Obligation, Subject};
+pub(crate) use self::obligation::{Obligation, ObligationScope};
 pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
-pub(super) use self::source::{Source, original_segment};
-use super::messages::{Copies, Metadata, Partitions, Segments};
+pub(super) use self::stored_log::{StoredLog, original_segment};
+use super::messages::{CopySummaries, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 
-/// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
+/// The data on a plan's nodes before the first start. It is read once, and serves all seeds and recovery procedures.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Inventory {
-    sources: Vec<Source>,
+    sources: Vec<StoredLog>,
     histories: Vec<History>,
-    expected: Vec<(Entity, Expected)>,
-    pub(crate) uncommitted: Uncommitted,
+    expected: Vec<(Entity, Expectation)>,
+    pub(crate) uncommitted: UncommittedBatches,
     /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
     pub(crate) stopped: BTreeSet<NodeId>,
     obligations: Vec<Obligation>,
@@ -66,7 +66,7 @@ pub struct Inventory {
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
     /// The folders of topics that disappear within a gap between two logs.
-    pub(crate) doubtful_folders: BTreeSet<Entity>,
+    pub(crate) unverified_folders: BTreeSet<Entity>,
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
     pub(crate) partitions: Arc<Partitions>,
@@ -100,20 +100,20 @@ impl Inventory {
 
     /// Like [`Self::of`], with the log end offsets of the partition folders.
     pub fn with_segments(plan: &Plan, segments: &Segments) -> Self {
-        let copies = Copies {
+        let copies = CopySummaries {
             segments: segments.clone(),
-            ..Copies::default()
+            ..CopySummaries::default()
         };
         Self::of_copies(plan, &copies)
     }
 
-    pub(crate) fn of_copies(plan: &Plan, copies: &Copies) -> Self {
+    pub(crate) fn of_copies(plan: &Plan, copies: &CopySummaries) -> Self {
         let (mut sources, mut directories) = (Vec::new(), Vec::new());
         let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
             let logs = logs_of(node);
             for (dir, name) in &logs {
-                sources.extend(Source::read(&node.config, &node.disk, dir, name));
+                sources.extend(StoredLog::read(&node.config, &node.disk, dir, name));
             }
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
@@ -129,7 +129,7 @@ impl Inventory {
             .iter()
             .map(|history| history.contents(&sources, has_broker))
             .collect();
-        let doubtful_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
+        let unverified_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
         let deleted = contents
             .iter()
@@ -156,15 +156,15 @@ impl Inventory {
         }
         partitions.unlisted = folders::unlisted(&folders, &partitions);
         partitions.lacks_metadata = voters.iter().any(|id| plan.node(*id).is_none());
-        partitions.not_given = registered_brokers(&expected);
+        partitions.absent_brokers = registered_brokers(&expected);
         for node in &plan.nodes {
-            partitions.not_given.remove(&node.id());
+            partitions.absent_brokers.remove(&node.id());
         }
         let damage = sources.iter().flat_map(|log| log.damage.clone());
         let damage = damage.chain(unread).collect();
         let mut inventory = Inventory {
-            uncommitted: Uncommitted::of(&sources, &voters),
-            doubtful_folders,
+            uncommitted: UncommittedBatches::of(&sources, &voters),
+            unverified_folders,
             damage,
             strays,
             sources,
@@ -176,7 +176,7 @@ impl Inventory {
             ..Inventory::default()
         };
         inventory.obligations = inventory.list_obligations(plan, &voters);
-        if inventory.has_whole_log() {
+        if inventory.has_complete_log() {
             let batches = inventory.histories[0].batches.values();
             inventory.first_checked_image = replay_hazards::last_correction(batches).unwrap_or(0);
             inventory.later_records =
@@ -191,37 +191,39 @@ impl Inventory {
             .sources
             .iter()
             .enumerate()
-            .map(|(index, log)| Subject::Log {
+            .map(|(index, log)| ObligationScope::Log {
                 node: log.node,
                 folder: log.folder(),
                 index,
             });
-        let given = logs
-            .chain([Subject::Image])
-            .map(|subject| Obligation::unknown(subject, Doubt::NotCompared));
+        let input_obligations = logs
+            .chain([ObligationScope::Image])
+            .map(|scope| Obligation::unknown(scope, Uncertainty::NotCompared));
 
         // After a restore of all controllers, only the brokers have the later records.
         let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
         let absent = voters
             .iter()
-            .map(|id| (*id, Doubt::VoterNotGiven))
-            .chain(brokers.map(|id| (id, Doubt::BrokerNotGiven)))
+            .map(|id| (*id, Uncertainty::VoterNotGiven))
+            .chain(brokers.map(|id| (id, Uncertainty::BrokerNotGiven)))
             .filter(|(id, _)| plan.node(*id).is_none())
-            .map(|(id, doubt)| Obligation::unknown(Subject::Absent(id), doubt));
+            .map(|(id, uncertainty)| Obligation::unknown(ObligationScope::Absent(id), uncertainty));
         let empty = self
             .is_new_cluster()
-            .then(|| Obligation::unknown(Subject::Cluster, Doubt::NoContent));
-        given.chain(absent).chain(empty).collect()
+            .then(|| Obligation::unknown(ObligationScope::Cluster, Uncertainty::NoContent));
+        input_obligations.chain(absent).chain(empty).collect()
     }
 
     /// Each obligation with its worst status in these runs.
     pub(crate) fn obligations_after(&self, runs: &[RunAudit<'_>]) -> Vec<Obligation> {
         let mut obligations = self.obligations.clone();
         for obligation in &mut obligations {
-            let statuses = runs.iter().filter_map(|run| match obligation.subject {
-                Subject::Log { index, .. } => Some(log_after(run, index, &self.sources[index])),
-                Subject::Image => Some(image_after(run)),
-                Subject::Absent(_) | Subject::Cluster => None,
+            let statuses = runs.iter().filter_map(|run| match obligation.scope {
+                ObligationScope::Log { index, .. } => {
+                    Some(log_after(run, index, &self.sources[index]))
+                }
+                ObligationScope::Image => Some(image_after(run)),
+                ObligationScope::Absent(_) | ObligationScope::Cluster => None,
             });
             if let Some(worst) = statuses.max() {
                 obligation.status = worst;
@@ -259,7 +261,7 @@ impl Inventory {
         let absent = self
             .obligations
             .iter()
-            .filter(|obligation| matches!(obligation.subject, Subject::Absent(_)));
+            .filter(|obligation| matches!(obligation.scope, ObligationScope::Absent(_)));
         absent.filter_map(Obligation::node).collect()
     }
 
@@ -268,19 +270,16 @@ impl Inventory {
     }
 
     /// Whether one undamaged log has all the given metadata.
-    pub(crate) fn has_whole_log(&self) -> bool {
+    pub(crate) fn has_complete_log(&self) -> bool {
         let end = self.sources.iter().map(|log| log.end).max();
-        self.histories.len() == 1
-            && self
-                .sources
-                .iter()
-                .any(|log| !log.is_corrupt() && Some(log.end) == end)
+        let is_complete = |log: &StoredLog| !log.is_corrupt() && Some(log.end) == end;
+        self.histories.len() == 1 && self.sources.iter().any(is_complete)
     }
 
     /// The ids of the topics that the node's own metadata logs name.
     pub(crate) fn topics_known_to(&self, node: NodeId) -> BTreeSet<Uuid> {
         let logs = self.sources.iter().filter(|log| log.node == node);
-        let entities = logs.flat_map(|log| log.mentioned().entities.into_keys());
+        let entities = logs.flat_map(|log| log.entity_history().entities.into_keys());
         entities
             .filter_map(|entity| match entity {
                 Entity::Topic { id, .. } => Some(id),
@@ -296,41 +295,42 @@ impl Inventory {
 
     /// Whether the metadata has partitions, and this node has no folder of any.
     pub fn lacks_partitions(&self, node: NodeId) -> bool {
-        let has_topic =
-            |entry: &(Entity, Expected)| matches!(entry, (Entity::Topic { .. }, Expected::Present));
+        let has_topic = |entry: &(Entity, Expectation)| {
+            matches!(entry, (Entity::Topic { .. }, Expectation::Present))
+        };
         self.partition_dirs(node).is_empty() && self.expected.iter().any(has_topic)
     }
 
     /// The directories in which a node has partition folders.
     pub(crate) fn partition_dirs(&self, node: NodeId) -> BTreeSet<&str> {
-        let own = self.folders.iter().filter(|folder| folder.node == node);
-        own.map(|folder| folder.dir.as_str()).collect()
+        let local = self.folders.iter().filter(|folder| folder.node == node);
+        local.map(|folder| folder.dir.as_str()).collect()
     }
 
-    pub(super) fn sources(&self) -> &[Source] {
+    pub(super) fn sources(&self) -> &[StoredLog] {
         &self.sources
     }
 
     /// The logs that the nodes would open.
-    pub(super) fn configured(&self) -> impl Iterator<Item = &Source> {
-        self.sources.iter().filter(|source| source.is_configured)
+    pub(super) fn configured(&self) -> impl Iterator<Item = &StoredLog> {
+        self.sources.iter().filter(|log| log.is_configured)
     }
 }
 
 /// Removes the folders of deleted topics, and sorts the others. Returns those whose deletion no file proves.
 fn drop_deleted(
     folders: &mut Vec<Folder>,
-    sources: &[Source],
+    sources: &[StoredLog],
     histories: &[History],
     contents: &mut [Contents],
 ) -> BTreeSet<Entity> {
-    let mut doubtful = BTreeSet::new();
+    let mut uncertain = BTreeSet::new();
     for (history, replayed) in histories.iter().zip(&mut *contents) {
         let mut ids = folders.iter().filter_map(|folder| folder.topic_id);
         if ids.any(|id| {
             !replayed.topic_names.contains_key(&id) && !replayed.deleted_topics.contains(&id)
         }) {
-            doubtful.extend(history.add_deleted_topics(sources, replayed));
+            uncertain.extend(history.add_deleted_topics(sources, replayed));
         }
     }
     folders.sort_by_key(Folder::key);
@@ -340,14 +340,14 @@ fn drop_deleted(
                 .iter()
                 .any(|replayed| folder.is_deleted_in(replayed))
         })
-        .filter(|folder| folder.topic_id.is_some_and(|id| doubtful.contains(&id)))
+        .filter(|folder| folder.topic_id.is_some_and(|id| uncertain.contains(&id)))
         .map(|folder| folder.entity())
         .collect()
 }
 
-fn registered_brokers(expected: &[(Entity, Expected)]) -> BTreeSet<NodeId> {
+fn registered_brokers(expected: &[(Entity, Expectation)]) -> BTreeSet<NodeId> {
     let brokers = expected.iter().filter_map(|entry| match entry {
-        (Entity::Broker(id), Expected::Present) => Some(*id),
+        (Entity::Broker(id), Expectation::Present) => Some(*id),
         _ => None,
     });
     brokers.collect()

@@ -1,23 +1,23 @@
-//! What has to be shown before the metadata counts as kept.
+//! The checks that must succeed before the metadata is reported as kept.
 
 use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::comparison::{Doubt, LogStatus};
+use super::comparison::{LogStatus, Uncertainty};
 use super::contents::Contents;
-use super::source::Source;
+use super::stored_log::StoredLog;
 use crate::Plan;
 
 /// A proof obligation: a part of the metadata whose survival must be verified, and the result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Obligation {
-    pub(crate) subject: Subject,
+    pub(crate) scope: ObligationScope,
     pub(crate) status: LogStatus,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Subject {
+pub(crate) enum ObligationScope {
     /// A given log, with its index in the inventory.
     Log {
         node: NodeId,
@@ -33,28 +33,32 @@ pub(crate) enum Subject {
 }
 
 impl Obligation {
-    pub(crate) fn unknown(subject: Subject, doubt: Doubt) -> Self {
-        let status = LogStatus::Unknown(doubt, BTreeSet::new());
-        Obligation { subject, status }
+    pub(crate) fn unknown(scope: ObligationScope, uncertainty: Uncertainty) -> Self {
+        let status = LogStatus::Unknown(uncertainty, BTreeSet::new());
+        Obligation { scope, status }
     }
 
     pub(crate) fn node(&self) -> Option<NodeId> {
-        match self.subject {
-            Subject::Log { node, .. } | Subject::Absent(node) => Some(node),
-            Subject::Image | Subject::Cluster => None,
+        match self.scope {
+            ObligationScope::Log { node, .. } | ObligationScope::Absent(node) => Some(node),
+            ObligationScope::Image | ObligationScope::Cluster => None,
         }
     }
 
-    pub(crate) fn doubt(&self) -> Option<Doubt> {
+    pub(crate) fn uncertainty(&self) -> Option<Uncertainty> {
         match self.status {
-            LogStatus::Unknown(doubt, _) => Some(doubt),
+            LogStatus::Unknown(uncertainty, _) => Some(uncertainty),
             LogStatus::Kept(_) | LogStatus::Lost(..) => None,
         }
     }
 }
 
 /// The voters that the configurations and the logs name, or the bootstrap files if no log has `contents`.
-pub(super) fn voters(plan: &Plan, sources: &[Source], contents: &[Contents]) -> BTreeSet<NodeId> {
+pub(super) fn voters(
+    plan: &Plan,
+    sources: &[StoredLog],
+    contents: &[Contents],
+) -> BTreeSet<NodeId> {
     let listed = plan.servers().flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
     voters.extend(contents.iter().flat_map(|replayed| replayed.voters.keys()));

@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::entity::{Entity, State};
 
-/// What the files show about two logs. It does not depend on their order.
+/// Where two logs diverge, and whether their earlier records agree. The relation is symmetric.
 #[derive(Clone, Debug)]
 pub(crate) struct Relation {
     /// The first offset at which they are known to differ. `None` does not prove that they agree: see `prefix`.
@@ -18,7 +18,7 @@ pub(crate) struct Relation {
 
 #[derive(Clone, Debug)]
 pub(super) enum Prefix {
-    Shared(Witness),
+    Shared(Evidence),
     /// The logs forked in records that are now only in snapshots. These entities differ.
     Forked(BTreeSet<Entity>),
     /// These entities differ, and no file shows whether one history explains that.
@@ -27,7 +27,7 @@ pub(super) enum Prefix {
 
 /// The evidence that two logs have one history. Equal epochs prove nothing, because a restored quorum reuses epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Witness {
+pub(super) enum Evidence {
     /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
     Identical,
     /// A log is corrupt, and what can be read of it is identical.

@@ -7,12 +7,13 @@ use image::loader::BatchLoader;
 use image::parts::configs::TOPIC;
 use image::{Delta, Dialect, MetadataImage, Provenance};
 use raft_log::batch::Batch;
+use records::OffsetAndEpoch;
 use records::metadata::{MetadataRecord, RecordKind, VersionedRecord};
 use releases::{Rules, SupportedConfigs};
 
 use super::entity::Entity;
 use super::relation::{Prefix, Relation};
-use super::source::{Snapshot, Source};
+use super::stored_log::{Snapshot, StoredLog};
 
 pub(crate) const RETURNING_CONFIG: &str = "CONFIG-OF-A-DELETED-TOPIC";
 pub(crate) const LOST_USERS: &str = "LOST-SCRAM-USERS";
@@ -31,11 +32,11 @@ pub(crate) struct ReplayHazards {
 
 impl ReplayHazards {
     /// Keeps the hazards that the latest snapshot of `log` already shows, because an earlier restart has triggered them.
-    pub(crate) fn in_snapshot_of(self, log: &Source) -> Self {
+    pub(crate) fn in_snapshot_of(self, log: &StoredLog) -> Self {
         if self.inherited.is_empty() && self.lost_users.is_empty() {
             return Self::default();
         }
-        let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
+        let latest = log.latest_snapshot();
         let stored = latest.iter().flat_map(|(_, snapshot)| &snapshot.batches);
         let mut damage = ReplayHazards {
             lost_users: self.lost_users,
@@ -51,11 +52,8 @@ impl ReplayHazards {
                     _ = damage.lost_users.remove(&user.name);
                 }
                 MetadataRecord::Config(config) if config.resource_type == TOPIC => {
-                    damage.inherited.extend(
-                        self.inherited
-                            .get(&(config.resource_name, config.name))
-                            .cloned(),
-                    );
+                    let key = (config.resource_name, config.name);
+                    damage.inherited.extend(self.inherited.get(&key).cloned());
                 }
                 // The configs so far belonged to an earlier topic of that name.
                 MetadataRecord::Topic(topic) => {
@@ -140,7 +138,7 @@ pub(super) fn last_correction<'a>(batches: impl Iterator<Item = &'a Batch>) -> O
 }
 
 /// The SCRAM users and topic configs in which the snapshots of two logs differ. `None` if a batch or any other entity differs too.
-pub(crate) fn snapshot_differences(log: &Source, other: &Source) -> Option<BTreeSet<Entity>> {
+pub(crate) fn snapshot_differences(log: &StoredLog, other: &StoredLog) -> Option<BTreeSet<Entity>> {
     let relation = Relation::of(log, other);
     let (Prefix::Forked(entities) | Prefix::Unknown(entities)) = &relation.prefix else {
         return None;
@@ -167,9 +165,9 @@ pub(crate) struct Replay<'a> {
 }
 
 impl<'a> Replay<'a> {
-    /// What the node of `log` reads at its start, including what it then fetches from `longest`.
-    pub(crate) fn of(log: &'a Source, longest: &'a Source) -> Option<Self> {
-        let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
+    /// The records that the node of `log` replays at startup, including those fetched from `longest`. `None` if there is no hazard.
+    pub(crate) fn of(log: &'a StoredLog, longest: &'a StoredLog) -> Option<Self> {
+        let latest = log.latest_snapshot();
         let is_prefix = log.end >= longest.start()
             && (log.end == 0 || log.epoch_at(log.end - 1) == longest.epoch_at(log.end - 1));
         // An empty log begins with the leader's snapshot.
@@ -178,19 +176,19 @@ impl<'a> Replay<'a> {
         }
         let fetched = longest.batches.range(log.end..).filter(|_| is_prefix);
         Self::new(
-            latest.map(|(_, snapshot)| snapshot),
+            latest,
             log.batches.range(log.snapshot_end()..).chain(fetched),
         )
     }
 
     /// The worst-case replay of a node that is not given: from the oldest snapshot of `longest` that could still be its latest.
-    pub(crate) fn of_absent_node(longest: &'a Source) -> Option<Self> {
+    pub(crate) fn of_absent_node(longest: &'a StoredLog) -> Option<Self> {
         let is_old = |batch: &Batch| {
             batch.max_timestamp() < longest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
         };
         let usable = || {
             longest
-                .whole_snapshots()
+                .intact_snapshots()
                 .filter(|(id, _)| id.offset >= longest.start())
         };
         let old = usable()
@@ -202,30 +200,27 @@ impl<'a> Replay<'a> {
                 .filter(|_| longest.start() > 0)
         });
         Self::new(
-            base.map(|(_, snapshot)| snapshot),
+            base,
             longest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
         )
     }
 
     /// The replay of all that `log` has retained. `None` if no snapshot lies within it, or it has no hazard.
-    pub(crate) fn of_whole_log(log: &'a Source) -> Option<Self> {
+    pub(crate) fn of_whole_log(log: &'a StoredLog) -> Option<Self> {
         let usable = log
-            .whole_snapshots()
+            .intact_snapshots()
             .filter(|(id, _)| log.start() > 0 && id.offset >= log.start());
         let base = usable.min_by_key(|(id, _)| id.offset);
         let start = base.map_or(0, |(id, _)| id.offset);
         if log.snapshot_end() <= start {
             return None;
         }
-        Self::new(
-            base.map(|(_, snapshot)| snapshot),
-            log.batches.range(start..),
-        )
+        Self::new(base, log.batches.range(start..))
     }
 
     /// `None` if there is no hazard, because nothing was deleted and no config lacks its topic.
     fn new(
-        snapshot: Option<&Snapshot>,
+        snapshot: Option<&(OffsetAndEpoch, Snapshot)>,
         batches: impl Iterator<Item = (&'a i64, &'a Batch)>,
     ) -> Option<Self> {
         let batches: Vec<_> = batches
@@ -233,7 +228,7 @@ impl<'a> Replay<'a> {
             .collect();
         let mut snapshot = snapshot
             .iter()
-            .flat_map(|snapshot| &snapshot.batches)
+            .flat_map(|(_, snapshot)| &snapshot.batches)
             .flat_map(relevant_records)
             .collect();
         let orphans = take_orphans(&mut snapshot);
@@ -267,25 +262,21 @@ impl<'a> Replay<'a> {
     /// Compares the replay with one without the bugs. `None` if that fails too, as on a damaged log.
     pub(crate) fn hazards(&self, rules: &Rules) -> Option<ReplayHazards> {
         let non_failing = rules.without(FAILED_REPLAY).ok()?;
-        let fixed = non_failing
-            .without(RETURNING_CONFIG)
-            .ok()?
-            .without(LOST_USERS)
-            .ok()?;
-        let expected = self.image(&fixed, &[])?;
-        let found = self.image(&non_failing, &self.orphans)?;
-        let (inherited, orphaned) = found
+        let without_config_bug = non_failing.without(RETURNING_CONFIG).ok()?;
+        let expected = self.image(&without_config_bug.without(LOST_USERS).ok()?, &[])?;
+        let actual = self.image(&non_failing, &self.orphans)?;
+        let (inherited, orphaned) = actual
             .configs()
             .iter()
             .filter(|(kind, topic, key, _)| {
                 *kind == TOPIC && expected.configs().get(TOPIC, topic, key).is_none()
             })
             .map(|(_, topic, key, _)| (topic.to_owned(), key.to_owned()))
-            .partition(|(topic, _)| found.topics().named(topic).is_some());
+            .partition(|(topic, _)| actual.topics().named(topic).is_some());
         let lost = expected
             .scram()
             .iter()
-            .filter(|user| !found.scram().has(user.mechanism, &user.name));
+            .filter(|user| !actual.scram().has(user.mechanism, &user.name));
         Some(ReplayHazards {
             inherited,
             orphaned,

@@ -51,7 +51,7 @@ pub(super) struct Gap {
 }
 
 /// The batches and gaps of a file, in order.
-pub(super) fn pieces<'a>(
+pub(super) fn batches_and_gaps<'a>(
     file: &'a str,
     bytes: &'a Bytes,
 ) -> impl Iterator<Item = Result<Batch, Gap>> + 'a {
@@ -83,7 +83,7 @@ const MAGIC_OFFSET: usize = 16;
 /// Producer id, producer epoch and base sequence, which are all -1 in a metadata log.
 const PRODUCER: std::ops::Range<usize> = 43..57;
 
-/// The fixed fields are compared first, so that random bytes do not cost a checksum at each position.
+/// Whether a valid batch begins at byte `at`. The fixed fields are compared first, to avoid a checksum at each position.
 fn begins_batch(bytes: &Bytes, at: usize) -> bool {
     bytes.get(at..at + BATCH_OVERHEAD).is_some_and(|header| {
         header[MAGIC_OFFSET] == 2
@@ -92,7 +92,8 @@ fn begins_batch(bytes: &Bytes, at: usize) -> bool {
     })
 }
 
-/// A complete batch with a corrupted length field also extends past the end of the file, but its checksum matches the bytes present.
+/// Whether `tail` is a partially written batch. A complete batch with a corrupted length field also extends past the end of the file, but
+/// its checksum matches the bytes present.
 fn is_torn(corrupt: &Corrupt, tail: &[u8]) -> bool {
     let is_complete = || {
         let mut batch = tail.to_vec();

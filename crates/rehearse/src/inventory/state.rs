@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 
 use super::contents::Contents;
 use super::entity::{Entity, State};
-use super::source::Source;
+use super::stored_log::StoredLog;
 
 /// The entities that only one state has, or that have different values.
-pub(super) fn differing(left: &State, right: &State) -> BTreeSet<Entity> {
+pub(super) fn differing_entities(left: &State, right: &State) -> BTreeSet<Entity> {
     let entities = left.keys().chain(right.keys());
     let differs = |entity: &&Entity| match (entity, left.get(entity), right.get(entity)) {
         // A topic that one side lacks is named once, and not again for its parts.
@@ -20,7 +20,7 @@ pub(super) fn differing(left: &State, right: &State) -> BTreeSet<Entity> {
     entities.filter(differs).cloned().collect()
 }
 
-impl Source {
+impl StoredLog {
     /// The end of the valid batches that follow `offset` without a hole.
     pub(super) fn readable_from(&self, offset: i64) -> i64 {
         self.epochs.iter().fold(offset, |end, (offsets, _)| {
@@ -34,7 +34,7 @@ impl Source {
 
     /// The offsets at which the files give the complete metadata: from offset 0 and from each snapshot, as far as batches follow.
     pub(super) fn known_states(&self) -> impl Iterator<Item = RangeInclusive<i64>> {
-        let bases = self.whole_snapshots().map(|(id, _)| id.offset);
+        let bases = self.intact_snapshots().map(|(id, _)| id.offset);
         std::iter::once(0)
             .chain(bases)
             .map(|base| base..=self.readable_from(base))
@@ -45,7 +45,9 @@ impl Source {
     pub(super) fn contents_at(&self, offset: i64) -> Contents {
         let mut contents = Contents::default();
         contents.partitions = Some(BTreeMap::new());
-        let older = self.whole_snapshots().filter(|(id, _)| id.offset <= offset);
+        let older = self
+            .intact_snapshots()
+            .filter(|(id, _)| id.offset <= offset);
         let mut base = 0;
         if let Some((id, snapshot)) = older.max_by_key(|(id, _)| id.offset) {
             base = id.offset;
@@ -65,7 +67,7 @@ impl Source {
     }
 
     /// Every entity that the snapshots or the batches name, with its last change. Deleted ones are included.
-    pub(super) fn mentioned(&self) -> Contents {
+    pub(super) fn entity_history(&self) -> Contents {
         let mut contents = Contents::default();
         for (id, snapshot) in &self.snapshots {
             contents.replay(id.offset - 1, &snapshot.batches);

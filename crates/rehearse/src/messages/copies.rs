@@ -1,4 +1,4 @@
-//! The summaries that stand in for the segments of topics.
+//! Summaries of topic segments. The simulated disks do not hold the segments themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,9 +10,9 @@ use super::unknown::UnreadFolder;
 /// For each node, and each path of a partition folder, the offsets in its segments. A folder that is not listed has an unknown log end.
 pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
 
-/// What is known of the copies of the nodes besides the files on their simulated disks.
+/// Facts about the copied directories that their simulated disks do not show.
 #[derive(Debug, Default)]
-pub(crate) struct Copies {
+pub(crate) struct CopySummaries {
     pub(crate) segments: Segments,
     /// By node and path, the folders whose segments do not show a log end.
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
@@ -22,7 +22,7 @@ pub(crate) struct Copies {
     pub(crate) stopped: BTreeSet<NodeId>,
 }
 
-impl Copies {
+impl CopySummaries {
     pub(super) fn is_complete(&self, node: NodeId) -> bool {
         let (read, unread) = (self.segments.get(&node), self.unread.get(&node));
         self.complete.contains(&node)

@@ -28,19 +28,19 @@ pub(crate) enum Candidacy {
 }
 
 /// A partition in which a replica that lacks records can be elected without an unclean election.
-struct AtRisk<'a> {
+struct PartitionAtRisk<'a> {
     partition: &'a Partition,
     /// The replicas that lack records of the best one, and whether those are known to be committed.
     behind: BTreeMap<NodeId, bool>,
 }
 
-impl AtRisk<'_> {
+impl PartitionAtRisk<'_> {
     fn is_eligible(&self, broker: NodeId) -> bool {
         let mut last_known = self.partition.record.last_known_elr.iter().flatten();
         self.partition.is_electable(broker) || last_known.any(|id| *id == broker.0)
     }
 
-    /// An unclean election chooses the first replica that is unfenced.
+    /// Whether an unclean election, which picks the first started replica, picks one with all records.
     fn elects_best_replica(&self, started: impl Fn(NodeId) -> bool) -> bool {
         let elected = self.partition.replicas().find(|id| started(*id));
         elected.is_some_and(|id| !self.behind.contains_key(&id))
@@ -55,7 +55,7 @@ impl AtRisk<'_> {
 }
 
 impl Partitions {
-    fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<AtRisk<'a>> {
+    fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<PartitionAtRisk<'a>> {
         let risk_of = |partition: &'a Partition| {
             let origins = partition
                 .replicas()
@@ -69,7 +69,7 @@ impl Partitions {
                 if placement.emptied.contains(&id) {
                     return Some((id, false));
                 }
-                let missing = best.lacking_in(partition.log(origin));
+                let missing = best.missing_from(partition.log(origin));
                 match missing.iter().find(|offsets| best.holds(offsets)) {
                     Some(first) => Some((id, first.start < best.high_watermark)),
                     // The follower of an empty partition has a folder without epochs, and is not behind.
@@ -77,7 +77,7 @@ impl Partitions {
                         .then(|| (id, *best == UNKNOWN)),
                 }
             });
-            let risk = AtRisk {
+            let risk = PartitionAtRisk {
                 partition,
                 behind: behind.collect(),
             };
@@ -95,7 +95,7 @@ impl Partitions {
         placement: &Placement,
     ) -> BTreeMap<(NodeId, Candidacy), Vec<String>> {
         let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
-        for AtRisk { partition, behind } in self.at_risk(placement) {
+        for PartitionAtRisk { partition, behind } in self.at_risk(placement) {
             for (id, is_committed) in behind {
                 let candidacy = match self.shutdown(id) {
                     _ if !is_committed || !partition.is_electable(id) => continue,
@@ -115,7 +115,7 @@ impl Partitions {
 
     /// The partitions without records whose electable replicas all start on new disks. Kafka elects no leader if such a broker is
     /// unfenced before it has assigned the replica to its new directory, as in `tests/incidents`.
-    pub(crate) fn on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
+    pub(crate) fn partitions_on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
         let empty = self.empty_brokers(placement);
         let is_new = |partition: &&Partition| {
             let is_started = |id| placement.brokers.contains_key(&id);
@@ -175,7 +175,7 @@ impl Partitions {
             let elect = unresolved.extract_if(.., |risk| {
                 risk.elects_best_replica(|id| started.contains(&id))
             });
-            let elect = elect.map(|AtRisk { partition, .. }| {
+            let elect = elect.map(|PartitionAtRisk { partition, .. }| {
                 (partition.topic.clone(), partition.record.partition_id)
             });
             stages.push(Stage {

@@ -101,7 +101,7 @@ impl Log {
         }
     }
 
-    /// `Ok` if everything that it holds is known.
+    /// `Ok` if the log's offsets and epochs are known, or else the reason why they are not.
     pub(super) fn evidence(&self) -> Result<(), UnknownReason> {
         self.evidence
     }
@@ -145,7 +145,7 @@ impl Log {
         })
     }
 
-    /// Logs compare by their last epoch with records, then by their end, and then by the number of their records.
+    /// The sort key of the log: whether it is non-empty, its last epoch with records, its end, and the negated size of its holes.
     pub(super) fn position(&self) -> (bool, Option<i32>, i64, i64) {
         let end = self.end().unwrap_or(self.max_known_offset());
         let mut epochs = self.epochs.iter().flatten();
@@ -187,16 +187,16 @@ impl Log {
     /// (`4.4:core/…/server/AbstractFetcherThread.scala`, `getOffsetTruncationState`).
     fn truncation_offset(&self, leader: &Log) -> i64 {
         let leader_end = leader.end().unwrap_or(i64::MAX);
-        let (Some(own), Some(theirs)) = (&self.epochs, &leader.epochs) else {
+        let (Some(local), Some(peer)) = (&self.epochs, &leader.epochs) else {
             return leader_end;
         };
-        let end_of = |epochs: &[EpochEntry], at: usize, end: i64| {
-            epochs.get(at + 1).map_or(end, |next| next.start_offset)
+        let end_of = |epochs: &[EpochEntry], index: usize, end: i64| {
+            epochs.get(index + 1).map_or(end, |next| next.start_offset)
         };
-        let common = own.iter().enumerate().rev().find_map(|(at, entry)| {
-            let same = theirs.iter().position(|other| other.epoch == entry.epoch)?;
-            let end =
-                end_of(own, at, self.max_known_offset()).min(end_of(theirs, same, leader_end));
+        let common = local.iter().enumerate().rev().find_map(|(index, entry)| {
+            let peer_index = peer.iter().position(|other| other.epoch == entry.epoch)?;
+            let end = end_of(local, index, self.max_known_offset())
+                .min(end_of(peer, peer_index, leader_end));
             // An epoch without records says nothing about the records before it.
             (end.min(leader_end) > entry.start_offset).then_some(end)
         });
@@ -204,7 +204,7 @@ impl Log {
     }
 
     /// The records that this replica has or had, and that `leader` lacks. Records that retention deleted on either side do not count.
-    pub(super) fn lacking_in(&self, leader: &Log) -> Vec<Range<i64>> {
+    pub(super) fn missing_from(&self, leader: &Log) -> Vec<Range<i64>> {
         let (start, max_known_offset) = (self.start.max(leader.start), self.max_known_offset());
         let truncation = self.truncation_offset(leader).max(start);
         let missing = leader
@@ -219,7 +219,7 @@ impl Log {
 
     /// Whether its segments have everything that its own files mention.
     pub(super) fn is_undamaged(&self) -> bool {
-        self.holes().next().is_none() && self.lacking_in(self).is_empty()
+        self.holes().next().is_none() && self.missing_from(self).is_empty()
     }
 
     /// Whether `leader` lacks only records above the high watermark, and has begun a later epoch in their place.
@@ -228,7 +228,7 @@ impl Log {
         let mut epochs = leader.epochs.iter().flatten();
         truncation >= self.high_watermark.max(1)
             && self
-                .lacking_in(leader)
+                .missing_from(leader)
                 .first()
                 .is_some_and(|offsets| offsets.start == truncation)
             && epochs.any(|entry| {
@@ -248,10 +248,10 @@ mod tests {
 
     /// Builds a log from the epoch of each record.
     fn summary(records: &[i32], start: usize) -> Log {
-        let begins = |at: &usize| *at == start || records[*at] != records[*at - 1];
-        let entry = |at: usize| EpochEntry {
-            epoch: records[at],
-            start_offset: at as i64,
+        let begins = |index: &usize| *index == start || records[*index] != records[*index - 1];
+        let entry = |index: usize| EpochEntry {
+            epoch: records[index],
+            start_offset: index as i64,
         };
         let epochs = (start..records.len()).filter(begins).map(entry).collect();
         let start = start as i64;
@@ -278,16 +278,16 @@ mod tests {
         let mut lossy = 0;
         for seed in 0..3_000 {
             let mut rng = Rng::from_seed(seed);
-            let [own, theirs, _] = replicas(&mut rng);
-            let [own_start, their_start] =
-                [&own, &theirs].map(|log| rng.below(log.len() as u64 / 2 + 1) as usize);
-            let offsets = own_start.max(their_start)..own.len();
-            let expected = offsets.filter(|at| theirs.get(*at) != Some(&own[*at]));
-            let expected: BTreeSet<i64> = expected.map(|at| at as i64).collect();
-            let missing = summary(&own, own_start).lacking_in(&summary(&theirs, their_start));
-            let found: BTreeSet<i64> = missing.into_iter().flatten().collect();
-            assert_eq!(found, expected, "seed {seed}: {own:?} {theirs:?}");
-            lossy += usize::from(!found.is_empty());
+            let [local, peer, _] = replicas(&mut rng);
+            let [local_start, peer_start] =
+                [&local, &peer].map(|log| rng.below(log.len() as u64 / 2 + 1) as usize);
+            let offsets = local_start.max(peer_start)..local.len();
+            let expected = offsets.filter(|index| peer.get(*index) != Some(&local[*index]));
+            let expected: BTreeSet<i64> = expected.map(|index| index as i64).collect();
+            let missing = summary(&local, local_start).missing_from(&summary(&peer, peer_start));
+            let actual: BTreeSet<i64> = missing.into_iter().flatten().collect();
+            assert_eq!(actual, expected, "seed {seed}: {local:?} {peer:?}");
+            lossy += usize::from(!actual.is_empty());
         }
         assert!((500..2_500).contains(&lossy), "{lossy}");
     }
@@ -295,11 +295,11 @@ mod tests {
     #[test]
     fn a_tail_is_replaced_only_above_the_high_watermark_and_by_a_later_epoch() {
         let is_replaced = |high_watermark, leader: &[i32]| {
-            let own = Log {
+            let local = Log {
                 high_watermark,
                 ..summary(&[0, 0, 2, 2], 0)
             };
-            own.has_tail_replaced_in(&summary(leader, 0))
+            local.has_tail_replaced_in(&summary(leader, 0))
         };
         assert!(is_replaced(3, &[0, 0, 2, 3]));
         assert!(!is_replaced(4, &[0, 0, 2, 3]));
@@ -321,14 +321,14 @@ mod tests {
             )
         };
         let lacking =
-            |own: &Log, leader: &Log| own.lacking_in(leader).into_iter().flatten().count();
+            |local: &Log, leader: &Log| local.missing_from(leader).into_iter().flatten().count();
         assert_eq!(lacking(&whole, &log_with(Some(4..10), 10)), 4);
         assert_eq!(
             lacking(&log_with(Some(0..0), 10), &log_with(Some(0..0), 10)),
             10
         );
         assert_eq!(lacking(&log_with(None, 7), &EMPTY), 7);
-        assert_eq!(log_with(None, 9).lacking_in(&log_with(None, 7)), []);
+        assert_eq!(log_with(None, 9).missing_from(&log_with(None, 7)), []);
         assert!(!log_with(None, 9).is_known() && whole.is_known());
         let starting_at = |start| Log::new(whole.epochs.clone(), Ok((0..10).into()), start, 10);
         assert_eq!(

@@ -1,10 +1,11 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `traces`, `shutdown` and `partitions` (the given replicas),
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `directory`, `shutdown` and `partitions` (the given replicas),
 //! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
 //! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod copies;
+mod directory;
 mod elections;
 mod first_image;
 mod log;
@@ -14,7 +15,6 @@ mod partitions;
 mod placement;
 mod replication;
 mod shutdown;
-mod traces;
 mod unknown;
 
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
-pub(crate) use self::copies::Copies;
+pub(crate) use self::copies::CopySummaries;
 pub use self::copies::Segments;
 pub(crate) use self::elections::{Candidacy, Stage};
 pub(crate) use self::partitions::{Metadata, Partitions, has_new_disks};
@@ -63,7 +63,7 @@ pub enum MessageState {
 pub struct MessageLoss {
     /// The topic and partition number, such as `orders-0`.
     pub partition: String,
-    /// The nodes whose directories hold them. Empty if they were gone before the start.
+    /// The nodes whose directories hold the records. Empty if they were gone before the start.
     #[serde(serialize_with = "crate::serial::ids")]
     pub held_by: Vec<NodeId>,
     /// `None` if the given files do not show the offsets.

@@ -17,7 +17,7 @@ use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica};
 
 /// A partition at the end of a phase.
 pub(super) struct Comparison<'a> {
-    pub(super) given: &'a Partitions,
+    pub(super) input: &'a Partitions,
     pub(super) placement: &'a Placement,
     pub(super) partition: &'a Partition,
     /// The log of its leader; `None` if no leader serves.
@@ -42,14 +42,14 @@ enum Containment {
 impl Messages {
     /// Compares all given partitions. Nothing else can produce the state `Kept`.
     pub(super) fn of<'a>(
-        given: &Partitions,
+        input: &Partitions,
         placement: &Placement,
         partitions: impl Iterator<Item = Comparison<'a>>,
     ) -> Self {
         // A recovery procedure can give a node its registered id back.
         let is_absent = |id| !placement.brokers.contains_key(id);
         // Without a broker, the partitions of the metadata are only counted.
-        let unlisted = given.unlisted.iter().filter(|_| given.without_brokers == 0);
+        let unlisted = input.unlisted.iter().filter(|_| input.without_brokers == 0);
         let names: BTreeSet<&String> = unlisted.clone().map(|(_, name)| name).collect();
         let unknown = unlisted.map(|(node, name)| UnknownReplica {
             partition: name.clone(),
@@ -57,10 +57,10 @@ impl Messages {
             reason: UnknownReason::NotInMetadata,
         });
         let mut messages = Messages {
-            unchecked: given.without_brokers + names.len(),
+            unchecked: input.without_brokers + names.len(),
             unknown: unknown.collect(),
-            lacks_broker: given.not_given.iter().any(is_absent),
-            is_compared: !given.lacks_metadata,
+            lacks_broker: input.absent_brokers.iter().any(is_absent),
+            is_compared: !input.lacks_metadata,
             ..Messages::default()
         };
         for comparison in partitions {
@@ -76,7 +76,7 @@ impl Comparison<'_> {
         let partition = self.partition;
         let (mut unknown, mut is_lacking) = (BTreeSet::new(), false);
         let assigned = self
-            .at_start()
+            .initial_logs()
             .map(|(id, origin)| (id, self.check_replica(id, origin)));
         let folders = partition
             .on_disk
@@ -93,11 +93,11 @@ impl Comparison<'_> {
             .iter()
             .filter(|(_, log)| self.containment(log) != Ok(Containment::Contained));
         unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
-        let undecided = self.decided_by_markers();
+        let undecided = self.depending_on_shutdown_marker();
         for id in &undecided {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
         }
-        // This reason only follows from those of other replicas, and differs between seeds.
+        // `LeaderLogUnknown` only follows from those of other replicas, and differs between seeds.
         let is_cause =
             |(_, reason): &(NodeId, UnknownReason)| *reason != UnknownReason::LeaderLogUnknown;
         if unknown.iter().any(is_cause) {
@@ -129,8 +129,8 @@ impl Comparison<'_> {
             }));
     }
 
-    fn at_start(&self) -> impl Iterator<Item = (NodeId, Origin)> {
-        let origin = |id| (id, self.given.origin(self.partition, id, self.placement));
+    fn initial_logs(&self) -> impl Iterator<Item = (NodeId, Origin)> {
+        let origin = |id| (id, self.input.origin(self.partition, id, self.placement));
         self.partition.replicas().map(origin)
     }
 
@@ -140,7 +140,7 @@ impl Comparison<'_> {
             .partition
             .log(self.leader.ok_or(UnknownReason::NoLeader)?);
         leader.evidence().or(Err(UnknownReason::LeaderLogUnknown))?;
-        Ok(if log.lacking_in(leader).is_empty() {
+        Ok(if log.missing_from(leader).is_empty() {
             Containment::Contained
         } else {
             Containment::Lacking
@@ -155,7 +155,7 @@ impl Comparison<'_> {
             }
             Origin::Unknown => Err(UnknownReason::BrokerNotGiven),
             _ if self.leader.is_none() => Err(UnknownReason::NoLeader),
-            _ if placement.with_new_retention.contains(&broker) => {
+            _ if placement.retention_changed.contains(&broker) => {
                 Err(UnknownReason::RetentionChanges)
             }
             _ if self.partition.is_tiered && placement.without_tiered_storage.contains(&broker) => {
@@ -167,7 +167,7 @@ impl Comparison<'_> {
 
     fn check_folder(&self, replica: &ReplicaFiles) -> Result<Containment, UnknownReason> {
         let partition = self.partition;
-        if self.given.is_only_restored(partition) {
+        if self.input.is_only_restored(partition) {
             return Err(UnknownReason::RestoredDisks);
         }
         let containment = self.containment(&replica.log)?;
@@ -190,7 +190,7 @@ impl Comparison<'_> {
             .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
         {
             Err(UnknownReason::UncommittedRecords)
-        } else if self.is_gone() && self.given.shutdown(replica.node).is_unknown() {
+        } else if self.is_gone() && self.input.shutdown(replica.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)
         } else {
             Ok(containment)
@@ -198,21 +198,17 @@ impl Comparison<'_> {
     }
 
     /// The replicas that lack records of another one, and that can lead only if their copies omit a shutdown marker.
-    fn decided_by_markers(&self) -> Vec<NodeId> {
+    fn depending_on_shutdown_marker(&self) -> Vec<NodeId> {
         let partition = self.partition;
-        let is_behind = |origin| {
-            losses(partition, partition.log(origin))
-                .iter()
-                .any(|loss| !loss.held_by.is_empty())
-        };
-        let undecided = self.at_start().filter(|(id, origin)| {
+        let is_behind = |origin| losses(partition, partition.log(origin)).iter().any(is_held);
+        let undecided = self.initial_logs().filter(|(id, origin)| {
             self.has_elr
-                && self.given.shutdown(*id).is_unknown()
+                && self.input.shutdown(*id).is_unknown()
                 && !self.placement.emptied.contains(id)
                 && partition.is_electable(*id)
                 && is_behind(*origin)
                 && self
-                    .at_start()
+                    .initial_logs()
                     .any(|(other, log)| partition.is_electable(other) && !is_behind(log))
         });
         undecided.map(|(id, _)| id).collect()
@@ -226,10 +222,10 @@ impl Comparison<'_> {
             .iter()
             .filter(|(_, candidacy)| *candidacy != Candidacy::EligibleIfClean);
         candidates
-            .map(|(id, _)| self.given.origin(partition, *id, self.placement))
+            .map(|(id, _)| self.input.origin(partition, *id, self.placement))
             .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
             .flat_map(|origin| losses(partition, partition.log(origin)))
-            .filter(|loss| !loss.held_by.is_empty())
+            .filter(is_held)
             .map(|loss| MessageLoss {
                 certain: false,
                 ..loss
@@ -239,11 +235,12 @@ impl Comparison<'_> {
 
     /// Whether no replica starts with a folder.
     fn is_gone(&self) -> bool {
-        self.at_start().all(|(_, origin)| origin == Origin::Empty)
+        self.initial_logs()
+            .all(|(_, origin)| origin == Origin::Empty)
     }
 
     fn is_only_on_displaced_brokers(&self) -> bool {
-        let is_displaced = |id| self.given.displaced.contains(&id);
+        let is_displaced = |id| self.input.displaced.contains(&id);
         self.partition.on_disk.is_empty()
             && self.partition.replicas().any(is_displaced)
             && self
@@ -265,34 +262,39 @@ impl Comparison<'_> {
         let Some(origin) = self.leader.or(common) else {
             return Vec::new();
         };
-        let mut found = losses(partition, partition.log(origin));
+        let mut result = losses(partition, partition.log(origin));
         // Without a leader nothing is truncated.
-        if self.leader.is_none() && found.iter().any(|loss| !loss.held_by.is_empty()) {
+        if self.leader.is_none() && result.iter().any(is_held) {
             return Vec::new();
         }
         // A high watermark shows that a partition was empty only if a shutdown has written it.
         let is_outdated = |replica: &ReplicaFiles| {
-            replica.folder == Folder::Gone && self.given.shutdown(replica.node) == Shutdown::Unclean
+            replica.folder == Folder::Gone && self.input.shutdown(replica.node) == Shutdown::Unclean
         };
-        if found.is_empty()
+        if result.is_empty()
             && self.is_gone()
             && (partition.on_disk.is_empty() || partition.on_disk.iter().any(is_outdated))
         {
-            found.push(loss(partition, Vec::new(), None, true));
+            result.push(loss(partition, Vec::new(), None, true));
         }
-        if found.is_empty() && self.is_at_risk {
-            found = losses(partition, &EMPTY);
-            for loss in &mut found {
+        if result.is_empty() && self.is_at_risk {
+            result = losses(partition, &EMPTY);
+            for loss in &mut result {
                 loss.certain = false;
             }
         }
         // Kafka moves leaderships automatically, so a replica with a hole will eventually lead.
-        found.extend(
-            self.at_start()
+        result.extend(
+            self.initial_logs()
                 .flat_map(|(_, origin)| losses_in_holes(partition, partition.log(origin))),
         );
-        found
+        result
     }
+}
+
+/// Whether some replica in the input still has the lost records.
+fn is_held(loss: &MessageLoss) -> bool {
+    !loss.held_by.is_empty()
 }
 
 fn loss(
@@ -327,7 +329,7 @@ fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
     let missing = partition
         .on_disk
         .iter()
-        .map(|replica| (replica, replica.log.lacking_in(leader)));
+        .map(|replica| (replica, replica.log.missing_from(leader)));
     let missing: Vec<_> = missing
         .filter(|(replica, ranges)| {
             !ranges.is_empty() && !partition.has_uncommitted_tail(replica, leader)

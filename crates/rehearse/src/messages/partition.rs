@@ -63,6 +63,11 @@ impl Partition {
         format!("{}-{}", self.topic, self.record.partition_id)
     }
 
+    /// Whether the node has a folder or a checkpointed high watermark of this partition.
+    pub(super) fn has_files_on(&self, node: NodeId) -> bool {
+        self.on_disk.iter().any(|replica| replica.node == node)
+    }
+
     pub(super) fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
         self.record.replicas.iter().copied().map(NodeId)
     }
@@ -83,7 +88,7 @@ impl Partition {
     pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {
         let log = &replica.log;
         let is_above_high_watermark = log
-            .lacking_in(leader)
+            .missing_from(leader)
             .first()
             .is_some_and(|offsets| offsets.start >= log.high_watermark);
         is_above_high_watermark
@@ -110,11 +115,12 @@ impl Partition {
             replica
                 .samples
                 .iter()
-                .any(|own| own.0 == *position && own.1 != *checksum)
+                .any(|sample| sample.0 == *position && sample.1 != *checksum)
         })
     }
 
-    /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.
+    /// Whether the replica has a gap that compaction does not explain. Compaction explains a gap that a cleaner has passed, unless
+    /// another replica was cleaned as far and still has those offsets.
     pub(super) fn has_unexplained_gap(&self, replica: &ReplicaFiles) -> bool {
         replica.compacted_gaps.iter().any(|gap| {
             let mut cleaned = self.on_disk.iter().filter(|other| other.cleaned >= gap.end);
@@ -154,7 +160,7 @@ impl Partition {
         {
             let log = &replica.log;
             let is_prefix =
-                log.position() < longest.position() && log.lacking_in(&longest).is_empty();
+                log.position() < longest.position() && log.missing_from(&longest).is_empty();
             replica.catches_up_with =
                 (log.is_growing && log.is_undamaged() && is_prefix).then_some(index);
         }

@@ -7,15 +7,15 @@ use disk::path;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
-use super::copies::Copies;
+use super::copies::CopySummaries;
+use super::directory::{FileAnomalies, read_directory};
 use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{MARKER, Shutdown};
-use super::traces::{Irregular, read_directory};
 use super::{UnknownReason, UnreadFolder};
 use crate::plan::{Plan, PlannedNode};
 
-/// What the given metadata logs say about brokers.
+/// The partitions and broker registrations in the input metadata logs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Metadata {
     /// By topic name and number.
@@ -40,7 +40,7 @@ pub(crate) struct Partitions {
     /// The number of partitions, if no broker is given and so `all` is empty.
     pub(super) without_brokers: usize,
     /// The registered brokers whose id no given configuration has.
-    pub(crate) not_given: BTreeSet<NodeId>,
+    pub(crate) absent_brokers: BTreeSet<NodeId>,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
     /// Nodes with their old disks and a metadata log, but no trace of a partition. Beside whole directories of other brokers, their
@@ -50,7 +50,7 @@ pub(crate) struct Partitions {
     misplaced: BTreeMap<NodeId, NodeId>,
     /// Brokers that are not given, and at whose registered address a node with new disks listens.
     pub(super) displaced: BTreeSet<NodeId>,
-    pub(crate) irregular: Irregular,
+    pub(crate) anomalies: FileAnomalies,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
     /// The brokers whose metadata logs end before their own registrations.
@@ -66,11 +66,11 @@ pub(crate) struct Partitions {
 }
 
 impl Partitions {
-    /// `dirs` are the directories of each node, also those that its configuration lacks.
+    /// Reads the replicas in `dirs`, which lists all directories of each node, including unconfigured ones.
     pub(crate) fn read(
         metadata: Metadata,
         dirs: &[(&PlannedNode, Vec<String>)],
-        copies: &Copies,
+        copies: &CopySummaries,
     ) -> Self {
         let mut by_name: BTreeMap<String, Partition> = BTreeMap::new();
         for ((topic, _), record) in metadata.partitions {
@@ -84,14 +84,14 @@ impl Partitions {
             };
             by_name.insert(partition.name(), partition);
         }
-        let (mut irregular, mut shutdowns) = (Irregular::default(), BTreeMap::new());
+        let (mut anomalies, mut shutdowns) = (FileAnomalies::default(), BTreeMap::new());
         for (node, dirs) in dirs {
             let id = node.id();
             if let Some(epoch) = metadata.broker_epochs.get(&id) {
                 shutdowns.insert(id, Shutdown::of(node, *epoch, copies.is_complete(id)));
             }
             for dir in dirs {
-                read_directory(node, dir, copies, &mut by_name, &mut irregular);
+                read_directory(node, dir, copies, &mut by_name, &mut anomalies);
             }
         }
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
@@ -107,12 +107,12 @@ impl Partitions {
             .iter()
             .filter_map(|(node, _)| Some((other_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
-        let given_id = |id| misplaced.get(&id).copied().unwrap_or(id);
+        let original_id = |id| misplaced.get(&id).copied().unwrap_or(id);
         // A broker fetches its own registration before it serves.
         let epochs = metadata
             .broker_epochs
             .iter()
-            .map(|(id, epoch)| (given_id(*id), *epoch));
+            .map(|(id, epoch)| (original_id(*id), *epoch));
         let older = epochs.filter(|(id, epoch)| {
             let end = metadata.log_ends.get(id);
             end.is_some_and(|end| (1..=*epoch).contains(end))
@@ -134,7 +134,7 @@ impl Partitions {
             before_registration: older.map(|(id, _)| id).collect(),
             shutdowns,
             all: by_name.into_values().collect(),
-            irregular,
+            anomalies,
             misplaced,
             ..Partitions::default()
         };
@@ -198,7 +198,7 @@ impl Partitions {
         }
     }
 
-    /// For copies of running brokers. Those that are known to have been stopped stay as they are.
+    /// Lets the replicas that were copied from running brokers catch up. Replicas of stopped brokers are unchanged.
     pub(crate) fn catch_up(&mut self) {
         self.is_live = true;
         for partition in &mut self.all {
@@ -228,16 +228,9 @@ impl Partitions {
                 .misplaced
                 .get(&broker)
                 .filter(|node| !self.not_copied.contains(node));
-            let is_gone = disk.is_some_and(|node| {
-                partition
-                    .on_disk
-                    .iter()
-                    .all(|replica| replica.node != *node)
-            });
-            return if is_gone {
-                Origin::Empty
-            } else {
-                Origin::Unknown
+            return match disk {
+                Some(node) if !partition.has_files_on(*node) => Origin::Empty,
+                _ => Origin::Unknown,
             };
         };
         let is_loaded = |replica: &ReplicaFiles| {
@@ -254,10 +247,7 @@ impl Partitions {
         let is_too_new = self.is_live
             && !self.stopped.contains(node)
             && partition.record.partition_epoch == 0
-            && partition
-                .on_disk
-                .iter()
-                .all(|replica| replica.node != *node);
+            && !partition.has_files_on(*node);
         match partition.on_disk.iter().position(is_loaded) {
             Some(at) => Origin::Given(partition.on_disk[at].catches_up_with.unwrap_or(at)),
             None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
@@ -314,7 +304,7 @@ impl Partitions {
     }
 
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
-    pub(crate) fn without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
+    pub(crate) fn folders_without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
         let folders = self.all.iter().flat_map(|partition| {
             let on_disk = partition.on_disk.iter().filter(|replica| {
                 replica.folder == Folder::WithoutTopicId
@@ -358,7 +348,7 @@ impl Partitions {
     }
 
     /// The folders of replicas with a hole whose records another replica has: node and path.
-    pub(crate) fn with_holes(&self) -> Vec<(NodeId, String)> {
+    pub(crate) fn replicas_with_holes(&self) -> Vec<(NodeId, String)> {
         let folders = self.all.iter().flat_map(|partition| {
             let is_held = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
             let on_disk = partition.on_disk.iter().filter(move |replica| {
@@ -387,9 +377,9 @@ impl Partitions {
 fn displaced(
     addresses: &BTreeMap<NodeId, Vec<(String, u16)>>,
     directories: &BTreeMap<NodeId, Vec<Uuid>>,
-    given: &[(&PlannedNode, Vec<String>)],
+    input_nodes: &[(&PlannedNode, Vec<String>)],
 ) -> BTreeSet<NodeId> {
-    let nodes = || given.iter().map(|(node, _)| *node);
+    let nodes = || input_nodes.iter().map(|(node, _)| *node);
     let is_taken = |(host, port): &(String, u16)| {
         nodes()
             .filter(|node| has_new_disks(node, directories))

@@ -16,9 +16,9 @@ pub(crate) struct Placement {
     /// Folders that get a new `partition.metadata`, or their name back.
     pub(super) repaired: BTreeSet<(NodeId, String)>,
     /// The settings that decide which messages each broker deletes.
-    retention: BTreeMap<NodeId, Vec<(String, String)>>,
+    retention: BTreeMap<NodeId, BTreeMap<String, String>>,
     /// The brokers whose retention settings a later configuration changes.
-    pub(super) with_new_retention: BTreeSet<NodeId>,
+    pub(super) retention_changed: BTreeSet<NodeId>,
     /// The brokers that cannot read remote segments with one of their configurations.
     pub(super) without_tiered_storage: BTreeSet<NodeId>,
     /// Files and folders that are moved into the backup.
@@ -38,7 +38,7 @@ impl Placement {
                 .edited_config(node)
                 .unwrap_or_else(|| node.config.clone());
             if config.server().has_role(ProcessRole::Broker) {
-                placement.place(node.id(), config.server());
+                placement.add_broker(node.id(), config.server());
             }
         }
         for edit in &plan.edits {
@@ -59,7 +59,7 @@ impl Placement {
         let mut dirs = self
             .brokers
             .values()
-            .filter(|(given, _)| *given == node)
+            .filter(|(original, _)| *original == node)
             .flat_map(|(_, dirs)| dirs);
         let is_removed = |path: &str| self.removed.contains(&(node, path.to_owned()));
         dirs.any(|dir| path::parent(file) == dir || path::parent(path::parent(file)) == dir)
@@ -68,29 +68,25 @@ impl Placement {
     }
 
     /// The id in the given configuration of the broker that starts with this id.
-    pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
-        self.brokers.get(&id).map_or(id, |(given, _)| *given)
+    pub(crate) fn original_id(&self, id: NodeId) -> NodeId {
+        self.brokers.get(&id).map_or(id, |(original, _)| *original)
     }
 
-    /// Returns whether the broker reads other directories than before.
-    pub(super) fn place(&mut self, given: NodeId, server: &ServerConfig) -> bool {
+    /// Records a broker's configuration. Returns whether its directories have changed.
+    pub(super) fn add_broker(&mut self, original_id: NodeId, server: &ServerConfig) -> bool {
         let is_retention =
             |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
-        let retention: Vec<_> = server
-            .lines
-            .clone()
-            .into_iter()
-            .filter(|(key, _)| is_retention(key))
-            .collect();
-        let old = self.retention.insert(given, retention.clone());
+        let mut retention = server.lines.clone();
+        retention.retain(|key, _| is_retention(key));
+        let old = self.retention.insert(original_id, retention.clone());
         if old.is_some_and(|old| old != retention) {
-            self.with_new_retention.insert(server.node_id);
+            self.retention_changed.insert(server.node_id);
         }
         if !has_tiered_storage(server) {
             self.without_tiered_storage.insert(server.node_id);
         }
         let dirs = server.log_dirs.iter().map(|dir| path::clean(dir));
-        let entry = (given, dirs.collect());
+        let entry = (original_id, dirs.collect());
         self.brokers.insert(server.node_id, entry.clone()) != Some(entry)
     }
 }

@@ -21,7 +21,7 @@ use super::{Candidacy, MessageLoss, Messages};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replication {
-    given: Arc<Partitions>,
+    input: Arc<Partitions>,
     placement: Placement,
     /// The logs that followers have fetched, by the index of the partition and the broker.
     fetched: BTreeMap<(usize, NodeId), Origin>,
@@ -38,17 +38,17 @@ pub(crate) struct Replication {
 }
 
 impl Replication {
-    pub(crate) fn new(given: Arc<Partitions>, placement: Placement) -> Self {
+    pub(crate) fn new(input: Arc<Partitions>, placement: Placement) -> Self {
         let mut behind = BTreeMap::<_, Vec<_>>::new();
         if !placement.has_start_order {
-            for (candidate, names) in given.wrongly_electable(&placement) {
+            for (candidate, names) in input.wrongly_electable(&placement) {
                 for name in names {
                     behind.entry(name).or_default().push(candidate);
                 }
             }
         }
         let mut replication = Replication {
-            given,
+            input,
             placement,
             behind,
             ..Replication::default()
@@ -60,8 +60,8 @@ impl Replication {
     /// Applies a new configuration of a node.
     pub(crate) fn configure(&mut self, server: &ServerConfig) {
         let id = server.node_id;
-        let given = self.placement.given_id(id);
-        if server.has_role(ProcessRole::Broker) && self.placement.place(given, server) {
+        let original_id = self.placement.original_id(id);
+        if server.has_role(ProcessRole::Broker) && self.placement.add_broker(original_id, server) {
             self.forget(id);
         }
     }
@@ -79,7 +79,7 @@ impl Replication {
 
     fn find_differing(&mut self) {
         let differs = |index: &usize| {
-            let partition = &self.given.all[*index];
+            let partition = &self.input.all[*index];
             let mut logs = partition
                 .replicas()
                 .map(|id| partition.log(self.origin(*index, id)));
@@ -87,25 +87,25 @@ impl Replication {
             let is_reassigning = !partition.record.adding_replicas.is_empty();
             is_reassigning || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
-        self.differing = (0..self.given.all.len()).filter(differs).collect();
+        self.differing = (0..self.input.all.len()).filter(differs).collect();
     }
 
     fn origin(&self, index: usize, broker: NodeId) -> Origin {
         let fetched = self.fetched.get(&(index, broker)).copied();
         fetched.unwrap_or_else(|| {
-            self.given
-                .origin(&self.given.all[index], broker, &self.placement)
+            self.input
+                .origin(&self.input.all[index], broker, &self.placement)
         })
     }
 
     /// Observes the run after an event.
     pub(crate) fn observe(&mut self, run: &Run) {
         for (broker, assigned) in self.first_images.observe(run) {
-            for (index, Partition { record, .. }) in self.given.all.iter().enumerate() {
+            for (index, Partition { record, .. }) in self.input.all.iter().enumerate() {
                 let is_stray = record.replicas.contains(&broker.0)
                     && !assigned.contains(&(record.topic_id, record.partition_id));
                 if is_stray && self.origin(index, broker) != Origin::Unknown {
-                    let has_records = !self.given.all[index]
+                    let has_records = !self.input.all[index]
                         .log(self.origin(index, broker))
                         .is_empty();
                     self.at_risk
@@ -133,9 +133,9 @@ impl Replication {
             matches!(broker.state(), BrokerState::Recovery | BrokerState::Running)
         });
         let fetching: BTreeSet<NodeId> = fetching.map(node::Broker::id).collect();
-        let (serving, mut differing) = (serving(run), std::mem::take(&mut self.differing));
+        let (serving, mut differing) = (serving_brokers(run), std::mem::take(&mut self.differing));
         differing.retain(|index| {
-            let record = record(image, &self.given.all[*index])
+            let record = record(image, &self.input.all[*index])
                 .filter(|record| serving.contains(&NodeId(record.leader)));
             let Some(record) = record else {
                 return true;
@@ -153,16 +153,19 @@ impl Replication {
     /// Compares the leaders with the given replicas. A loss is returned once.
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
-        let (image, serving) = (run.active_process().map(NodeView::image), serving(run));
+        let (image, serving) = (
+            run.active_process().map(NodeView::image),
+            serving_brokers(run),
+        );
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
-        let partitions = self.given.all.iter().enumerate().map(|(index, partition)| {
+        let partitions = self.input.all.iter().enumerate().map(|(index, partition)| {
             let record = image.and_then(|image| record(image, partition));
             let leader = record
                 .map(|record| NodeId(record.leader))
                 .filter(|id| serving.contains(id));
             Comparison {
-                given: &self.given,
+                input: &self.input,
                 placement: &self.placement,
                 partition,
                 leader: leader.map(|id| self.origin(index, id)),
@@ -178,7 +181,7 @@ impl Replication {
                 has_elr,
             }
         });
-        let mut messages = Messages::of(&self.given, &self.placement, partitions);
+        let mut messages = Messages::of(&self.input, &self.placement, partitions);
         messages
             .losses
             .retain(|loss| self.reported.insert(loss.clone()));
@@ -187,7 +190,7 @@ impl Replication {
 }
 
 /// The brokers whose current process is unfenced.
-fn serving(run: &Run) -> BTreeSet<NodeId> {
+fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
     let unfenced = run
         .brokers()
         .filter(|broker| run.why_fenced(broker).is_none());

@@ -10,7 +10,7 @@ pub(super) const MARKER: &str = ".kafka_cleanshutdown";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Shutdown {
     Clean,
-    /// It still runs, was killed, or has a directory without the marker of its last registration.
+    /// The broker still runs, was killed, or has a directory without the marker of its last registration.
     Unclean,
     /// The copy could not contain the marker, which would have this broker epoch.
     Unknown(i64),

@@ -8,7 +8,7 @@ use records::NodeId;
 use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
 use crate::messages::{Placement, has_new_disks};
-use crate::text::abbreviated;
+use crate::text::truncated_list;
 use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 
 /// The findings, and whether all nodes have the same undamaged log.
@@ -23,49 +23,53 @@ pub(super) fn collect(
         let fact = format!("exits before Kafka starts: {}", exit.text);
         Some(Finding::for_node(exit.cause, *id, &fact))
     });
-    let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
-    found.extend(verdict.problems.iter().filter_map(|problem| {
+    let mut findings: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
+    findings.extend(verdict.problems.iter().filter_map(|problem| {
         let ProblemKind::MissingLogEnd(id, folder) = &problem.kind else {
             return None;
         };
         let fact = format!("shows in {folder} that the newest metadata records are on no node: restore the last segments of __cluster_metadata-0 before any start");
         Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
     }));
-    found.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
-    found.extend(findings_of(verdict.timings).cloned());
+    findings.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
+    findings.extend(findings_of(verdict.timings).cloned());
     let file_findings = diagnose::before_start(plan, inventory);
     let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
-    found.extend(file_findings);
-    found.extend(inputs.check.warnings.clone());
+    findings.extend(file_findings);
+    findings.extend(inputs.check.warnings.clone());
     // Without a leader no run shows a loss, but a procedure that restores the quorum can cause one.
     if baseline.loses_metadata()
         || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())
     {
-        found.extend(diagnose::causes_of_loss(plan, inventory));
+        findings.extend(diagnose::causes_of_loss(plan, inventory));
     }
-    found.extend(fenced_brokers(verdict, baseline));
+    findings.extend(fenced_brokers(verdict, baseline));
     if baseline.messages.destroyed() > 0 {
-        found.extend(diagnose::brokers_without_log(plan, inventory));
+        findings.extend(diagnose::brokers_without_log(plan, inventory));
     }
-    found.extend(lost_messages(baseline, &found));
-    if found.iter().all(|other| other.cause == Cause::LogsApart) {
-        found.extend(stray_folders(baseline));
+    findings.extend(lost_messages(baseline, &findings));
+    if findings.iter().all(|other| other.cause == Cause::LogsApart) {
+        findings.extend(stray_folders(baseline));
     }
-    found.extend_from_slice(&inputs.next_restart.faults);
-    found.extend_from_slice(&inputs.next_restart.warnings);
+    findings.extend_from_slice(&inputs.next_restart.faults);
+    findings.extend_from_slice(&inputs.next_restart.warnings);
     // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
-        found.extend(inputs.observers(plan, verdict.timings));
+        findings.extend(inputs.observers(plan, verdict.timings));
     }
-    (found, logs_agree)
+    (findings, logs_agree)
 }
 
 /// Deduplicates and orders the findings. A log that is only behind is not a root cause, although copying another log can be part of a
 /// repair.
-pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
+pub(super) fn ordered(
+    findings: &[Finding],
+    verdict: &Verdict<'_>,
+    baseline: &Trial,
+) -> Vec<Finding> {
     let logs_matter = baseline.loses_metadata()
         || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
-    let mut shown = diagnose::deduplicate(found);
+    let mut shown = diagnose::deduplicate(findings);
     if !logs_matter && is_healthy(verdict.timings) {
         shown.retain(|finding| finding.cause != Cause::LogsApart);
     }
@@ -130,11 +134,11 @@ fn stray_folders(baseline: &Trial) -> Option<Finding> {
     });
     let mut names: Vec<String> = names.collect();
     names.dedup();
-    let sentence = format!(
+    let description = format!(
         "the metadata does not assign {} to the brokers that have these folders, so they are set aside or deleted: the metadata log is older than the data, or the folders were moved",
-        abbreviated(&names)
+        truncated_list(&names)
     );
-    (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, sentence))
+    (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, description))
 }
 
 fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
@@ -144,7 +148,7 @@ fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
         let mut names: Vec<String> = losses.iter().map(|loss| loss.partition.clone()).collect();
         names.dedup();
         let count = counted(names.len() as u64, "partition");
-        format!("{count} ({})", abbreviated(&names))
+        format!("{count} ({})", truncated_list(&names))
     };
     let mut findings = Vec::new();
     let is_explained = known.iter().any(|finding| {
@@ -155,22 +159,22 @@ fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
     });
     if !held.is_empty() && !is_explained {
         let holders: BTreeSet<NodeId> = held.iter().flat_map(|loss| loss.held_by.clone()).collect();
-        let sentence = format!(
+        let description = format!(
             "the leaders of {} lack records that are on {}",
             partition_list(&held),
             nodes(&Vec::from_iter(holders))
         );
         findings.push(
-            Finding::new(Cause::ReplicaBehind, sentence)
+            Finding::new(Cause::ReplicaBehind, description)
                 .with_procedures([RecoveryProcedure::default()]),
         );
     }
     if !gone.is_empty() {
-        let sentence = format!(
+        let description = format!(
             "records of {} are on no replica: folders or segments are missing or truncated",
             partition_list(&gone)
         );
-        findings.push(Finding::new(Cause::ReplicasGone, sentence));
+        findings.push(Finding::new(Cause::ReplicasGone, description));
     }
     findings
 }

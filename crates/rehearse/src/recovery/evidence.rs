@@ -57,7 +57,7 @@ pub(super) fn withhold(
     by_node
 }
 
-/// What the operator must check first. Once a controller is active again, it can elect a damaged replica on a broker that is not given.
+/// The precondition of a procedure. Once a controller is active again, it can elect a damaged replica on a broker that is not given.
 pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {

@@ -8,7 +8,6 @@ use engine::run::Run;
 use node::{Advertised, NodeConfig};
 use quorum_controller::request::ElectionKind;
 use raft_log::checkpoint::parse_name;
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{ClientAction, MetadataRequest};
@@ -69,7 +68,7 @@ impl Execution<'_, '_> {
             ProcedureStep::Stop(ids) => self.runner.stop_brokers_first(&self.renumbered(ids)),
             // The plan already contains the created nodes and their disks.
             ProcedureStep::Backup(..) | ProcedureStep::Create(_) => {}
-            ProcedureStep::GiveUp(ids) => self.runner.given_up.extend(ids),
+            ProcedureStep::GiveUp(ids) => self.runner.abandoned_brokers.extend(ids),
             ProcedureStep::Edit(Edit::Set { node, key, value }) => {
                 let lines = self.lines.entry(*node).or_default();
                 match value {
@@ -96,11 +95,11 @@ impl Execution<'_, '_> {
         true
     }
 
-    /// Returns `None` if a release rejects an edited configuration.
+    /// Starts the nodes. Returns `None` if a release rejects an edited configuration.
     fn start(&mut self, releases: &BTreeMap<NodeId, Release>) -> Option<()> {
         let mut ids = Vec::new();
-        for (given, release) in releases {
-            let (id, lines) = (self.plan.renumbered(*given), &self.lines[given]);
+        for (original_id, release) in releases {
+            let (id, lines) = (self.plan.renumbered(*original_id), &self.lines[original_id]);
             if self.runner.cluster.machine(id).config().server().lines != *lines {
                 let server =
                     ServerConfig::parse(&self.plan.quirks.rules(*release).ok()?, lines.clone())
@@ -197,8 +196,7 @@ fn has_leader(run: &Run, (topic, partition): &(String, i32)) -> bool {
 
 fn snapshot_end(run: &Run, id: NodeId) -> i64 {
     let ends = run.world().machine(id).and_then(|machine| {
-        let folder = disk::path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
-        let files = machine.disk().files_in(&folder);
+        let files = machine.disk().files_in(machine.partition_dir());
         files
             .filter_map(|file| Some(parse_name(file.name).ok()??.id.offset))
             .max()

@@ -63,7 +63,7 @@ impl KnownIds {
 
     /// The procedure with the registered directory id in each new `meta.properties` that has none. The metadata assigns the
     /// partitions to that id, and they would stay offline under a new one.
-    pub(super) fn completed(&self, procedure: &RecoveryProcedure) -> RecoveryProcedure {
+    pub(super) fn with_registered_ids(&self, procedure: &RecoveryProcedure) -> RecoveryProcedure {
         let mut procedure = procedure.clone();
         for edit in &mut procedure.edits {
             if let Edit::Put {
@@ -82,7 +82,7 @@ impl KnownIds {
     }
 
     /// Whether the procedure formats a broker's directory that still has partitions, which gives it a new id.
-    pub(super) fn are_replaced_by(&self, procedure: &RecoveryProcedure) -> bool {
+    pub(super) fn is_id_lost_by(&self, procedure: &RecoveryProcedure) -> bool {
         let formats = procedure
             .edits
             .iter()
@@ -92,7 +92,7 @@ impl KnownIds {
     }
 
     /// Whether the procedure uses only known ids, and no file that exists only in memory.
-    pub(super) fn suffice_for(&self, procedure: &RecoveryProcedure) -> bool {
+    pub(super) fn has_all_ids_for(&self, procedure: &RecoveryProcedure) -> bool {
         let is_real = |id: &NodeId| !self.in_memory.contains(id);
         procedure.edits.iter().all(|edit| match edit {
             Edit::Set { .. } | Edit::StartLast(_) | Edit::KeepStopped(_) => true,

@@ -1,4 +1,4 @@
-//! Why a cluster does not work, and the procedures that repair it.
+//! Explains why a cluster does not work, and finds procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
 //! simulator), `search` (which procedures work), `evidence` (which of them the given files support), `script` (the steps as commands),
@@ -82,14 +82,18 @@ impl<'a> Diagnosis<'a> {
         let (plan, now) = (&inputs.plans[0], Trial::of(results));
         let mut verdict = Verdict::of(inputs, plan, results);
         verdict.fails_from = Status::Unhealthy;
-        let facts: Vec<NodeFacts> = inputs.as_found.iter().map(NodeFacts::of_planned).collect();
-        let (found, logs_agree) = causes::collect(inputs, &verdict, &now);
+        let facts: Vec<NodeFacts> = inputs
+            .original_nodes
+            .iter()
+            .map(NodeFacts::of_planned)
+            .collect();
+        let (findings, logs_agree) = causes::collect(inputs, &verdict, &now);
         let search = Search {
             runner,
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
             baseline: &now,
-            works_now: is_healthy(results)
+            is_baseline_healthy: is_healthy(results)
                 && inputs.check.faults.is_empty()
                 && inputs.inventory.damage().is_empty(),
             seeds: results.count() as u64,
@@ -101,7 +105,7 @@ impl<'a> Diagnosis<'a> {
         // No edit of Kafka's files helps a node that exits before Kafka starts.
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
-        let mut verified = search.verified_procedures(if can_start { &found } else { &[] });
+        let mut verified = search.verified_procedures(if can_start { &findings } else { &[] });
         let unread_replicas = evidence::withhold(inputs, &now, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
@@ -116,13 +120,10 @@ impl<'a> Diagnosis<'a> {
                 .filter(|problem| survives_recovery(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
+            let title: Vec<_> = text.into_iter().chain(schedule.elections()).collect();
             Procedure {
                 kind: candidate.kind(),
-                title: text
-                    .into_iter()
-                    .chain(schedule.elections())
-                    .collect::<Vec<_>>()
-                    .join("; "),
+                title: title.join("; "),
                 only_if: evidence::condition(candidate, &now),
                 commands: commands(&schedule.plan, &steps),
                 steps,
@@ -137,13 +138,12 @@ impl<'a> Diagnosis<'a> {
         let procedures = procedures.collect();
         let all: Vec<NodeId> = facts.iter().map(|facts| facts.node).collect();
         let mut steps = vec![ProcedureStep::Stop(all.clone())];
-        steps.extend(
-            all.iter()
-                .map(|id| ProcedureStep::Backup(*id, BackupScope::WholeDirectories)),
-        );
+        for id in all {
+            steps.push(ProcedureStep::Backup(id, BackupScope::WholeDirectories));
+        }
         Diagnosis {
             backup: commands(plan, &steps),
-            findings: causes::ordered(&found, &verdict, &now),
+            findings: causes::ordered(&findings, &verdict, &now),
             procedures,
             unread_replicas,
             verdict,
@@ -160,33 +160,30 @@ impl<'a> Diagnosis<'a> {
     /// Like [`Self::headline`], and adds the leader and what is kept, as far as the runs show them.
     pub fn first_line(&self) -> String {
         let state = self.state();
-        let mut wordings = Vec::new();
+        let mut candidates = Vec::new();
         let is_contradicted = self
             .verdict
             .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
         if !is_contradicted && self.verdict.status() < Status::Failed {
             let claim = self.verdict.claim();
             let with_leader = format!("{state}: {}", leaders(&self.now));
-            if claim.finds_no_loss() && claim.doubt_about_given().is_none() {
-                wordings.extend(
+            if claim.finds_no_loss() && claim.input_uncertainty().is_none() {
+                candidates.extend(
                     [&with_leader, &state].map(|start| format!("{start}; {}", claim.text())),
                 );
             }
-            wordings.push(with_leader);
+            candidates.push(with_leader);
         }
-        wordings.push(state);
-        self.verdict.with_assumptions(&wordings)
+        candidates.push(state);
+        self.verdict.with_assumptions(&candidates)
     }
 
     fn state(&self) -> String {
         let Some(worst) = self.verdict.worst() else {
-            let is_assumed = self.verdict.assumptions().next().is_some();
-            return if is_assumed {
-                "the quorum works"
-            } else {
-                "no problem found"
-            }
-            .to_owned();
+            return match self.verdict.assumptions().next() {
+                Some(_) => "the quorum works".to_owned(),
+                None => "no problem found".to_owned(),
+            };
         };
         let text = worst.headline(self.verdict.timings);
         match worst.kind {
@@ -223,7 +220,7 @@ impl Procedure {
     /// Whether no run lost anything or left a partition offline, and every given log is shown to be kept. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
         self.claim.finds_no_loss()
-            && self.claim.doubt_about_given().is_none()
+            && self.claim.input_uncertainty().is_none()
             && self.trial.offline == 0
     }
 
@@ -235,15 +232,12 @@ impl Procedure {
     /// Describes the leader after the procedure, and what the procedure keeps or loses.
     pub fn outcome(&self) -> String {
         let (trial, mut ranges) = (&self.trial, Vec::new());
-        trial
-            .losses
-            .iter()
-            .for_each(|loss| LostRange::add(&mut ranges, loss));
+        for loss in &trial.losses {
+            LostRange::add(&mut ranges, loss);
+        }
         let entities = trial.missing.first().map(|_| entity_list(&trial.missing));
-        let lost: Vec<String> = entities
-            .into_iter()
-            .chain(ranges.iter().map(ToString::to_string))
-            .collect();
+        let mut lost = Vec::from_iter(entities);
+        lost.extend(ranges.iter().map(ToString::to_string));
         let mut parts = vec![leaders(trial)];
         if !lost.is_empty() {
             parts.push(format!("LOST: {}", lost.join("; ")));
@@ -270,7 +264,7 @@ impl Procedure {
     }
 }
 
-/// `node 2 leads in 32 of 32 seeds`
+/// Describes the final leaders, as in `node 2 leads in 32 of 32 seeds`.
 fn leaders(trial: &Trial) -> String {
     let (all, led) = (trial.runs, trial.led_by.values().sum::<usize>());
     let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
@@ -288,9 +282,7 @@ fn leaders(trial: &Trial) -> String {
 fn survives_recovery(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,
-        _ => matches!(
-            kind,
-            ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..)
-        ),
+        ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..) => true,
+        _ => false,
     }
 }

@@ -6,39 +6,38 @@ use super::execution::execute;
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::{RecoveryProcedure, Trial};
 use crate::messages::Placement;
-use crate::run::rehearse_by;
+use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
 use crate::{Plan, Timings};
 
-/// What the steps do to these nodes, up to the first step that fails. Nodes that no step starts run from the beginning.
+/// Executes the steps with each seed until one step fails. Nodes that no step starts run from the beginning.
 ///
 /// # Panics
 /// If a step names a node that is neither given nor created.
 pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
-    let (mut procedure, mut given_up) = (RecoveryProcedure::default(), Vec::<NodeId>::new());
+    let (mut procedure, mut abandoned_brokers) =
+        (RecoveryProcedure::default(), Vec::<NodeId>::new());
     let mut running: Vec<NodeId> = inputs.plans[0].node_ids().collect();
     for step in steps {
         match step {
             ProcedureStep::Edit(edit) => procedure.edits.push(edit.clone()),
             ProcedureStep::Create(node) => procedure.created.push(node.clone()),
             ProcedureStep::Request(request) => procedure.steps.push(request.clone()),
-            ProcedureStep::GiveUp(ids) => given_up.extend(ids),
+            ProcedureStep::GiveUp(ids) => abandoned_brokers.extend(ids),
             ProcedureStep::Start(releases) => running.retain(|id| !releases.contains_key(id)),
             _ => {}
         }
     }
     let plan = procedure.applied_to(&inputs.plans[0]);
     let mut placement = Placement::of(&plan);
-    placement.emptied.extend(given_up);
+    placement.emptied.extend(abandoned_brokers);
     placement.has_start_order = steps
         .iter()
         .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
     Trial::of(&Timings::of((0..seeds).map(|index| {
-        let plan = Plan {
-            seed: plan.seed.wrapping_add(index),
-            ..plan.clone()
-        };
-        rehearse_by(&plan, &inputs.inventory, placement.clone(), &|runner| {
+        let mut plan = plan.clone();
+        plan.seed = plan.seed.wrapping_add(index);
+        rehearse_with_operator(&plan, &inputs.inventory, placement.clone(), &|runner| {
             execute(runner, &running, steps)
         })
     })))

@@ -193,7 +193,7 @@ mod tests {
     use crate::{Messages, Plan, Timings};
 
     #[test]
-    fn the_standard_keys_repeat_the_older_ones() {
+    fn legacy_json_keys_match_their_replacements() {
         let (plan, results) = (Plan::new(Vec::new()), Timings::default());
         let diagnosis = Diagnosis {
             verdict: Verdict {

@@ -19,7 +19,7 @@ const MAX_ELECTED: usize = 500;
 
 /// How a combined node waits until its broker may start.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hold {
+pub(super) enum BrokerDelay {
     Stopped,
     /// It runs as a controller only, because the quorum needs its vote or its log.
     AsController,
@@ -34,37 +34,42 @@ pub(super) struct Schedule {
     pub(super) steps: Vec<ProcedureStep>,
     /// The order in which brokers start, if some must wait.
     stages: Vec<Stage>,
-    given_up: Vec<NodeId>,
+    abandoned_brokers: Vec<NodeId>,
     /// The configurations after the edits.
     servers: BTreeMap<NodeId, ServerConfig>,
     releases: BTreeMap<NodeId, Release>,
 }
 
 impl Schedule {
-    /// Returns `None` if the procedure contradicts itself, leaves a given node stopped, or has no node to which `hold` applies.
-    pub(super) fn of(inputs: &Inputs, procedure: &RecoveryProcedure, hold: Hold) -> Option<Self> {
-        let given = &inputs.plans[0];
+    /// Returns `None` if the procedure contradicts itself, leaves a given node stopped, or has no node to which `delay` applies.
+    pub(super) fn of(
+        inputs: &Inputs,
+        procedure: &RecoveryProcedure,
+        delay: BrokerDelay,
+    ) -> Option<Self> {
+        let original_plan = &inputs.plans[0];
         let keeps_stopped = procedure
             .edits
             .iter()
             .any(|edit| matches!(edit, Edit::KeepStopped(_)));
-        if keeps_stopped || !procedure.is_possible_on(given) {
+        if keeps_stopped || !procedure.is_possible_on(original_plan) {
             return None;
         }
-        let plan = procedure.applied_to(given);
-        let (mut placement, given_up) = (Placement::of(&plan), given_up(inputs, procedure));
-        placement.emptied.extend(&given_up);
+        let plan = procedure.applied_to(original_plan);
+        let (mut placement, abandoned_brokers) =
+            (Placement::of(&plan), abandoned_brokers(inputs, procedure));
+        placement.emptied.extend(&abandoned_brokers);
         let partitions = &inputs.inventory.partitions;
-        let (mut stages, on_new_disks) = match procedure.kind() {
+        let (mut stages, partitions_on_new_disks) = match procedure.kind() {
             ProcedureKind::Reformat => Default::default(),
             _ => (
                 partitions.stages(&placement),
-                partitions.on_new_disks(&placement),
+                partitions.partitions_on_new_disks(&placement),
             ),
         };
         placement.has_start_order = !stages.is_empty();
         for id in stages.iter_mut().flat_map(|stage| &mut stage.brokers) {
-            *id = placement.given_id(*id);
+            *id = placement.original_id(*id);
         }
         let (mut servers, mut releases) = (BTreeMap::new(), BTreeMap::new());
         for node in &plan.nodes {
@@ -77,18 +82,17 @@ impl Schedule {
             placement,
             steps: Vec::new(),
             stages,
-            given_up,
+            abandoned_brokers,
             servers,
             releases,
         };
         schedule.edit(procedure);
         let late = schedule.brokers_that_need_a_leader(inputs);
-        schedule.start_all(procedure, hold, &late)?;
-        procedure
-            .steps
-            .iter()
-            .for_each(|step| schedule.request(procedure, step));
-        schedule.finish_with_brokers(&on_new_disks);
+        schedule.start_all(procedure, delay, &late)?;
+        for step in &procedure.steps {
+            schedule.request(procedure, step);
+        }
+        schedule.finish_with_brokers(&partitions_on_new_disks);
         Some(schedule)
     }
 
@@ -101,13 +105,9 @@ impl Schedule {
     pub(super) fn elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
         let (partitions, held) = (counted(count as u64, "partition"), self.held(0));
+        let is_election = |step: &ProcedureStep| matches!(step, ProcedureStep::Elect(_));
         Some(match (count, held.is_empty()) {
-            (0, true)
-                if self
-                    .steps
-                    .iter()
-                    .any(|step| matches!(step, ProcedureStep::Elect(_))) =>
-            {
+            (0, true) if self.steps.iter().any(is_election) => {
                 "elect leaders for the partitions that begin empty".to_owned()
             }
             (0, true) => return None,
@@ -133,9 +133,9 @@ impl Schedule {
     }
 
     fn edit(&mut self, procedure: &RecoveryProcedure) {
-        if !self.given_up.is_empty() {
+        if !self.abandoned_brokers.is_empty() {
             self.steps
-                .push(ProcedureStep::GiveUp(self.given_up.clone()));
+                .push(ProcedureStep::GiveUp(self.abandoned_brokers.clone()));
         }
         self.steps
             .extend(procedure.created.iter().cloned().map(ProcedureStep::Create));
@@ -151,8 +151,8 @@ impl Schedule {
             .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
     }
 
-    /// A broker with partitions and an empty metadata log can rename them as stray if it starts before a leader. If a node is not given,
-    /// a trial cannot show who wins that race.
+    /// The brokers that must start after the election. A broker with partitions and an empty metadata log can rename them as stray if it
+    /// starts before a leader. If a node is not given, a trial cannot show who wins that race.
     fn brokers_that_need_a_leader(&self, inputs: &Inputs) -> Vec<NodeId> {
         let inventory = &inputs.inventory;
         let is_at_risk = |id: &NodeId| {
@@ -181,7 +181,7 @@ impl Schedule {
     fn start_all(
         &mut self,
         procedure: &RecoveryProcedure,
-        hold: Hold,
+        delay: BrokerDelay,
         late: &[NodeId],
     ) -> Option<()> {
         let waiting = self.held(0);
@@ -189,11 +189,11 @@ impl Schedule {
             |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
         let mut voting = waiting.clone();
         voting.retain(|id| {
-            hold == Hold::AsController
+            delay == BrokerDelay::AsController
                 && self.has_role(*id, ProcessRole::Controller)
                 && !is_last(id)
         });
-        if hold == Hold::AsController && voting.is_empty() {
+        if delay == BrokerDelay::AsController && voting.is_empty() {
             return None;
         }
         for id in &voting {
@@ -207,8 +207,8 @@ impl Schedule {
         let (last, first): (Vec<NodeId>, Vec<NodeId>) = early.partition(is_last);
         self.start(first);
         self.start(last);
-        for (at, stage) in self.stages.clone().into_iter().enumerate() {
-            if at > 0 {
+        for (index, stage) in self.stages.clone().into_iter().enumerate() {
+            if index > 0 {
                 for id in stage.brokers.iter().filter(|id| voting.contains(id)) {
                     self.steps.push(ProcedureStep::Stop(vec![*id]));
                     self.set_roles(*id, true);
@@ -217,7 +217,7 @@ impl Schedule {
                 let stopped = stage.brokers.iter().filter(|id| !voting.contains(id));
                 self.start(stopped.copied().collect());
             }
-            let absent = [self.held(at), self.given_up.clone()].concat();
+            let absent = [self.held(index), self.abandoned_brokers.clone()].concat();
             if !absent.is_empty() {
                 self.wait_for_brokers(stage.brokers);
                 self.steps
@@ -238,7 +238,7 @@ impl Schedule {
         }
     }
 
-    /// An unfenced broker implies a leader, so this wait replaces the one before it.
+    /// Adds a wait for unfenced brokers. That implies a leader, so a preceding wait for a leader is dropped.
     fn wait_for_brokers(&mut self, brokers: Vec<NodeId>) {
         if !brokers.is_empty() {
             let is_implied = |ids: &[NodeId]| ids.iter().all(|id| brokers.contains(id));
@@ -252,17 +252,12 @@ impl Schedule {
     }
 
     fn finish_with_brokers(&mut self, leaderless: &[(String, i32)]) {
-        if !leaderless.is_empty()
-            || matches!(
-                self.steps.last(),
-                Some(ProcedureStep::Wait(Condition::Leader, _))
-            )
-        {
+        let last_step = self.steps.last();
+        let awaits_leader = matches!(last_step, Some(ProcedureStep::Wait(Condition::Leader, _)));
+        if !leaderless.is_empty() || awaits_leader {
             let all = self.servers.keys().copied();
-            self.wait_for_brokers(
-                all.filter(|id| self.has_role(*id, ProcessRole::Broker))
-                    .collect(),
-            );
+            let brokers = all.filter(|id| self.has_role(*id, ProcessRole::Broker));
+            self.wait_for_brokers(brokers.collect());
         }
         self.elect(leaderless);
     }
@@ -281,9 +276,9 @@ impl Schedule {
     fn set_roles(&mut self, node: NodeId, with_broker: bool) {
         let server = &self.servers[&node];
         let is_controller_listener = |listener: &&str| {
-            let name = listener.split_once("://").map(|(name, _)| name);
             let mut names = server.controller_listener_names.iter();
-            names.any(|own| name.is_some_and(|name| own.eq_ignore_ascii_case(name)))
+            let parts = listener.split_once("://");
+            parts.is_some_and(|(name, _)| names.any(|known| known.eq_ignore_ascii_case(name)))
         };
         for key in ["process.roles", "listeners", "advertised.listeners"] {
             let Some(old) = server.lines.get(key) else {
@@ -299,10 +294,8 @@ impl Schedule {
             } else {
                 kept.join(",")
             };
-            let key = key.to_owned();
-            let value = Some(value).filter(|value| !value.is_empty());
-            self.steps
-                .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
+            let edit = Edit::set(node, key, Some(value).filter(|value| !value.is_empty()));
+            self.steps.push(ProcedureStep::Edit(edit));
         }
     }
 
@@ -327,10 +320,8 @@ impl Schedule {
                 && let Some(config) = changes.configs.get(node)
                 && config.server().lines.get(key) != value.as_ref()
             {
-                let (node, key, value) =
-                    (*node, key.clone(), config.server().lines.get(key).cloned());
-                self.steps
-                    .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
+                let edit = Edit::set(*node, key, config.server().lines.get(key).cloned());
+                self.steps.push(ProcedureStep::Edit(edit));
             }
         }
         self.releases.extend(&changes.releases);
@@ -338,7 +329,7 @@ impl Schedule {
     }
 
     /// The given nodes that must not run while the procedure changes or copies their files, or that it starts in a certain order.
-    pub(super) fn touched(&self, given: &Plan) -> BTreeSet<NodeId> {
+    pub(super) fn touched(&self, original_plan: &Plan) -> BTreeSet<NodeId> {
         let mut touched = BTreeSet::new();
         for edit in &self.plan.edits {
             touched.extend(edit.nodes());
@@ -349,7 +340,7 @@ impl Schedule {
         touched.extend(self.held(0));
         let mut steps = self.plan.steps.iter();
         let is_restarted = steps.any(|step| matches!(step, Step::Restart(..)));
-        let nodes = given.nodes.iter().zip(&self.plan.nodes);
+        let nodes = original_plan.nodes.iter().zip(&self.plan.nodes);
         let nodes = nodes.filter(|(old, new)| {
             is_restarted || old.release != new.release || touched.contains(&old.id())
         });
@@ -358,7 +349,7 @@ impl Schedule {
 }
 
 /// The combined nodes that are dropped when the quorum shrinks.
-fn given_up(inputs: &Inputs, procedure: &RecoveryProcedure) -> Vec<NodeId> {
+fn abandoned_brokers(inputs: &Inputs, procedure: &RecoveryProcedure) -> Vec<NodeId> {
     let servers = || inputs.plans[0].servers();
     let mut brokers = inputs.inventory.brokers();
     brokers.retain(|id| {

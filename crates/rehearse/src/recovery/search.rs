@@ -7,12 +7,12 @@ use records::NodeId;
 use super::execution::execute;
 use super::known_ids::KnownIds;
 use super::runner::Runner;
-use super::schedule::{Hold, Schedule};
+use super::schedule::{BrokerDelay, Schedule};
 use super::step::{BackupScope, ProcedureStep};
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
-use crate::run::rehearse_by;
+use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
-use crate::{Edit, MessageState, PhaseOutcome, Plan, Timings};
+use crate::{Edit, MessageState, Plan, Timings};
 
 /// The maximum number of parts in a procedure for several faults.
 const MAX_PARTS: usize = 12;
@@ -39,7 +39,7 @@ impl VerifiedProcedure {
     }
 }
 
-/// What a trial destroys of the given directories: entities, metadata records, and partitions with messages.
+/// The data that a trial destroys: the number of entities, whether metadata records are lost, and the number of partitions.
 fn cost(trial: &Trial) -> (usize, bool, usize) {
     let partitions = trial.messages.destroyed();
     (trial.missing.len(), !trial.losses.is_empty(), partitions)
@@ -49,20 +49,13 @@ fn is_harmless(trial: &Trial) -> bool {
     cost(trial) == (0, false, 0)
 }
 
-fn last_phases(results: &Timings) -> impl Iterator<Item = &PhaseOutcome> {
-    results
-        .endings
-        .iter()
-        .filter_map(|group| group.example.phases.last())
-}
-
-/// What is wrong at the end of any run.
+/// The findings at the end of all runs.
 pub(super) fn findings_of(results: &Timings) -> impl Iterator<Item = &Finding> {
-    last_phases(results).flat_map(|phase| &phase.findings)
+    results.last_phases().flat_map(|phase| &phase.findings)
 }
 
 pub(super) fn is_healthy(results: &Timings) -> bool {
-    last_phases(results).all(|phase| {
+    results.last_phases().all(|phase| {
         let has_version = phase.has_metadata_version();
         let is_complete = phase.stopped_after.is_none() && phase.audit.is_compared;
         is_complete
@@ -84,7 +77,7 @@ pub(super) struct Search<'a> {
     /// The cluster without any procedure.
     pub(super) baseline: &'a Trial,
     /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
-    pub(super) works_now: bool,
+    pub(super) is_baseline_healthy: bool,
     pub(super) seeds: u64,
     /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
     pub(super) logs_agree: bool,
@@ -97,9 +90,9 @@ impl Search<'_> {
 
     /// Returns the procedures that work, the least destructive first. If any of them destroys nothing, the destructive ones are omitted.
     pub(super) fn verified_procedures(&self, findings: &[Finding]) -> Vec<VerifiedProcedure> {
-        let singles = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
+        let proposals = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
         let mut verified: Vec<VerifiedProcedure> = Vec::new();
-        let kinds: BTreeSet<_> = singles.iter().map(RecoveryProcedure::kind).collect();
+        let kinds: BTreeSet<_> = proposals.iter().map(RecoveryProcedure::kind).collect();
         for kind in kinds {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let candidates = findings.iter().filter_map(|finding| {
@@ -116,10 +109,12 @@ impl Search<'_> {
             let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
             let is_joined =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
-            if is_joined && let Some(candidate) = self.verify(&joined(&candidates)) {
+            if is_joined && let Some(candidate) = self.verify(&combine(&candidates)) {
                 verified.push(candidate);
             } else {
-                let of_kind = singles.iter().filter(|procedure| procedure.kind() == kind);
+                let of_kind = proposals
+                    .iter()
+                    .filter(|procedure| procedure.kind() == kind);
                 verified.extend(of_kind.filter_map(|procedure| self.verify(procedure)));
             }
         }
@@ -127,19 +122,17 @@ impl Search<'_> {
             is_harmless(&candidate.trial)
                 && candidate.procedure.kind() < ProcedureKind::ShrinkQuorum
         };
-        if !singles.is_empty() && !verified.iter().any(is_low_risk) {
+        if !proposals.is_empty() && !verified.iter().any(is_low_risk) {
             // A rare fault can escape the screening seeds, and then fail the whole procedure.
             let all_seeds = (self.seeds > SCREENING_SEEDS).then_some(self.seeds);
             let mut procedures = [SCREENING_SEEDS]
                 .into_iter()
                 .chain(all_seeds)
-                .map_while(|seeds| self.step_by_step(findings, seeds));
+                .map_while(|seeds| self.combine_greedily(findings, seeds));
             let new = procedures.find_map(|procedure| self.verify(&procedure));
-            verified.extend(new.filter(|new| {
-                verified
-                    .iter()
-                    .all(|candidate| candidate.procedure != new.procedure)
-            }));
+            verified.extend(
+                new.filter(|new| verified.iter().all(|old| old.procedure != new.procedure)),
+            );
         }
         prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
         prefer(&mut verified, |candidate| {
@@ -148,21 +141,16 @@ impl Search<'_> {
         prefer(&mut verified, |candidate| !candidate.trial.has_losses());
         prefer(&mut verified, |candidate| candidate.trial.offline == 0);
         verified.sort_by_key(|candidate| {
-            (
-                cost(&candidate.trial),
-                candidate.procedure.kind(),
-                candidate.procedure.edits.len(),
-            )
+            let (procedure, trial) = (&candidate.procedure, &candidate.trial);
+            (cost(trial), procedure.kind(), procedure.edits.len())
         });
         let mut needed: Vec<VerifiedProcedure> = Vec::new();
         for candidate in verified {
             let larger = &candidate.procedure;
             let is_subset = |VerifiedProcedure { procedure, .. }: &VerifiedProcedure| {
+                let is_included = |edit: &Edit| larger.edits.contains(edit);
                 (procedure.first, &procedure.steps) == (larger.first, &larger.steps)
-                    && procedure
-                        .edits
-                        .iter()
-                        .all(|edit| larger.edits.contains(edit))
+                    && procedure.edits.iter().all(is_included)
             };
             if !needed.iter().any(is_subset) {
                 needed.push(candidate);
@@ -184,17 +172,17 @@ impl Search<'_> {
         // If the cluster has a leader, a procedure that loses more data is rejected.
         let is_worse =
             self.baseline.always_leads() && self.baseline.without_version == 0 && after > before;
-        let helps = !self.works_now
+        let helps = !self.is_baseline_healthy
             || candidate.trial.offline < self.baseline.offline
             || after < before
             || !candidate.trial.has_losses();
         // If a log has everything, a procedure that keeps it exists, even if none was found.
         let loses_avoidably =
-            !candidate.trial.losses.is_empty() && self.inputs.inventory.has_whole_log();
+            !candidate.trial.losses.is_empty() && self.inputs.inventory.has_complete_log();
         (helps && !is_worse && !loses_avoidably).then_some(candidate)
     }
 
-    /// Whether it replaces a snapshot by a log of the same cluster that ends before it. No trial can tell which deletions that undoes.
+    /// Whether `procedure` replaces a snapshot by a log of the same cluster that ends before it. That can undo deletions unnoticed.
     fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
         let inventory = &self.inputs.inventory;
         let log = |id: &NodeId| inventory.configured().find(|log| log.node == *id);
@@ -223,20 +211,21 @@ impl Search<'_> {
             .then_some(check.faults)
     }
 
-    fn schedule(&self, procedure: &RecoveryProcedure, hold: Hold) -> Option<Schedule> {
-        Schedule::of(self.inputs, &self.known_ids.completed(procedure), hold)
-            .filter(|_| self.known_ids.suffice_for(procedure))
+    fn schedule(&self, procedure: &RecoveryProcedure, delay: BrokerDelay) -> Option<Schedule> {
+        let with_ids = self.known_ids.with_registered_ids(procedure);
+        Schedule::of(self.inputs, &with_ids, delay)
+            .filter(|_| self.known_ids.has_all_ids_for(procedure))
     }
 
-    /// Tries both variants of [`Hold`], and returns the better one after which all nodes are healthy.
+    /// Tries both variants of [`BrokerDelay`], and returns the better one after which all nodes are healthy.
     fn best_schedule(
         &self,
         procedure: &RecoveryProcedure,
         seeds: u64,
     ) -> Option<VerifiedProcedure> {
         let mut best: Option<VerifiedProcedure> = None;
-        for hold in [Hold::Stopped, Hold::AsController] {
-            let Some(schedule) = self.schedule(procedure, hold) else {
+        for delay in [BrokerDelay::Stopped, BrokerDelay::AsController] {
+            let Some(schedule) = self.schedule(procedure, delay) else {
                 break;
             };
             if best.as_ref().is_some_and(|best| is_harmless(&best.trial))
@@ -259,13 +248,10 @@ impl Search<'_> {
         seeds: u64,
     ) -> Option<VerifiedProcedure> {
         // A single run rejects most procedures that do not work.
-        let mut results = self
-            .run(schedule, &schedule.plan, &[], 1)
-            .filter(is_healthy)?;
+        let run_seeds = |count| self.run(schedule, &schedule.plan, &[], count);
+        let mut results = run_seeds(1).filter(is_healthy)?;
         if seeds.min(self.seeds) > 1 {
-            results = self
-                .run(schedule, &schedule.plan, &[], seeds)
-                .filter(is_healthy)?;
+            results = run_seeds(seeds).filter(is_healthy)?;
         }
         let mut trial = Trial::of(&results);
         // A loss of committed records violates invariants too, and is reported as such.
@@ -307,11 +293,9 @@ impl Search<'_> {
     ) -> Option<Timings> {
         let inventory = &self.inputs.inventory;
         self.runner.run(seeds.min(self.seeds), &|index| {
-            let plan = Plan {
-                seed: plan.seed.wrapping_add(index),
-                ..plan.clone()
-            };
-            rehearse_by(&plan, inventory, schedule.placement.clone(), &|runner| {
+            let mut plan = plan.clone();
+            plan.seed = plan.seed.wrapping_add(index);
+            rehearse_with_operator(&plan, inventory, schedule.placement.clone(), &|runner| {
                 execute(runner, running, &schedule.steps)
             })
         })
@@ -361,10 +345,10 @@ impl Search<'_> {
     }
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
-    fn step_by_step(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
+    fn combine_greedily(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
         let (mut parts, mut unresolved) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
-            self.best_schedule(&joined(parts), seeds)
+            self.best_schedule(&combine(parts), seeds)
                 .map(|candidate| cost(&candidate.trial))
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;
@@ -394,7 +378,7 @@ impl Search<'_> {
                 parts = fewer;
             }
         }
-        Some(joined(&parts))
+        Some(combine(&parts))
     }
 
     /// The least destructive procedure that removes its own finding, and the findings after it.
@@ -403,12 +387,9 @@ impl Search<'_> {
         parts: &[RecoveryProcedure],
         unresolved: &[Finding],
     ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
-        let candidates = unresolved.iter().flat_map(|finding| {
-            finding
-                .ways_out
-                .iter()
-                .map(move |procedure| (finding, procedure))
-        });
+        let candidates = unresolved
+            .iter()
+            .flat_map(|finding| std::iter::repeat(finding).zip(&finding.ways_out));
         let mut candidates: Vec<_> = candidates
             .filter(|(_, procedure)| {
                 !parts.contains(procedure)
@@ -417,13 +398,13 @@ impl Search<'_> {
             })
             .collect();
         candidates.sort_by_key(|(_, procedure)| {
-            (self.known_ids.are_replaced_by(procedure), procedure.kind())
+            (self.known_ids.is_id_lost_by(procedure), procedure.kind())
         });
         candidates.dedup();
         candidates.into_iter().find_map(|(finding, procedure)| {
-            let all = joined(&[parts, std::slice::from_ref(procedure)].concat());
+            let all = combine(&[parts, std::slice::from_ref(procedure)].concat());
             // All nodes start, in any order, so that each shows its next fault.
-            let plan = self.schedule(&all, Hold::Stopped)?.plan;
+            let plan = self.schedule(&all, BrokerDelay::Stopped)?.plan;
             let mut findings_after = self.faults_after(&plan)?;
             let inventory = &self.inputs.inventory;
             let results = self
@@ -466,7 +447,7 @@ fn distinct<'a>(procedures: impl Iterator<Item = &'a RecoveryProcedure>) -> Vec<
 }
 
 /// Combines procedures. The empty procedure, which only orders the starts, is implied by every other.
-fn joined(procedures: &[RecoveryProcedure]) -> RecoveryProcedure {
+fn combine(procedures: &[RecoveryProcedure]) -> RecoveryProcedure {
     let procedures = procedures
         .iter()
         .filter(|procedure| !procedure.words.is_empty())

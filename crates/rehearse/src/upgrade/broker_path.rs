@@ -26,20 +26,20 @@ impl BrokerPath {
         BrokerPath { path, topology }
     }
 
-    /// Runs it like [`run_with`](super::run_with). It ends as requested only if every broker is unfenced and every ISR is full.
-    pub fn run(&self, seed: u64, quirks: &BugOverrides) -> Outcome {
-        self.run_with_invariants(seed, quirks, &[])
+    /// Runs the path like [`run_with`](super::run_with). It ends as requested only if every broker is unfenced and every ISR is full.
+    pub fn run(&self, seed: u64, bugs: &BugOverrides) -> Outcome {
+        self.run_with_invariants(seed, bugs, &[])
     }
 
-    /// Runs it like [`run_with_invariants`](super::run_with_invariants).
+    /// Runs the path like [`run_with_invariants`](super::run_with_invariants).
     pub fn run_with_invariants(
         &self,
         seed: u64,
-        quirks: &BugOverrides,
+        bugs: &BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Outcome {
         let path = self.with_broker_steps();
-        run_in(&path, self.topology, seed, quirks, invariants)
+        run_in(&path, self.topology, seed, bugs, invariants)
     }
 
     /// Extends the path with a topic, a roll of the brokers for each controller roll, and the brokers in each restart.

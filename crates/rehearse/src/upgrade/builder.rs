@@ -62,15 +62,13 @@ impl Path {
         if self.voters == 0 || self.voters.saturating_add(self.observers) > MAX_NODES {
             return Err(PathError::NodeCount);
         }
-        let legs = self
+        let steps = self
             .legs
             .iter()
             .map(|entry| (Some(&entry.step), &entry.trouble));
-        for (step, (action, fault)) in std::iter::once((None, &self.start.trouble))
-            .chain(legs)
-            .enumerate()
-        {
-            let mut named = match action {
+        let phases = std::iter::once((None, &self.start.trouble)).chain(steps);
+        for (step, (action, fault)) in phases.enumerate() {
+            let mut ids = match action {
                 Some(
                     Step::AddVoter(id)
                     | Step::RemoveVoter(id)
@@ -83,9 +81,9 @@ impl Path {
                 _ => Vec::new(),
             };
             if let Some(PhaseFault::Crash(id, _)) = fault {
-                named.push(*id);
+                ids.push(*id);
             }
-            if let Some(node) = named.into_iter().find(|id| !self.nodes().contains(id)) {
+            if let Some(node) = ids.into_iter().find(|id| !self.nodes().contains(id)) {
                 return Err(PathError::UnknownNode { step, node });
             }
         }
@@ -191,20 +189,17 @@ impl PathBuilder {
 
     fn node_changes(&mut self, release: Release) -> NodeChanges {
         self.release = release;
-        NodeChanges {
-            releases: [(ALL_NODES, release)].into(),
-            ..NodeChanges::default()
-        }
+        NodeChanges::for_release(&[ALL_NODES], release)
     }
 
     fn level(&mut self, release: Release, name: &str) -> i16 {
-        let found = release.rules().features.metadata_version_named(name);
-        if found.is_none() {
+        let version = release.rules().features.metadata_version_named(name);
+        if version.is_none() {
             let name = name.to_owned();
             self.error
                 .get_or_insert(PathError::UnknownMetadataVersion { release, name });
         }
-        found.map_or(0, |info| info.version.0)
+        version.map_or(0, |info| info.version.0)
     }
 }
 

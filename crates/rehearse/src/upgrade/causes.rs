@@ -1,6 +1,7 @@
 //! Checks whether the outcome of a path is expected, and if not, which known bugs and findings explain it.
 
 use std::collections::BTreeSet;
+use std::iter::zip;
 
 use determinism::Time;
 use engine::observer::ResponseCode;
@@ -77,7 +78,7 @@ impl Outcome {
         let is_allowed = excusing_operations().any(|operation| operation.allows(self.ending))
             && (self.ending == baseline.ending
                 || self.ending < baseline.ending.min(OutcomeKind::NodesDown))
-            && !self.ignores_a_granted_update();
+            && !self.has_ineffective_update();
         if failures.is_empty() && !is_allowed {
             let last = phases.last().and_then(|phase| phase.facts.as_ref());
             let symptom = match last {
@@ -100,26 +101,22 @@ impl Outcome {
     }
 
     /// Whether a successful feature update had no effect. kraft.version is exempt, because releases before 4.1 ignore its upgrade.
-    fn ignores_a_granted_update(&self) -> bool {
-        self.path
-            .legs
-            .iter()
-            .zip(&self.rehearsal.phases[1..])
-            .any(|(entry, phase)| {
-                let (Step::UpdateFeature { feature, level, .. }, Some(facts)) =
-                    (&entry.step, &phase.facts)
-                else {
-                    return false;
-                };
-                let found = if feature == METADATA_VERSION {
-                    facts.metadata_version.unwrap_or(0)
-                } else {
-                    facts.level(feature)
-                };
-                feature != KRAFT_VERSION
-                    && phase.codes.last() == Some(&ResponseCode::NONE)
-                    && found != *level
-            })
+    fn has_ineffective_update(&self) -> bool {
+        zip(&self.path.legs, &self.rehearsal.phases[1..]).any(|(entry, phase)| {
+            let (Step::UpdateFeature { feature, level, .. }, Some(facts)) =
+                (&entry.step, &phase.facts)
+            else {
+                return false;
+            };
+            let actual = if feature == METADATA_VERSION {
+                facts.metadata_version.unwrap_or(0)
+            } else {
+                facts.level(feature)
+            };
+            feature != KRAFT_VERSION
+                && phase.codes.last() == Some(&ResponseCode::NONE)
+                && actual != *level
+        })
     }
 
     fn is_healthy_before(&self, phase: usize) -> bool {
@@ -182,7 +179,7 @@ impl Outcome {
     fn find_causes(&self, depth: usize) -> Option<Vec<&'static str>> {
         let run = self.evidence();
         let mut all = Vec::new();
-        for ((failure, _), mut found) in run.failures.iter().zip(causes(self, &run)) {
+        for ((failure, _), mut ids) in run.failures.iter().zip(causes(self, &run)) {
             // The rest of the path can fail for a reason that these bugs have hidden.
             let is_rest_explained = |bugs: &[&str]| {
                 depth > 0
@@ -191,17 +188,17 @@ impl Outcome {
                         .find_causes(depth - 1)
                         .is_some()
             };
-            if found.first().is_some_and(|id| is_bug(id)) && !is_rest_explained(&found) {
-                found.clear();
+            if ids.first().is_some_and(|id| is_bug(id)) && !is_rest_explained(&ids) {
+                ids.clear();
             }
-            if found.is_empty() {
-                found = self.before_format_in_outage(failure, depth)?;
-                if !found.iter().any(|id| is_bug(id)) {
-                    found.extend(bugs_that_exit_first(self, &run, failure));
+            if ids.is_empty() {
+                ids = self.before_format_in_outage(failure, depth)?;
+                if !ids.iter().any(|id| is_bug(id)) {
+                    ids.extend(bugs_that_exit_first(self, &run, failure));
                 }
             }
-            found.retain(|cause| !all.contains(cause));
-            all.extend(found);
+            ids.retain(|cause| !all.contains(cause));
+            all.extend(ids);
         }
         Some(all)
     }

@@ -1,9 +1,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
-use records::feature::{
-    KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, UnstableFeatureVersions,
-};
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 use releases::storage::BootstrapFile;
@@ -11,6 +9,7 @@ use scenario::action::{Change, QuorumKind};
 
 use super::path::Path;
 use super::unsupported::UnsupportedOperation;
+use crate::facts::supported_range;
 use crate::{NodeChanges, QuorumFacts, Step};
 
 /// The expected state of a cluster after some steps, if Kafka behaves as documented.
@@ -183,11 +182,7 @@ impl ExpectedState {
             before.unwrap_or(0)
         };
         let rules = self.release.rules();
-        let supported = rules
-            .features
-            .supported_features(UnstableFeatureVersions::Disabled);
-        let range = supported.iter().find(|(name, _)| *name == feature);
-        if !range.is_some_and(|(_, range)| range.contains(level)) {
+        if !supported_range(feature, &rules).is_some_and(|range| range.contains(level)) {
             return Err(UnsupportedOperation::UnsupportedLevel);
         }
         if feature == KRAFT_VERSION

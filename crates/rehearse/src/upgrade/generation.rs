@@ -175,11 +175,7 @@ impl Generator<'_> {
     }
 
     fn node_changes(&mut self, path: &Path) -> NodeChanges {
-        let release = self.release();
-        NodeChanges {
-            releases: path.nodes().into_iter().map(|id| (id, release)).collect(),
-            ..NodeChanges::default()
-        }
+        NodeChanges::for_release(&path.nodes(), self.release())
     }
 
     fn fault(&mut self, path: &Path) -> Option<PhaseFault> {
@@ -224,8 +220,8 @@ impl Generator<'_> {
     }
 
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
-        let drawn = self.rng.pick(choices).cloned();
-        drawn.expect("there is something to draw from")
+        let choice = self.rng.pick(choices).cloned();
+        choice.expect("there is something to draw from")
     }
 }
 

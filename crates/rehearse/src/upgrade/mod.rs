@@ -22,7 +22,6 @@ mod coverage;
 mod expected_state;
 mod finding;
 mod generation;
-mod judged;
 mod outcome;
 mod path;
 mod shrink;
@@ -31,6 +30,7 @@ mod table;
 mod tests;
 mod topology;
 mod unsupported;
+mod verification;
 
 pub use broker_path::BrokerPath;
 pub use builder::{PathBuilder, PathError};
@@ -38,13 +38,13 @@ pub use coverage::{Coverage, STEPS, Transition, fault_names};
 pub use expected_state::ExpectedState;
 pub use finding::{FINDINGS, Finding};
 pub use generation::{CRASH_POINTS, Scope, published};
-#[doc(hidden)]
-pub use judged::JudgedOutcome;
 pub use outcome::{Outcome, OutcomeKind, run, run_with, run_with_invariants};
 pub use path::{Checkpoints, Path, PathStep, Start};
 pub use table::Table;
 pub use topology::Topology;
 pub use unsupported::UnsupportedOperation;
+#[doc(hidden)]
+pub use verification::JudgedOutcome;
 
 #[doc(hidden)]
 pub use crate::compat::{Beyond, Ending, Leg, Passage, Standing, troubles};

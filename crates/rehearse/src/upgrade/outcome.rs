@@ -98,10 +98,7 @@ impl OutcomeKind {
 
     fn of(path: &Path, rehearsal: &Rehearsal) -> Self {
         let last = rehearsal.phases.last().expect("there is a first start");
-        let is_down = last
-            .nodes
-            .values()
-            .any(|node| node.refusal.is_some() || node.hangs.is_some());
+        let is_down = last.nodes.values().any(crate::NodeOutcome::is_down);
         let (expected, _) = path.expected_state();
         match last.verdict {
             _ if !rehearsal.violations.is_empty() => Self::Violated,

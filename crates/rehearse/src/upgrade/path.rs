@@ -106,21 +106,18 @@ impl Path {
     /// The formatted nodes, none of them started.
     pub(super) fn cluster(&self, topology: Topology, seed: u64, quirks: &BugOverrides) -> Cluster {
         let rules = self.start.release.rules();
-        let shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
-        let shape = (0..self.observers).fold(shape, |shape, _| shape.with_observer(rules.clone()));
-        let shape = match self.checkpoints {
-            Checkpoints::Hourly => shape,
-            Checkpoints::Often => shape.with_small_checkpoints(),
-        };
-        let shape = shape.with_brokers(
-            &vec![self.start.release; topology.brokers],
-            topology.is_combined,
-        );
-        let shape = if topology.is_audited {
-            shape.audited()
-        } else {
-            shape
-        };
+        let mut shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
+        for _ in 0..self.observers {
+            shape = shape.with_observer(rules.clone());
+        }
+        if self.checkpoints == Checkpoints::Often {
+            shape = shape.with_small_checkpoints();
+        }
+        let brokers = vec![self.start.release; topology.brokers];
+        shape = shape.with_brokers(&brokers, topology.is_combined);
+        if topology.is_audited {
+            shape = shape.audited();
+        }
         let release_version = self.metadata_version.map(version_name);
         let shape = shape.formatted_by(self.tool, release_version);
         shape

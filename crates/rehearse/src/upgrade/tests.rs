@@ -6,7 +6,7 @@ use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run
 use crate::Step;
 
 #[test]
-fn a_path_is_a_scenario_with_the_same_hash() {
+fn an_exported_scenario_replays_with_the_same_hash() {
     for (seed, scope) in (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::Beyond)])
     {
         let outcome = run(&Path::generate(seed, scope), seed);
@@ -34,7 +34,7 @@ fn simpler_paths_are_smaller_and_stay_supported() {
 }
 
 #[test]
-fn human_output_uses_standard_terms_and_stored_values_stay() {
+fn display_labels_are_separate_from_stored_names() {
     let texts = |ending: OutcomeKind| [ending.name(), ending.label()];
     assert_eq!(texts(OutcomeKind::AsAsked), ["as asked", "as requested"]);
     assert_eq!(

@@ -8,11 +8,11 @@ use crate::{Availability, OldBroker, level_name, sequence};
 #[derive(Clone, Debug, PartialEq)]
 pub struct Unavailable {
     pub(super) partitions: Availability,
-    pub(super) when: When,
+    pub(super) period: OutagePeriod,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(super) enum When {
+pub(super) enum OutagePeriod {
     /// While all nodes are down, as the user requested.
     Downtime,
     BrokerIsDown,
@@ -20,32 +20,32 @@ pub(super) enum When {
 }
 
 impl Unavailable {
-    pub(super) fn of(partitions: &Availability, when: When) -> Option<Self> {
+    pub(super) fn of(partitions: &Availability, period: OutagePeriod) -> Option<Self> {
         (*partitions != Availability::default()).then(|| Unavailable {
             partitions: partitions.clone(),
-            when,
+            period,
         })
     }
 
     pub(super) fn headline(&self, step: usize) -> String {
-        let what = if self.partitions.offline.count > 0 {
+        let state = if self.partitions.offline.count > 0 {
             "offline"
         } else {
             "below min.insync.replicas"
         };
-        match self.when {
-            When::AtEnd => format!("partitions are {what} after step {step}"),
-            When::Downtime | When::BrokerIsDown => {
-                format!("partitions go {what} during step {step}")
+        match self.period {
+            OutagePeriod::AtEnd => format!("partitions are {state} after step {step}"),
+            OutagePeriod::Downtime | OutagePeriod::BrokerIsDown => {
+                format!("partitions go {state} during step {step}")
             }
         }
     }
 
     pub(super) fn details(&self) -> Vec<String> {
-        let when = match self.when {
-            When::Downtime => "while all nodes are down",
-            When::BrokerIsDown => "while a broker is down",
-            When::AtEnd => "at the end of this step",
+        let period = match self.period {
+            OutagePeriod::Downtime => "while all nodes are down",
+            OutagePeriod::BrokerIsDown => "while a broker is down",
+            OutagePeriod::AtEnd => "at the end of this step",
         };
         let lists = [
             ("offline", &self.partitions.offline),
@@ -53,24 +53,24 @@ impl Unavailable {
         ];
         let lists = lists.into_iter().filter(|(_, list)| list.count > 0);
         lists
-            .map(|(what, list)| format!("{what} {when}: {list}"))
+            .map(|(state, list)| format!("{state} {period}: {list}"))
             .collect()
     }
 }
 
 /// Formats broker ids as `broker 11` or `brokers 11, 12`.
-pub fn named(ids: &[NodeId]) -> String {
+pub fn named_brokers(ids: &[NodeId]) -> String {
     let plural = if ids.len() == 1 { "" } else { "s" };
     format!("broker{plural} {}", sequence(ids))
 }
 
 /// Formats one line for each group of brokers with the same text.
-pub(super) fn by_text(all: &[(NodeId, String)]) -> Vec<String> {
+pub(super) fn group_by_message(all: &[(NodeId, String)]) -> Vec<String> {
     let groups = all.chunk_by(|a, b| a.1 == b.1);
     groups
         .map(|group| {
             let ids: Vec<_> = group.iter().map(|(id, _)| *id).collect();
-            format!("{}: {}", named(&ids), group[0].1)
+            format!("{}: {}", named_brokers(&ids), group[0].1)
         })
         .collect()
 }
@@ -84,7 +84,7 @@ pub(super) fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
     };
     format!(
         "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {pronoun} {verb} upgraded or unregistered",
-        named(&ids),
+        named_brokers(&ids),
         level_name(feature, group[0].max_level)
     )
 }

@@ -3,7 +3,7 @@
 
 use super::{Problem, ProblemKind, Requirement};
 use crate::diagnose::Cause;
-use crate::inventory::{Doubt, LogStatus, Obligation, Subject};
+use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
 use crate::{MessageState, Messages};
 
 /// What becomes of the metadata, ordered from the best to the worst.
@@ -18,18 +18,18 @@ pub enum MetadataState {
     Lost,
 }
 
-/// What can be said about the data after some runs.
+/// Whether the metadata and the messages are kept in a set of runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Claim {
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) metadata: MetadataState,
     /// The most serious reason among the unknown obligations.
-    doubt: Option<Doubt>,
+    uncertainty: Option<Uncertainty>,
     messages: MessageState,
 }
 
 impl Claim {
-    /// `problems` can only weaken the claim: they name what the runs cannot show.
+    /// Combines the results. `problems` can only weaken the claim, by adding risks that the runs cannot show.
     pub(crate) fn of<'a>(
         obligations: &[Obligation],
         messages: &Messages,
@@ -37,33 +37,34 @@ impl Claim {
     ) -> Self {
         let (mut obligations, mut messages) = (obligations.to_vec(), messages.state());
         for problem in problems {
-            let doubt = match &problem.kind {
+            let uncertainty = match &problem.kind {
                 // The comparison reads only the leader's image.
                 ProblemKind::Violation(violation)
                     if ["SNAP-3", "BRK-1"].contains(&violation.id) =>
                 {
-                    Doubt::UnsafeRestart
+                    Uncertainty::UnsafeRestart
                 }
-                ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..) => Doubt::AllLogsTorn,
-                ProblemKind::MajorityBehind(_) => Doubt::OtherElection,
-                ProblemKind::Fault(fault) if fault.cause == Cause::OtherVoters => {
-                    Doubt::OtherElection
+                ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..) => {
+                    Uncertainty::AllLogsTorn
                 }
-                ProblemKind::Fault(fault) if fault.cause == Cause::UnsafeRestart => {
-                    Doubt::UnsafeRestart
-                }
-                ProblemKind::Fault(fault) if fault.cause == Cause::ReplicaBehind => {
-                    messages = messages.max(MessageState::PossiblyLost);
-                    continue;
-                }
+                ProblemKind::MajorityBehind(_) => Uncertainty::OtherElection,
+                ProblemKind::Fault(fault) => match fault.cause {
+                    Cause::OtherVoters => Uncertainty::OtherElection,
+                    Cause::UnsafeRestart => Uncertainty::UnsafeRestart,
+                    Cause::ReplicaBehind => {
+                        messages = messages.max(MessageState::PossiblyLost);
+                        continue;
+                    }
+                    _ => continue,
+                },
                 ProblemKind::Interrupted
                 | ProblemKind::EntryPoint(..)
                 | ProblemKind::NoVolume {
                     is_replaced: true, ..
-                } => Doubt::NotSimulated,
+                } => Uncertainty::NotSimulated,
                 _ => continue,
             };
-            obligations.push(Obligation::unknown(Subject::Cluster, doubt));
+            obligations.push(Obligation::unknown(ObligationScope::Cluster, uncertainty));
         }
         obligations.dedup();
         let states = obligations
@@ -71,7 +72,7 @@ impl Claim {
             .map(|obligation| state(&obligation.status));
         Claim {
             metadata: states.max().unwrap_or(MetadataState::Unknown),
-            doubt: obligations.iter().filter_map(Obligation::doubt).max(),
+            uncertainty: obligations.iter().filter_map(Obligation::uncertainty).max(),
             obligations,
             messages,
         }
@@ -81,12 +82,13 @@ impl Claim {
     pub(crate) fn finds_no_loss(&self) -> bool {
         self.metadata != MetadataState::Lost
             && self.messages <= MessageState::Unchecked
-            && self.doubt <= Some(Doubt::Gap)
+            && self.uncertainty <= Some(Uncertainty::Gap)
     }
 
     /// Why a given log may not be kept; `None` if the only doubts are absent nodes or empty logs.
-    pub(crate) fn doubt_about_given(&self) -> Option<Doubt> {
-        self.doubt.filter(|doubt| *doubt > Doubt::NoContent)
+    pub(crate) fn input_uncertainty(&self) -> Option<Uncertainty> {
+        self.uncertainty
+            .filter(|uncertainty| *uncertainty > Uncertainty::NoContent)
     }
 
     /// Whether every obligation, of logs and of replicas, is kept.
@@ -105,8 +107,8 @@ impl Claim {
             _ => true,
         };
         (!is_met).then(|| {
-            self.doubt
-                .map_or_else(|| self.text(), |doubt| doubt.to_string())
+            self.uncertainty
+                .map_or_else(|| self.text(), |uncertainty| uncertainty.to_string())
         })
     }
 
@@ -115,19 +117,21 @@ impl Claim {
         if self.keeps_everything() {
             return "nothing is lost".to_owned();
         }
-        let metadata = match (self.metadata, self.doubt) {
+        let metadata = match (self.metadata, self.uncertainty) {
             (MetadataState::Kept, _) => "the metadata is kept",
             (MetadataState::Lost, _) => "metadata is lost",
-            (_, Some(Doubt::VoterNotGiven)) if self.messages == MessageState::Kept => {
+            (_, Some(Uncertainty::VoterNotGiven)) if self.messages == MessageState::Kept => {
                 "the given logs are kept; not every voter was checked"
             }
-            (_, Some(Doubt::VoterNotGiven | Doubt::BrokerNotGiven)) => "the given metadata is kept",
-            (_, Some(doubt @ Doubt::NoContent)) => {
-                return format!("it starts as a new cluster, because {doubt}");
+            (_, Some(Uncertainty::VoterNotGiven | Uncertainty::BrokerNotGiven)) => {
+                "the given metadata is kept"
             }
-            (_, doubt) => {
-                let doubt = doubt.unwrap_or(Doubt::NotCompared);
-                return format!("a loss cannot be ruled out, because {doubt}");
+            (_, Some(uncertainty @ Uncertainty::NoContent)) => {
+                return format!("it starts as a new cluster, because {uncertainty}");
+            }
+            (_, uncertainty) => {
+                let uncertainty = uncertainty.unwrap_or(Uncertainty::NotCompared);
+                return format!("a loss cannot be ruled out, because {uncertainty}");
             }
         };
         match self.messages {

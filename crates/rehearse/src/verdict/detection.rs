@@ -9,12 +9,12 @@ use records::NodeId;
 use records::feature::KRAFT_VERSION;
 use releases::Release;
 
-use super::brokers::{Unavailable, When};
+use super::brokers::{OutagePeriod, Unavailable};
 use super::inputs::Inputs;
 use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::deduplicate;
-use crate::facts::deciding_feature;
+use crate::facts::underlying_feature;
 use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
 
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
@@ -119,10 +119,8 @@ pub(super) fn run_problems(plan: &Plan, results: &Timings) -> Vec<Problem> {
             kinds.extend(permanent_effects(step, phases, index));
             for kind in kinds {
                 let (step, runs) = (Some(index), group.runs.len());
-                match problems
-                    .iter_mut()
-                    .find(|problem| problem.step == step && problem.kind == kind)
-                {
+                let is_same = |known: &&mut Problem| known.step == step && known.kind == kind;
+                match problems.iter_mut().find(is_same) {
                     Some(known) => *known.runs.get_or_insert(0) += runs,
                     None => problems.push(Problem {
                         kind,
@@ -154,8 +152,8 @@ fn loss(results: &Timings, index: usize) -> Option<Problem> {
     let mut ranges = Vec::new();
     // Runs with the same outcome can have different leaders, which only `Timings::losses` records.
     for loss in &results.losses {
-        let mut own = phases().flat_map(|phase| &phase.losses);
-        if own.any(|own| (own.offsets, &own.held_by) == (loss.offsets, &loss.held_by)) {
+        let mut losses = phases().flat_map(|phase| &phase.losses);
+        if losses.any(|other| (other.offsets, &other.held_by) == (loss.offsets, &loss.held_by)) {
             LostRange::add(&mut ranges, loss);
         }
     }
@@ -251,14 +249,16 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
                 brokers.not_serving.clone().into_iter().collect(),
             ));
         }
-        kinds.extend(Unavailable::of(&brokers.at_end, When::AtEnd).map(ProblemKind::Partitions));
+        kinds.extend(
+            Unavailable::of(&brokers.at_end, OutagePeriod::AtEnd).map(ProblemKind::Partitions),
+        );
     }
-    let when = if matches!(step, Some(Step::Restart(..))) {
-        When::Downtime
+    let period = if matches!(step, Some(Step::Restart(..))) {
+        OutagePeriod::Downtime
     } else {
-        When::BrokerIsDown
+        OutagePeriod::BrokerIsDown
     };
-    kinds.extend(Unavailable::of(&brokers.during, when).map(ProblemKind::Partitions));
+    kinds.extend(Unavailable::of(&brokers.during, period).map(ProblemKind::Partitions));
     if !brokers.warnings.is_empty() {
         kinds.push(ProblemKind::BrokerWarnings(
             brokers.warnings.iter().cloned().collect(),
@@ -279,7 +279,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
     match step {
         Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {
             kinds.push(ProblemKind::OldBrokers {
-                feature: deciding_feature(feature).to_owned(),
+                feature: underlying_feature(feature).to_owned(),
                 brokers: audit.old_brokers.iter().copied().collect(),
             });
         }

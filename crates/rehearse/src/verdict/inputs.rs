@@ -1,6 +1,7 @@
 //! The inputs of a verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 use std::sync::Arc;
 
 use config::ProcessRole;
@@ -9,10 +10,10 @@ use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
-use crate::messages::Copies;
+use crate::messages::CopySummaries;
 use crate::{Inventory, Plan, catch_up};
 
-/// What is known of a node besides its configuration and its disk.
+/// Facts about a node besides its configuration and its disk.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
@@ -25,7 +26,7 @@ pub struct NodeInput {
     pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
     /// Whether a file that its copy lacks was absent on the node too, as with `kraftsim collect`. A copy with segments implies this.
     pub is_complete: bool,
-    /// Whether it is known that it was not running when it was copied, even if other nodes were.
+    /// Whether the node is known to have been stopped when it was copied.
     pub was_stopped: bool,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
@@ -77,7 +78,7 @@ impl EarlyExit {
 pub struct Inputs {
     pub(crate) plans: Vec<Plan>,
     /// The nodes before any log has caught up.
-    pub(crate) as_found: Vec<crate::PlannedNode>,
+    pub(crate) original_nodes: Vec<crate::PlannedNode>,
     pub(crate) inventory: Inventory,
     pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
     pub(crate) is_live: bool,
@@ -104,31 +105,27 @@ impl Inputs {
     }
 
     fn new(mut plans: Vec<Plan>, mut nodes: BTreeMap<NodeId, NodeInput>, is_live: bool) -> Self {
-        let mut copies = Copies::default();
+        let mut copies = CopySummaries::default();
         for (id, node) in &mut nodes {
-            copies
-                .segments
-                .insert(*id, std::mem::take(&mut node.segments));
-            copies
-                .unread
-                .insert(*id, std::mem::take(&mut node.unread_folders));
+            copies.segments.insert(*id, take(&mut node.segments));
+            copies.unread.insert(*id, take(&mut node.unread_folders));
             copies.stopped.extend(node.was_stopped.then_some(*id));
             copies.complete.extend(node.is_complete.then_some(*id));
         }
         let mut inventory = Inventory::of_copies(&plans[0], &copies);
         if inventory.is_new_cluster() {
-            let given = || plans[0].nodes.iter();
-            let mut voters = given().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
+            let planned_nodes = || plans[0].nodes.iter();
+            let mut voters =
+                planned_nodes().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
             Arc::make_mut(&mut inventory.partitions).lacks_metadata |=
-                voters.any(|id| given().all(|node| node.id() != id));
+                voters.any(|id| planned_nodes().all(|node| node.id() != id));
         }
         for plan in &mut plans {
             inventory.partitions.assume_clean_shutdowns(plan);
         }
-        let stopped = nodes.iter().filter(|(_, node)| node.was_stopped);
-        inventory.stopped = stopped.map(|(id, _)| *id).collect();
+        inventory.stopped = copies.stopped;
         // Findings are about the files as they were copied. Only the runs begin with logs that have caught up.
-        let as_found = plans[0].clone();
+        let original_plan = plans[0].clone();
         if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
             catch_up(first, &inventory);
             inventory.catch_up_replicas();
@@ -149,14 +146,14 @@ impl Inputs {
         let mut inputs = Inputs {
             next_restart,
             plans,
-            as_found: as_found.nodes.clone(),
+            original_nodes: original_plan.nodes.clone(),
             inventory,
             nodes,
             is_live,
             check: CrossCheck::default(),
             confirmed: Vec::new(),
         };
-        inputs.check = inputs.cross_check(&as_found);
+        inputs.check = inputs.cross_check(&original_plan);
         inputs
     }
 
@@ -204,8 +201,8 @@ impl Inputs {
     }
 
     pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
-        let found = self.nodes.iter().filter(|(_, node)| predicate(node));
-        found.map(|(id, _)| *id).collect()
+        let matching = self.nodes.iter().filter(|(_, node)| predicate(node));
+        matching.map(|(id, _)| *id).collect()
     }
 
     pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
@@ -226,13 +223,12 @@ impl Inputs {
             .collect();
         if !parts.is_empty() {
             let what = Vec::from_iter(parts).join("; ");
-            let doubtful = self.nodes_with(|node| node.is_vote_assumed);
+            let uncertain = self.nodes_with(|node| node.is_vote_assumed);
             let controllers = plan
-                .nodes
-                .iter()
-                .filter(|node| node.server().has_role(ProcessRole::Controller));
+                .servers()
+                .filter(|server| server.has_role(ProcessRole::Controller));
             let (unsure, verified): (Vec<_>, Vec<_>) =
-                controllers.partition(|node| doubtful.contains(&node.id()));
+                controllers.partition(|server| uncertain.contains(&server.node_id));
             let decides_leader = !unsure.is_empty() && verified.len() <= unsure.len();
             check.assumptions.push(Assumption::Deployment {
                 what,
@@ -246,13 +242,13 @@ impl Inputs {
             .filter(|node| node.is_formatted_in_memory);
         let variable = formatted.find_map(|node| node.cluster_id_variable);
         if let Some(variable) = variable.filter(|_| self.inventory.cluster_ids().len() > 1) {
-            let sentence = format!(
+            let description = format!(
                 "the image formats {}, and not all nodes get the same cluster id: set one {variable} for all services",
                 nodes(&self.nodes_with(|node| node.is_formatted_in_memory))
             );
             check
                 .faults
-                .insert(0, Finding::new(Cause::OtherClusterId, sentence));
+                .insert(0, Finding::new(Cause::OtherClusterId, description));
         }
         check
     }

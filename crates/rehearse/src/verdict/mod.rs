@@ -19,7 +19,7 @@ use std::cmp::Reverse;
 
 use engine::describe::nodes;
 
-pub use self::brokers::{Unavailable, named as named_brokers};
+pub use self::brokers::{Unavailable, named_brokers};
 pub(crate) use self::claim::Claim;
 pub use self::claim::MetadataState;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
@@ -32,7 +32,7 @@ pub use self::text::{LostRange, unit};
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
-use crate::inventory::{Doubt, LogStatus, Obligation};
+use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
 use crate::{Messages, Plan, Timings, entity_list};
 
@@ -61,9 +61,12 @@ impl<'a> Verdict<'a> {
         let obligations = inputs.inventory.obligations_after(&timings.audits());
         let mut not_checked = unchecked::all(inputs, &obligations, &messages);
         not_checked.extend(unchecked::on_real_nodes(timings));
-        let unknown = obligations
-            .iter()
-            .filter(|log| matches!(log.doubt(), Some(Doubt::Gap | Doubt::NoOrigin)));
+        let unknown = obligations.iter().filter(|log| {
+            matches!(
+                log.uncertainty(),
+                Some(Uncertainty::Gap | Uncertainty::NoOrigin)
+            )
+        });
         let unknown: Vec<_> = unknown.filter_map(Obligation::node).collect();
         let mut verdict = Verdict {
             plan,
@@ -235,13 +238,11 @@ impl<'a> Verdict<'a> {
 
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
-        let times = text::times(self.timings.count(), self.timings);
+        let frequency = text::frequency(self.timings.count(), self.timings);
         let claim = self.claim().text();
-        let success = format!("a controller is active at the end{times}, and {claim}");
-        let mut wordings = match self
-            .worst()
-            .map(|worst| (&worst.kind, worst.headline(self.timings)))
-        {
+        let success = format!("a controller is active at the end{frequency}, and {claim}");
+        let worst = self.worst();
+        let mut candidates = match worst.map(|worst| (&worst.kind, worst.headline(self.timings))) {
             None => vec![success, claim],
             Some((ProblemKind::UnknownLogs(_), text)) => vec![text],
             Some((kind, text)) if kind.status() == Status::Warning => {
@@ -249,7 +250,7 @@ impl<'a> Verdict<'a> {
                     .map(|result| format!("{result}; but {text}"))
                     .into()
             }
-            // What follows a colon is a cause, which has its own line too.
+            // The shorter variant omits the cause after the colon, which is also printed separately.
             Some((_, text)) => vec![text.clone(), text.split(": ").take(1).collect()],
         };
         // No other problem may hide an irreversible change that the user has not asked for.
@@ -259,14 +260,14 @@ impl<'a> Verdict<'a> {
                     is_requested: false,
                 }
         };
-        if !self.worst().as_ref().is_some_and(is_side_effect)
+        if !worst.as_ref().is_some_and(is_side_effect)
             && let Some(change) = self.problems.iter().find(is_side_effect)
         {
-            for text in &mut wordings {
+            for text in &mut candidates {
                 *text = format!("{text}; {}", change.headline(self.timings));
             }
         }
-        self.with_assumptions(&wordings)
+        self.with_assumptions(&candidates)
     }
 
     /// The distinct remedies of the problems, the most severe first.
@@ -282,7 +283,7 @@ impl<'a> Verdict<'a> {
     }
 
     /// A first line from the longest of these wordings that fits, and the kinds of the assumptions.
-    pub(crate) fn with_assumptions(&self, wordings: &[String]) -> String {
+    pub(crate) fn with_assumptions(&self, candidates: &[String]) -> String {
         let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
         kinds.sort_unstable();
         kinds.dedup();
@@ -291,7 +292,7 @@ impl<'a> Verdict<'a> {
             1 | 2 => format!("; assumed: {}", kinds.join(", ")),
             count => format!("; {count} kinds of assumptions"),
         };
-        text::fit_headline(wordings, &suffix)
+        text::fit_headline(candidates, &suffix)
     }
 }
 
@@ -324,12 +325,8 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     if !inputs.is_live && !uncommitted.is_empty() {
         notes.push(format!("the log of {} ends in changes of fencing, leaders and ISRs that most voters lack; they count as uncommitted", nodes(uncommitted)));
     }
-    if inputs.inventory.is_new_cluster()
-        && inputs.plans[0]
-            .nodes
-            .iter()
-            .all(|node| node.disk.files_in("").next().is_none())
-    {
+    let is_empty = |node: &crate::PlannedNode| node.disk.files_in("").next().is_none();
+    if inputs.inventory.is_new_cluster() && inputs.plans[0].nodes.iter().all(is_empty) {
         notes.push(
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );
@@ -346,13 +343,9 @@ fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
         }
         _ => None,
     });
-    let forks: Vec<String> = forks.collect();
-    for note in forks
-        .iter()
-        .chain(inputs.nodes.values().flat_map(|node| &node.notes))
-    {
-        if !notes.contains(note) {
-            notes.push(note.clone());
+    for note in forks.chain(inputs.nodes.values().flat_map(|node| node.notes.clone())) {
+        if !notes.contains(&note) {
+            notes.push(note);
         }
     }
     notes

@@ -17,35 +17,28 @@ pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
     let voters = &facts.filter(|_| last_phase.findings.is_empty())?.voters;
     let mut observers: Vec<NodeId> = last_phase.nodes.keys().copied().collect();
     observers.retain(|id| !voters.contains(id) && is_unintended_observer(plan, last_phase, *id));
-    let subject = match observers.as_slice() {
+    let summary = match observers.as_slice() {
         [] => return None,
         [id] => format!("controller {id} is not a voter"),
         ids => format!("controller {} are not voters", nodes(ids)),
     };
     let headline = match voters.as_slice() {
-        [only] => format!("{subject}, so the quorum stops with node {only}"),
-        _ => subject.clone(),
+        [only] => format!("{summary}, so the quorum stops with node {only}"),
+        _ => summary.clone(),
     };
     let description = format!(
-        "{subject}, and only {} can lead: run kafka-metadata-quorum.sh add-controller; if observers are intended, add --assume {ASSUMPTION}",
+        "{summary}, and only {} can lead: run kafka-metadata-quorum.sh add-controller; if observers are intended, add --assume {ASSUMPTION}",
         nodes(voters)
     );
-    let procedure = RecoveryProcedure {
-        steps: observers.iter().copied().map(Step::AddVoter).collect(),
-        ..RecoveryProcedure::new(
-            format!("add {} to the voters", nodes(&observers)),
-            Vec::new(),
-        )
-    };
+    let title = format!("add {} to the voters", nodes(&observers));
+    let mut procedure = RecoveryProcedure::new(title, Vec::new());
+    procedure.steps = observers.into_iter().map(Step::AddVoter).collect();
+    let procedure = (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure);
     let finding = Finding::new(Cause::OtherVoters, description).with_key(None, ASSUMPTION);
-    Some(
-        finding.with_headline(headline).with_procedures(
-            (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure),
-        ),
-    )
+    Some(finding.with_headline(headline).with_procedures(procedure))
 }
 
-/// Whether it is a running controller that neither a step nor the node itself adds or removes.
+/// Whether the node is a running controller that neither a step nor the node itself adds or removes.
 fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) -> bool {
     let node = &last_phase.nodes[&id];
     let is_planned = [Step::AddVoter(id), Step::RemoveVoter(id)]

@@ -8,7 +8,7 @@ use invariants::Violation;
 use records::NodeId;
 use releases::Release;
 
-use super::brokers::{self, Unavailable, When, old_brokers};
+use super::brokers::{self, OutagePeriod, Unavailable, old_brokers};
 use super::inputs::EarlyExit;
 use super::status::{Requirement, Status};
 use super::text::{self, LostRange};
@@ -33,7 +33,7 @@ pub struct Problem {
     pub runs: Option<usize>,
 }
 
-/// What is wrong.
+/// The category of a [`Problem`], with its details.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]
 pub enum ProblemKind {
@@ -145,14 +145,14 @@ impl ProblemKind {
             Self::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             Self::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
             Self::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
-            Self::Partitions(unavailable) if unavailable.when == When::Downtime => {
+            Self::Partitions(unavailable) if unavailable.period == OutagePeriod::Downtime => {
                 ("partitions-unavailable", Status::Passed, 0)
             }
             Self::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
             Self::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
             Self::NotCompared => ("not-compared", Status::Unhealthy, 4),
             Self::Leftover(leftover) => match leftover.blocks {
-                _ if leftover.is_voter_not_given() => ("voter-not-given", Status::Unhealthy, 4),
+                _ if leftover.is_absent_voter() => ("voter-not-given", Status::Unhealthy, 4),
                 Some(_) => ("leftover-registration", Status::Unhealthy, 4),
                 None => ("leftover-registration", Status::Warning, 0),
             },
@@ -186,18 +186,15 @@ impl ProblemKind {
 
     /// Whether data is lost, or may be.
     pub fn is_loss(&self) -> bool {
-        matches!(
-            self,
-            Self::Loss { .. }
-                | Self::Messages(_)
-                | Self::NoVolume {
-                    is_replaced: true,
-                    ..
-                }
-        )
+        match self {
+            Self::Loss { .. } | Self::Messages(_) => true,
+            Self::NoVolume { is_replaced, .. } => *is_replaced,
+            _ => false,
+        }
     }
 
     /// Whether its details are printed below the headline instead of with a step.
+    #[deprecated = "RENAME is_top_level"]
     pub fn is_on_top(&self) -> bool {
         !matches!(
             self,
@@ -216,13 +213,10 @@ impl ProblemKind {
     pub fn details(&self) -> Vec<String> {
         match self {
             Self::Loss { missing, ranges } => {
-                let entities = missing
-                    .first()
-                    .map(|_| format!("lost: {}", entity_list(missing)));
-                entities
-                    .into_iter()
-                    .chain(ranges.iter().map(ToString::to_string))
-                    .collect()
+                let entities =
+                    (!missing.is_empty()).then(|| format!("lost: {}", entity_list(missing)));
+                let ranges = ranges.iter().map(ToString::to_string);
+                entities.into_iter().chain(ranges).collect()
             }
             Self::Messages(losses) => text::message_losses(losses),
             Self::NoVolume { node, dir, .. } => vec![format!(
@@ -231,7 +225,7 @@ impl ProblemKind {
             Self::Fault(finding) | Self::Irregularity(finding) => {
                 vec![finding.to_string()]
             }
-            Self::Assumption(assumption) => vec![text::assumed(assumption)],
+            Self::Assumption(assumption) => vec![text::describe_assumption(assumption)],
             Self::Damage(damage) => vec![damage.to_string()],
             Self::EntryPoint(id, exit) => vec![
                 format!("node {id}: {}", exit.text),
@@ -254,7 +248,7 @@ impl ProblemKind {
                     nodes(ids)
                 )]
             }
-            Self::BrokersDown(all) | Self::BrokerWarnings(all) => brokers::by_text(all),
+            Self::BrokersDown(all) | Self::BrokerWarnings(all) => brokers::group_by_message(all),
             Self::Partitions(unavailable) => unavailable.details(),
             Self::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
             Self::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
@@ -294,19 +288,19 @@ fn unmet(requirement: Requirement) -> String {
 fn loss_frequency(results: &Timings) -> String {
     let count =
         results.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
-    text::times(count, results)
+    text::frequency(count, results)
 }
 
 fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
     let is_certain = losses.iter().any(|loss| loss.certain);
     let selected = losses.iter().filter(|loss| loss.certain == is_certain);
     let names: BTreeSet<&str> = selected.map(|loss| loss.partition.as_str()).collect();
-    let what = if is_certain {
+    let prefix = if is_certain {
         "LOSS of messages"
     } else {
         "messages are possibly lost"
     };
-    format!("{what} in {}", counted(names.len() as u64, "partition"))
+    format!("{prefix} in {}", counted(names.len() as u64, "partition"))
 }
 
 /// `step` is the number of the step that replaces the container, or 0 if there is none.
@@ -320,17 +314,8 @@ fn without_volume(node: NodeId, step: usize) -> String {
 }
 
 fn majority_behind(ids: &[NodeId]) -> String {
-    format!(
-        "loss is possible: {} can elect a leader without another node's records",
-        nodes(ids)
-    )
-}
-
-fn all_torn(ids: &[NodeId]) -> String {
-    format!(
-        "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
-        nodes(ids)
-    )
+    let nodes = nodes(ids);
+    format!("loss is possible: {nodes} can elect a leader without another node's records")
 }
 
 fn missing_log_end(node: NodeId, folder: &str) -> String {
@@ -353,9 +338,8 @@ impl Problem {
     /// The problem in a few words.
     pub fn headline(&self, results: &Timings) -> String {
         use ProblemKind as Kind;
-        let times = self
-            .runs
-            .map_or_else(String::new, |runs| text::times(runs, results));
+        let in_runs = self.runs.map(|runs| text::frequency(runs, results));
+        let in_runs = in_runs.unwrap_or_default();
         let step = self.step.map_or(0, |at| at + 1);
         let when = if step == results.active.len() {
             "at the end".to_owned()
@@ -364,60 +348,60 @@ impl Problem {
         };
         match &self.kind {
             Kind::Loss { .. } => format!("LOSS{}", loss_frequency(results)),
-            Kind::Messages(losses) => format!("{}{times}", partitions_lost(losses)),
+            Kind::Messages(losses) => format!("{}{in_runs}", partitions_lost(losses)),
             Kind::NoVolume { node, .. } => without_volume(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
             Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
-            Kind::Damage(damage) if damage.kind == DamageKind::TornTail => {
-                format!(
-                    "the log of node {} ends in an incomplete batch",
-                    damage.node
-                )
-            }
-            Kind::Damage(damage) => format!("DAMAGE in the files of node {}", damage.node),
+            Kind::Damage(FileDamage { kind, node, .. }) => match kind {
+                DamageKind::TornTail => {
+                    format!("the log of node {node} ends in an incomplete batch")
+                }
+                DamageKind::Corrupt => format!("DAMAGE in the files of node {node}"),
+            },
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
-            Kind::AllLogsTorn(ids) => all_torn(ids),
+            Kind::AllLogsTorn(ids) => format!(
+                "a loss cannot be ruled out: the logs of {} all end in an incomplete batch",
+                nodes(ids)
+            ),
             Kind::MissingLogEnd(node, folder) => missing_log_end(*node, folder),
             Kind::EntryPoint(id, exit) => exits_early(*id, exit),
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)
             }
-            Kind::Violation(_) => format!("an invariant does not hold{times}"),
+            Kind::Violation(_) => format!("an invariant does not hold{in_runs}"),
             Kind::Unmet(requirement, _) => unmet(*requirement),
-            Kind::NoController => format!("no controller is active {when}{times}"),
+            Kind::NoController => format!("no controller is active {when}{in_runs}"),
             Kind::NoMetadataVersion => {
-                format!("the leader knows no metadata.version {when}{times}")
+                format!("the leader knows no metadata.version {when}{in_runs}")
             }
             Kind::MajorityBehind(ids) => majority_behind(ids),
-            Kind::RollStopped => format!("a rolling restart stops halfway{times}"),
+            Kind::RollStopped => format!("a rolling restart stops halfway{in_runs}"),
             Kind::NodesDown(ids) => {
                 let verb = if ids.len() == 1 { "is" } else { "are" };
-                format!(
-                    "{} {verb} down or without a leader {when}{times}",
-                    nodes(ids)
-                )
+                let nodes = nodes(ids);
+                format!("{nodes} {verb} down or without a leader {when}{in_runs}")
             }
             Kind::NotCompared => {
-                format!("the active controller has not loaded its metadata {when}{times}")
+                format!("the active controller has not loaded its metadata {when}{in_runs}")
             }
             Kind::Leftover(leftover) => leftover.headline(step),
             Kind::DynamicQuorum { .. } => {
                 format!("step {step} makes the quorum dynamic, which cannot be undone")
             }
             Kind::RemovedConfigs(_) => format!("step {step} removes settings of brokers"),
-            Kind::NoEffect(effect) => format!("step {step} lacks its effect{times}: {effect}"),
-            Kind::Refused => format!("the request is refused{times}"),
+            Kind::NoEffect(effect) => format!("step {step} lacks its effect{in_runs}: {effect}"),
+            Kind::Refused => format!("the request is refused{in_runs}"),
             Kind::Degraded(cause) => {
-                format!("the quorum is degraded {when}{times}: {}", cause.meaning())
+                let cause = cause.meaning();
+                format!("the quorum is degraded {when}{in_runs}: {cause}")
             }
-            Kind::Interrupted => format!(
-                "interrupted after {} of the {}",
-                results.count(),
-                text::unit(results)
-            ),
+            Kind::Interrupted => {
+                let (count, unit) = (results.count(), text::unit(results));
+                format!("interrupted after {count} of the {unit}")
+            }
             Kind::BrokersDown(all) => format!(
-                "no client is served by {} {when}{times}",
-                brokers::named(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
+                "no client is served by {} {when}{in_runs}",
+                brokers::named_brokers(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
             ),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
             Kind::Partitions(unavailable) => unavailable.headline(step),

@@ -15,7 +15,7 @@ impl LeftoverRegistration {
     pub(super) fn headline(&self, step: usize) -> String {
         let name = self.name();
         match (self.owner, &self.blocks) {
-            _ if self.is_voter_not_given() => {
+            _ if self.is_absent_voter() => {
                 format!("step {step} cannot be rehearsed without {name}")
             }
             (Owner::Voter, None) => format!("{name} stays stopped"),

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::claim::{self, Claim, MetadataState};
 use super::{ProblemKind, Status, Verdict};
-use crate::inventory::{Doubt, LogStatus, Subject};
+use crate::inventory::{LogStatus, ObligationScope, Uncertainty};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
 /// The serializable form of a [`Verdict`].
@@ -77,25 +77,25 @@ struct ObligationReport {
     node: Option<i32>,
     path: Option<String>,
     state: MetadataState,
-    reason: Option<Doubt>,
+    reason: Option<Uncertainty>,
     differences: Vec<EntityReport>,
 }
 
 impl MetadataReport {
     pub(crate) fn of(claim: &Claim) -> Self {
         let obligations = claim.obligations.iter().map(|obligation| {
-            let (kind, path) = match &obligation.subject {
-                Subject::Log { folder, .. } => ("log", Some(folder.clone())),
-                Subject::Absent(_) => ("log", None),
-                Subject::Image => ("image", None),
-                Subject::Cluster => ("cluster", None),
+            let (kind, path) = match &obligation.scope {
+                ObligationScope::Log { folder, .. } => ("log", Some(folder.clone())),
+                ObligationScope::Absent(_) => ("log", None),
+                ObligationScope::Image => ("image", None),
+                ObligationScope::Cluster => ("cluster", None),
             };
             ObligationReport {
                 kind,
                 node: obligation.node().map(|id| id.0),
                 path,
                 state: claim::state(&obligation.status),
-                reason: obligation.doubt(),
+                reason: obligation.uncertainty(),
                 differences: match &obligation.status {
                     LogStatus::Kept(_) => Vec::new(),
                     LogStatus::Unknown(_, entities) | LogStatus::Lost(_, entities) => {

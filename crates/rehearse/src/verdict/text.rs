@@ -1,5 +1,6 @@
 //! Formats losses and numbers of runs for output.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use engine::describe::{counted, nodes};
@@ -15,15 +16,15 @@ const MAX_NAMED_LOSSES: usize = 8;
 const MAX_HEADLINE_CHARS: usize = 160;
 
 /// The first of the wordings that fits into the first line together with `suffix`. If none does, the last one is cut.
-pub(super) fn fit_headline(wordings: &[String], suffix: &str) -> String {
+pub(super) fn fit_headline(candidates: &[String], suffix: &str) -> String {
     let max_chars = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
-    if let Some(whole) = wordings
+    if let Some(whole) = candidates
         .iter()
         .find(|text| text.chars().count() <= max_chars)
     {
         return format!("{whole}{suffix}");
     }
-    let last = wordings.last().map_or("", String::as_str);
+    let last = candidates.last().map_or("", String::as_str);
     let start: String = last.chars().take(max_chars.saturating_sub(1)).collect();
     let words = start
         .rsplit_once(' ')
@@ -31,8 +32,8 @@ pub(super) fn fit_headline(wordings: &[String], suffix: &str) -> String {
     format!("{words} …{suffix}")
 }
 
-pub(super) fn assumed(assumption: &Assumption) -> String {
-    let what = match assumption {
+pub(super) fn describe_assumption(assumption: &Assumption) -> String {
+    let description = match assumption {
         // The report lists each unchecked part on its own line.
         Assumption::Deployment { .. } => {
             "the parts of the deployment that are not checked do no harm".to_owned()
@@ -40,7 +41,7 @@ pub(super) fn assumed(assumption: &Assumption) -> String {
         _ => assumption.to_string(),
     };
     format!(
-        "it is assumed that {what}; if so, confirm it with --assume {}",
+        "it is assumed that {description}; if so, confirm it with --assume {}",
         assumption.name()
     )
 }
@@ -53,7 +54,7 @@ pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
 }
 
 /// ` in each of 32 seeds`, ` in 7 of 32 seeds`, or nothing for a single run.
-pub(super) fn times(count: usize, results: &Timings) -> String {
+pub(super) fn frequency(count: usize, results: &Timings) -> String {
     match results.count() {
         1 => String::new(),
         all if count == all => format!(" in each of {all} {}", unit(results)),
@@ -62,6 +63,7 @@ pub(super) fn times(count: usize, results: &Timings) -> String {
 }
 
 /// The plural noun for counting the runs of a plan: `seeds`, or `runs` if they also differ in their crash points.
+#[deprecated = "RENAME run_noun"]
 pub fn unit(results: &Timings) -> &'static str {
     let mut runs = results.endings.iter().flat_map(|group| &group.runs);
     if runs.any(|run| run.crash.is_some()) {
@@ -77,7 +79,7 @@ pub struct LostRange {
     offsets: (i64, i64),
     epoch: i32,
     held_by: Vec<NodeId>,
-    leaders: Vec<NodeId>,
+    leaders: BTreeSet<NodeId>,
 }
 
 impl LostRange {
@@ -92,15 +94,12 @@ impl LostRange {
                 offsets: loss.offsets,
                 epoch: loss.epoch,
                 held_by: loss.held_by.clone(),
-                leaders: Vec::new(),
+                leaders: BTreeSet::new(),
             });
         }
         let range = ranges.iter_mut().find(is_same).expect("it was just added");
-        if let LossCause::NotOnLeader(leader) = loss.cause
-            && !range.leaders.contains(&leader)
-        {
-            range.leaders.push(leader);
-            range.leaders.sort_unstable();
+        if let LossCause::NotOnLeader(leader) = loss.cause {
+            range.leaders.insert(leader);
         }
     }
 }
@@ -119,13 +118,11 @@ impl fmt::Display for LostRange {
             epoch => format!(" of epoch {epoch}"),
         };
         write!(f, "{holders}'s {offsets}{epoch} {verb} gone: ")?;
-        match self.leaders.as_slice() {
-            [] => f.write_str("the log was truncated, and there is no leader"),
-            leaders => {
-                let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
-                write!(f, "node {} leads without {pronoun}", names.join(" or "))
-            }
+        if self.leaders.is_empty() {
+            return f.write_str("the log was truncated, and there is no leader");
         }
+        let names: Vec<String> = self.leaders.iter().map(ToString::to_string).collect();
+        write!(f, "node {} leads without {pronoun}", names.join(" or "))
     }
 }
 
@@ -140,16 +137,16 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
         ),
     ];
     let lines = lists.into_iter().filter(|(_, list)| !list.is_empty());
-    let lines = lines.map(|(what, list)| {
-        let mut named: Vec<String> = list
+    let lines = lines.map(|(description, list)| {
+        let mut entries: Vec<String> = list
             .iter()
             .take(MAX_NAMED_LOSSES)
             .map(ToString::to_string)
             .collect();
         if let Some(rest @ 1..) = list.len().checked_sub(MAX_NAMED_LOSSES) {
-            named.push(format!("{} in --json", counted(rest as u64, "more range")));
+            entries.push(format!("{} in --json", counted(rest as u64, "more range")));
         }
-        format!("{what}: {}", named.join("; "))
+        format!("{description}: {}", entries.join("; "))
     });
     lines.collect()
 }

@@ -8,8 +8,8 @@ use invariants::Skip;
 use records::NodeId;
 
 use super::inputs::Inputs;
-use crate::inventory::{Doubt, LogStatus, Obligation};
-use crate::text::abbreviated;
+use crate::inventory::{LogStatus, Obligation, Uncertainty};
+use crate::text::truncated_list;
 use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
 
 /// More brokers than this are counted, not named.
@@ -19,14 +19,14 @@ const MAX_NAMED_BROKERS: usize = 6;
 #[derive(Clone, Debug)]
 pub struct Unchecked {
     name: &'static str,
-    what: String,
+    description: String,
     /// Empty if it concerns the whole cluster.
     nodes: BTreeSet<NodeId>,
 }
 
 impl fmt::Display for Unchecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.what)?;
+        f.write_str(&self.description)?;
         match self.nodes.iter().copied().collect::<Vec<_>>().as_slice() {
             [] => Ok(()),
             ids => write!(f, " ({})", nodes(ids)),
@@ -47,14 +47,14 @@ pub(super) fn all(
     messages: &Messages,
 ) -> Vec<Unchecked> {
     let mut all: Vec<Unchecked> = Vec::new();
-    let mut add = |name: &'static str, what: String, node: Option<NodeId>| match all
+    let mut add = |name: &'static str, description: String, node: Option<NodeId>| match all
         .iter_mut()
-        .find(|known| known.what == what)
+        .find(|known| known.description == description)
     {
         Some(known) => known.nodes.extend(node),
         None => all.push(Unchecked {
             name,
-            what,
+            description,
             nodes: node.into_iter().collect(),
         }),
     };
@@ -66,18 +66,18 @@ pub(super) fn all(
         }
     }
     for (id, node) in &inputs.nodes {
-        for (name, what) in &node.not_checked {
-            add(name, what.clone(), Some(*id));
+        for (name, description) in &node.not_checked {
+            add(name, description.clone(), Some(*id));
         }
     }
     for obligation in obligations {
-        let (name, what) = match &obligation.status {
-            LogStatus::Unknown(Doubt::VoterNotGiven, _) => (
+        let (name, description) = match &obligation.status {
+            LogStatus::Unknown(Uncertainty::VoterNotGiven, _) => (
                 "voters-not-given",
                 "voters that are not given, whose logs may hold more".to_owned(),
             ),
-            LogStatus::Unknown(Doubt::Gap, entities) => {
-                let what = if entities.is_empty() {
+            LogStatus::Unknown(Uncertainty::Gap, entities) => {
+                let description = if entities.is_empty() {
                     "anything".to_owned()
                 } else {
                     entity_list(entities)
@@ -85,23 +85,23 @@ pub(super) fn all(
                 (
                     "gap-between-logs",
                     format!(
-                        "whether records that no given log has any more have changed {what}, or the logs have forked"
+                        "whether records that no given log has any more have changed {description}, or the logs have forked"
                     ),
                 )
             }
             _ => continue,
         };
-        add(name, what, obligation.node());
+        add(name, description, obligation.node());
     }
     for id in &inputs.next_restart.unchecked {
-        let what = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
-        add("restart", what.to_owned(), Some(*id));
+        let description = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
+        add("restart", description.to_owned(), Some(*id));
     }
     add_brokers(inputs, &mut add);
     add_messages(inputs, messages, &mut add);
     if inputs.inventory.is_new_cluster() {
-        let what = "directories that are not given: no given log has content, so this counts as a new cluster";
-        add("other-directories", what.to_owned(), None);
+        let description = "directories that are not given: no given log has content, so this counts as a new cluster";
+        add("other-directories", description.to_owned(), None);
     }
     add(
         "environment",
@@ -118,7 +118,7 @@ pub(super) fn on_real_nodes(timings: &Timings) -> Option<Unchecked> {
     runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
             name: "real-nodes",
-            what: format!(
+            description: format!(
                 "the broker classes of the jars, because brokers are modelled. {}",
                 Skip::RealNode.reason().trim_end_matches('.')
             ),
@@ -133,8 +133,8 @@ fn add_messages(
 ) {
     if messages.unchecked > 0 && messages.unknown.is_empty() {
         let partitions = counted(messages.unchecked as u64, "partition");
-        let what = format!("the messages of {partitions}: no broker is given");
-        add("messages", what, None);
+        let description = format!("the messages of {partitions}: no broker is given");
+        add("messages", description, None);
     }
     let mut by_reason = BTreeMap::<_, (Vec<String>, BTreeSet<NodeId>)>::new();
     for replica in &messages.unknown {
@@ -147,39 +147,36 @@ fn add_messages(
         // The 50 partitions of the offsets topic would otherwise hide the operator's topics.
         names.sort_by_key(|name| name.starts_with("__"));
         let partitions = counted(names.len() as u64, "partition");
-        let what = format!(
+        let description = format!(
             "the messages of {partitions} ({}): {reason}",
-            abbreviated(&names)
+            truncated_list(&names)
         );
         let kind = match reason {
             UnknownReason::RestoredDisks => "restored-disks",
             _ => "messages",
         };
         for id in ids {
-            add(kind, what.clone(), Some(id));
+            add(kind, description.clone(), Some(id));
         }
     }
     for id in inputs.inventory.nodes_with_strays() {
-        let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
-        add("stray-partitions", what.to_owned(), Some(id));
+        let description = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
+        add("stray-partitions", description.to_owned(), Some(id));
     }
 }
 
 fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
-    match brokers.len() {
-        0 => None,
-        1 => Some(format!(
-            "the release, configuration and disks of broker {}",
-            brokers[0]
-        )),
-        2..=MAX_NAMED_BROKERS => Some(format!(
-            "the releases, configurations and disks of brokers {}",
-            sequence(brokers)
-        )),
-        count => Some(format!(
-            "the releases, configurations and disks of {count} brokers"
-        )),
-    }
+    let names = match brokers {
+        [] => return None,
+        [id] => {
+            return Some(format!(
+                "the release, configuration and disks of broker {id}"
+            ));
+        }
+        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", sequence(brokers)),
+        _ => format!("{} brokers", brokers.len()),
+    };
+    Some(format!("the releases, configurations and disks of {names}"))
 }
 
 /// The nodes that name a voter address which no controller lists. A run can miss this, because a listener without a host matches by
@@ -199,8 +196,8 @@ fn with_other_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
 fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
     let mut brokers = inputs.inventory.brokers();
     brokers.retain(|id| !inputs.has_node(*id));
-    if let Some(what) = describe_brokers(&brokers) {
-        add("brokers", what, None);
+    if let Some(description) = describe_brokers(&brokers) {
+        add("brokers", description, None);
     }
     let mut given_brokers = inputs.inventory.brokers();
     given_brokers.retain(|id| {
@@ -208,11 +205,11 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
             && inputs.inventory.lacks_partitions(*id)
     });
     for id in given_brokers {
-        let what = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
-        add("no-partitions", what.to_owned(), Some(id));
+        let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
+        add("no-partitions", description.to_owned(), Some(id));
     }
     for id in with_other_voters(inputs) {
-        let what = "whether brokers reach the voters at addresses that no controller lists";
-        add("voter-addresses", what.to_owned(), Some(id));
+        let description = "whether brokers reach the voters at addresses that no controller lists";
+        add("voter-addresses", description.to_owned(), Some(id));
     }
 }

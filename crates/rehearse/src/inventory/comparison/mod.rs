@@ -1,7 +1,7 @@
 //! Compares metadata logs. No other module can declare a log kept or lost, because no other can construct a [`Proof`].
 //!
 //! [`Relation`] compares two given logs, once for all runs. The leader of a run continues one of them, its origin, up to some offset.
-//! So [`judge`] only has to find that origin, and to relate each log to it.
+//! So [`compare_with_leader`] only has to find that origin, and to relate each log to it.
 
 mod pairs;
 mod status;
@@ -17,47 +17,47 @@ use raft_log::batch::Batch;
 use world::Machine;
 
 use self::status::Proof;
-pub(crate) use self::status::{Doubt, LogStatus};
-pub(crate) use self::uncommitted::Uncommitted;
+pub(crate) use self::status::{LogStatus, Uncertainty};
+pub(crate) use self::uncommitted::UncommittedBatches;
 use super::history::History;
-use super::relation::{Prefix, Relation, Witness};
-use super::source::Source;
+use super::relation::{Evidence, Prefix, Relation};
+use super::stored_log::StoredLog;
 use crate::loss::{Loss, changes_state};
 
-/// What the phases of one run have found.
+/// The comparison results of all phases of one run.
 pub(crate) struct RunAudit<'a> {
     /// The status of each log under the first leader. Empty if there was none.
     pub(crate) logs: &'a [LogStatus],
     pub(crate) losses: Vec<&'a Loss>,
     pub(crate) loses_metadata: bool,
     /// Whether an active controller had loaded its metadata at the end.
-    pub(crate) ends_compared: bool,
+    pub(crate) is_end_compared: bool,
 }
 
-/// What became of one given log.
+/// The result of comparing one input log with the leader's log.
 #[derive(Clone, Debug)]
-pub(super) struct Judgement {
+pub(super) struct LogResult {
     pub(super) status: LogStatus,
     /// The first and the last offset that the leader is known to lack.
     pub(super) lost: Option<(i64, i64)>,
 }
 
 /// A given log, and the offset below which the leader is shown to have its records.
-type Anchor<'a> = (&'a Source, i64);
+type Anchor<'a> = (&'a StoredLog, i64);
 
-/// Judges every log of the inventory, in its order.
-pub(super) fn judge(
-    sources: &[Source],
+/// Compares each log with the leader's. The results are in the order of `sources`.
+pub(super) fn compare_with_leader(
+    sources: &[StoredLog],
     histories: &[History],
-    uncommitted: &Uncommitted,
+    uncommitted: &UncommittedBatches,
     leader: &Machine,
-) -> Vec<Judgement> {
-    let unknown = Judgement {
-        status: LogStatus::Unknown(Doubt::NoOrigin, BTreeSet::new()),
+) -> Vec<LogResult> {
+    let unknown = LogResult {
+        status: LogStatus::Unknown(Uncertainty::NoOrigin, BTreeSet::new()),
         lost: None,
     };
-    let mut judgements = vec![unknown; sources.len()];
-    let empty = Source::default();
+    let mut results = vec![unknown; sources.len()];
+    let empty = StoredLog::default();
     let mut anchors = Vec::from_iter(origin(sources, leader, &empty));
     let mut order: Vec<usize> = (0..sources.len()).collect();
     order.sort_by_key(|index| Reverse(sources[*index].end));
@@ -66,32 +66,36 @@ pub(super) fn judge(
         let mut histories = histories.iter();
         let Some(history) = histories.find(|history| history.members.contains(&index)) else {
             // Only an empty log belongs to no history.
-            judgements[index].status = LogStatus::Kept(Proof(()));
+            results[index].status = LogStatus::Kept(Proof(()));
             continue;
         };
-        // A longer log that is already judged can bridge the gap to the origin.
+        // A longer log that is already compared can bridge the gap to the origin.
         for (anchor, shared_end) in anchors.clone() {
             let relation = Relation::of(log, anchor);
             let end = shared_end.min(relation.fork.unwrap_or(log.end));
-            judgements[index] = judge_log(log, history, &relation, end, uncommitted);
+            results[index] = compare_log(log, history, &relation, end, uncommitted);
             if relation.has_common_prefix() && !log.is_corrupt() && end == log.end {
                 anchors.push((log, end));
             }
-            if !matches!(judgements[index].status, LogStatus::Unknown(..)) {
+            if !matches!(results[index].status, LogStatus::Unknown(..)) {
                 break;
             }
         }
     }
-    judgements
+    results
 }
 
 /// The given log with the longest prefix in the leader's log, or `empty` if the leader began a new log. `None` if retention has removed
 /// the evidence.
-fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Option<Anchor<'a>> {
+fn origin<'a>(
+    sources: &'a [StoredLog],
+    leader: &Machine,
+    empty: &'a StoredLog,
+) -> Option<Anchor<'a>> {
     sources.first()?;
     let batches = LogBatches::read(leader.disk(), leader.partition_dir());
     let candidates = sources.iter().map(|log| {
-        let snapshots = log.whole_snapshots().filter(|(_, snapshot)| {
+        let snapshots = log.intact_snapshots().filter(|(_, snapshot)| {
             let file = path::join(leader.partition_dir(), path::file_name(&snapshot.file));
             let content = leader.disk().look(&file);
             content.is_some_and(|bytes| bytes == snapshot.bytes)
@@ -111,14 +115,14 @@ fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Opt
 }
 
 /// The end of the last batch of `log` that `batches` has too, or 0.
-fn identical_end(log: &Source, batches: &LogBatches) -> i64 {
+fn identical_end(log: &StoredLog, batches: &LogBatches) -> i64 {
     let batch_at = |offset: i64| {
         batches
             .get(batches.index_at(offset))
             .filter(|batch| batch.base_offset() == offset)
     };
-    let content = log.batches.iter().rev().find_map(|(offset, own)| {
-        batch_at(*offset).filter(|batch| identity(batch) == identity(own))
+    let content = log.batches.iter().rev().find_map(|(offset, local)| {
+        batch_at(*offset).filter(|batch| identity(batch) == identity(local))
     });
     let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
         batch_at(*offset).filter(|batch| {
@@ -134,18 +138,18 @@ fn identical_end(log: &Source, batches: &LogBatches) -> i64 {
         .unwrap_or(0)
 }
 
-/// The leader lacks the records of `log` from `end` on. `relation` tells whether it has the earlier ones.
-fn judge_log(
-    log: &Source,
+/// Classifies a log whose records the leader lacks from `end` on. `relation` shows whether the leader has the earlier ones.
+fn compare_log(
+    log: &StoredLog,
     history: &History,
     relation: &Relation,
     end: i64,
-    uncommitted: &Uncommitted,
-) -> Judgement {
+    uncommitted: &UncommittedBatches,
+) -> LogResult {
     let loses_snapshot = match relation.prefix {
         Prefix::Forked(_) => true,
-        Prefix::Shared(Witness::Identical | Witness::ReadablePart) => end < log.start(),
-        Prefix::Shared(Witness::EqualAcrossGap) if relation.fork.is_none() => false,
+        Prefix::Shared(Evidence::Identical | Evidence::ReadablePart) => end < log.start(),
+        Prefix::Shared(Evidence::EqualAcrossGap) if relation.fork.is_none() => false,
         _ if relation.fork.is_some() => end < log.snapshot_end(),
         _ => {
             let starts = log.known_states().map(|known| *known.start());
@@ -161,19 +165,19 @@ fn judge_log(
     let status = match (lost, &relation.prefix) {
         (None, Prefix::Shared(_)) => LogStatus::Kept(Proof(())),
         (Some(_), Prefix::Shared(_)) => LogStatus::Lost(Proof(()), BTreeSet::new()),
-        (None, Prefix::Unknown(entities)) => LogStatus::Unknown(Doubt::Gap, entities.clone()),
+        (None, Prefix::Unknown(entities)) => LogStatus::Unknown(Uncertainty::Gap, entities.clone()),
         (_, Prefix::Forked(entities) | Prefix::Unknown(entities)) => {
             LogStatus::Lost(Proof(()), entities.clone())
         }
     };
-    Judgement { status, lost }
+    LogResult { status, lost }
 }
 
 /// The first and the last offset of the batches and the unreadable ranges that a leader lacks. `None` if they change no metadata.
 pub(crate) fn lost_span<'a>(
     batches: impl Iterator<Item = &'a Batch>,
     unread: impl IntoIterator<Item = (i64, i64)>,
-    uncommitted: &Uncommitted,
+    uncommitted: &UncommittedBatches,
 ) -> Option<(i64, i64)> {
     let mut spans = Vec::from_iter(unread);
     let mut is_loss = !spans.is_empty();
@@ -187,8 +191,8 @@ pub(crate) fn lost_span<'a>(
     span.filter(|_| is_loss)
 }
 
-/// What became of the log with this index in a whole run. A later step can lose what the first leader had.
-pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> LogStatus {
+/// The status of a log after a whole run. A later step can lose records that the first leader had.
+pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &StoredLog) -> LogStatus {
     let mut losses = run.losses.iter();
     let is_truncated = losses.any(|loss| {
         log.is_configured && loss.held_by.contains(&log.node) && loss.offsets.0 < log.end
@@ -196,7 +200,7 @@ pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> LogSt
     match run.logs.get(index) {
         Some(lost @ LogStatus::Lost(..)) => lost.clone(),
         _ if is_truncated => LogStatus::Lost(Proof(()), BTreeSet::new()),
-        Some(status) if run.ends_compared => status.clone(),
+        Some(status) if run.is_end_compared => status.clone(),
         _ => LogStatus::default(),
     }
 }
@@ -205,7 +209,7 @@ pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> LogSt
 pub(super) fn image_after(run: &RunAudit<'_>) -> LogStatus {
     if run.loses_metadata {
         LogStatus::Lost(Proof(()), BTreeSet::new())
-    } else if run.ends_compared {
+    } else if run.is_end_compared {
         LogStatus::Kept(Proof(()))
     } else {
         LogStatus::default()

@@ -7,16 +7,16 @@ use invariants::logs::identity;
 use raft_log::batch::BATCH_OVERHEAD;
 use records::build::Schemas;
 
-use crate::inventory::contents::Expected;
+use crate::inventory::contents::Expectation;
 use crate::inventory::entity::{Entity, State};
-use crate::inventory::relation::{Prefix, Relation, Witness};
-use crate::inventory::source::{Snapshot, Source};
-use crate::inventory::state::differing;
+use crate::inventory::relation::{Evidence, Prefix, Relation};
+use crate::inventory::state::differing_entities;
+use crate::inventory::stored_log::{Snapshot, StoredLog};
 
 impl Relation {
-    /// Both logs must come from one reading of the disks.
-    pub(crate) fn of(log: &Source, other: &Source) -> Arc<Self> {
-        let key = |log: &Source| (log.node, log.folder());
+    /// Compares two logs, and caches the result. Both must come from the same read of the disks.
+    pub(crate) fn of(log: &StoredLog, other: &StoredLog) -> Arc<Self> {
+        let key = |log: &StoredLog| (log.node, log.folder());
         if key(log) > key(other) {
             return Self::of(other, log);
         }
@@ -32,7 +32,7 @@ impl Relation {
     pub(crate) fn has_common_prefix(&self) -> bool {
         matches!(
             self.prefix,
-            Prefix::Shared(Witness::Identical | Witness::ReadablePart)
+            Prefix::Shared(Evidence::Identical | Evidence::ReadablePart)
         )
     }
 
@@ -47,10 +47,10 @@ impl Relation {
     }
 }
 
-fn relate(log: &Source, other: &Source) -> Relation {
+fn relate(log: &StoredLog, other: &StoredLog) -> Relation {
     let shorter = log.end.min(other.end);
     if std::ptr::eq(log, other) || shorter == 0 {
-        let prefix = Prefix::Shared(Witness::Identical);
+        let prefix = Prefix::Shared(Evidence::Identical);
         return Relation { fork: None, prefix };
     }
     let are_unrelated = log.cluster_id != other.cluster_id && !overlap(log, other);
@@ -71,7 +71,7 @@ fn relate(log: &Source, other: &Source) -> Relation {
 }
 
 /// The first batch or epoch of `log` that `other` cannot have.
-fn first_contradiction(log: &Source, other: &Source) -> Option<i64> {
+fn first_contradiction(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let batch = log.batches.iter().find(|(offset, batch)| {
         other.batches.get(offset).map(identity) != Some(identity(batch)) && other.has(**offset)
     });
@@ -84,38 +84,40 @@ fn first_contradiction(log: &Source, other: &Source) -> Option<i64> {
     epochs.chain(batch.map(|(offset, _)| *offset)).min()
 }
 
-/// The checksum covers the append time, so no-op batches tell two idle histories with the same epochs apart.
-fn first_different_no_op(log: &Source, other: &Source) -> Option<i64> {
-    let mut theirs = other.no_ops.iter().peekable();
+/// The offset of the first no-op batch that differs. The checksum covers the append time, so no-op batches tell two idle histories with
+/// the same epochs apart.
+fn first_different_no_op(log: &StoredLog, other: &StoredLog) -> Option<i64> {
+    let mut peer = other.no_ops.iter().peekable();
     log.no_ops.iter().find_map(|(offset, checksum)| {
-        while theirs.next_if(|(earlier, _)| earlier < offset).is_some() {}
-        let (their_offset, their_checksum) = theirs.peek()?;
-        (their_offset == offset && their_checksum != checksum).then_some(*offset)
+        while peer.next_if(|(earlier, _)| earlier < offset).is_some() {}
+        let (peer_offset, peer_checksum) = peer.peek()?;
+        (peer_offset == offset && peer_checksum != checksum).then_some(*offset)
     })
 }
 
-fn overlap(log: &Source, other: &Source) -> bool {
-    let starts_in = |a: &Source, b: &Source| a.epochs.iter().any(|(own, _)| b.has(own.start));
+fn overlap(log: &StoredLog, other: &StoredLog) -> bool {
+    let starts_in =
+        |a: &StoredLog, b: &StoredLog| a.epochs.iter().any(|(local, _)| b.has(local.start));
     starts_in(log, other) || starts_in(other, log)
 }
 
 /// Compares the records below `end`, where no batch contradicts another.
-fn compare_prefix(log: &Source, other: &Source, end: i64) -> Prefix {
+fn compare_prefix(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
     if end <= 0 || have_same_base(log, other, end) {
-        return Prefix::Shared(Witness::Identical);
+        return Prefix::Shared(Evidence::Identical);
     }
     match compare_by_state(log, other, end) {
         // The states lack the records of unknown types, so their equality proves nothing.
         Prefix::Shared(
-            Witness::Identical | Witness::EqualAcrossGap | Witness::ExtendedAcrossGap,
+            Evidence::Identical | Evidence::EqualAcrossGap | Evidence::ExtendedAcrossGap,
         ) if has_unknown_type(log) || has_unknown_type(other) => Prefix::Unknown(BTreeSet::new()),
         prefix => prefix,
     }
 }
 
-fn has_unknown_type(log: &Source) -> bool {
+fn has_unknown_type(log: &StoredLog) -> bool {
     let snapshots = log
-        .whole_snapshots()
+        .intact_snapshots()
         .flat_map(|(_, snapshot)| &snapshot.batches);
     let data = snapshots
         .chain(log.batches.values())
@@ -127,24 +129,24 @@ fn has_unknown_type(log: &Source) -> bool {
 }
 
 /// Compares the records below `end` by the metadata that they lead to.
-fn compare_by_state(log: &Source, other: &Source, end: i64) -> Prefix {
-    let common = log.known_states().flat_map(|own| {
-        other.known_states().filter_map(move |theirs| {
-            let last = end.min(*own.end()).min(*theirs.end());
-            (own.contains(&last) && theirs.contains(&last)).then_some(last)
+fn compare_by_state(log: &StoredLog, other: &StoredLog, end: i64) -> Prefix {
+    let common = log.known_states().flat_map(|local| {
+        other.known_states().filter_map(move |peer| {
+            let last = end.min(*local.end()).min(*peer.end());
+            (local.contains(&last) && peer.contains(&last)).then_some(last)
         })
     });
     if let Some(offset) = common.max() {
         return compare_states(&state_at(log, offset), &state_at(other, offset));
     }
-    let is_blank = |log: &Source| log.batches.is_empty() && log.known_states().next().is_none();
+    let is_blank = |log: &StoredLog| log.batches.is_empty() && log.known_states().next().is_none();
     if is_blank(log)
         || is_blank(other)
         || (log.is_corrupt() || other.is_corrupt()) && overlap(log, other)
     {
-        return Prefix::Shared(Witness::ReadablePart);
+        return Prefix::Shared(Evidence::ReadablePart);
     }
-    let last_state = |log: &Source, end: i64| {
+    let last_state = |log: &StoredLog, end: i64| {
         let below = log.known_states().filter(|known| *known.start() <= end);
         below.map(|known| end.min(*known.end())).max()
     };
@@ -156,7 +158,7 @@ fn compare_by_state(log: &Source, other: &Source, end: i64) -> Prefix {
         {
             return match compare_across_gap(earlier, from, later, to) {
                 // The records after the damage in the earlier log were not compared.
-                Prefix::Shared(Witness::EqualAcrossGap | Witness::ExtendedAcrossGap)
+                Prefix::Shared(Evidence::EqualAcrossGap | Evidence::ExtendedAcrossGap)
                     if from < end =>
                 {
                     Prefix::Unknown(BTreeSet::new())
@@ -167,34 +169,34 @@ fn compare_by_state(log: &Source, other: &Source, end: i64) -> Prefix {
     }
     match [log, other].map(|log| Some(state_at(log, last_state(log, log.end)?))) {
         // Both have snapshots of records after the fork.
-        [Some(own), Some(theirs)] if end < log.snapshot_end().min(other.snapshot_end()) => {
-            Prefix::Forked(differing(&own, &theirs))
+        [Some(local), Some(peer)] if end < log.snapshot_end().min(other.snapshot_end()) => {
+            Prefix::Forked(differing_entities(&local, &peer))
         }
         _ => Prefix::Unknown(BTreeSet::new()),
     }
 }
 
 /// Whether both logs reach `end` from snapshots with the same bytes, or else from offset 0. No replay is needed then.
-fn have_same_base(log: &Source, other: &Source, end: i64) -> bool {
+fn have_same_base(log: &StoredLog, other: &StoredLog, end: i64) -> bool {
     fn records(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
         snapshot
             .batches
             .iter()
             .map(|batch| &batch.bytes()[BATCH_OVERHEAD..])
     }
-    let shared_snapshots = log.whole_snapshots().filter_map(|(id, own)| {
-        let (_, theirs) = other
-            .whole_snapshots()
-            .find(|(their_id, _)| their_id == id)?;
-        (id.offset <= end).then_some((id.offset, own, theirs))
+    let shared_snapshots = log.intact_snapshots().filter_map(|(id, local)| {
+        let (_, peer) = other
+            .intact_snapshots()
+            .find(|(peer_id, _)| peer_id == id)?;
+        (id.offset <= end).then_some((id.offset, local, peer))
     });
     let newest = shared_snapshots.max_by_key(|(offset, ..)| *offset);
     let base = newest.map_or(0, |(offset, ..)| offset);
-    newest.is_none_or(|(_, own, theirs)| records(own).eq(records(theirs)))
+    newest.is_none_or(|(_, local, peer)| records(local).eq(records(peer)))
         && log.readable_from(base).min(other.readable_from(base)) >= end
 }
 
-fn state_at(log: &Source, offset: i64) -> Arc<State> {
+fn state_at(log: &StoredLog, offset: i64) -> Arc<State> {
     let cache = &log.cache.last_state;
     let mut cache = cache.lock().unwrap_or_else(PoisonError::into_inner);
     cache.take_if(|(known, _)| *known != offset);
@@ -202,15 +204,15 @@ fn state_at(log: &Source, offset: i64) -> Arc<State> {
     cache.get_or_insert_with(replay).1.clone()
 }
 
-fn compare_states(own: &State, theirs: &State) -> Prefix {
-    let differences = differing(own, theirs);
+fn compare_states(local: &State, peer: &State) -> Prefix {
+    let differences = differing_entities(local, peer);
     // A release may leave the configs that it does not support out of its snapshots, so their absence proves no fork.
     let proves_fork = |entity: &Entity| {
         !matches!(entity, Entity::Config { .. } | Entity::Voters)
-            || own.contains_key(entity) && theirs.contains_key(entity)
+            || local.contains_key(entity) && peer.contains_key(entity)
     };
     if differences.is_empty() {
-        Prefix::Shared(Witness::Identical)
+        Prefix::Shared(Evidence::Identical)
     } else if differences.iter().any(proves_fork) {
         Prefix::Forked(differences)
     } else {
@@ -219,7 +221,7 @@ fn compare_states(own: &State, theirs: &State) -> Prefix {
 }
 
 /// Compares the metadata of `earlier` at `from` with the first snapshot of `later`, at `to`.
-fn compare_across_gap(earlier: &Source, from: i64, later: &Source, to: i64) -> Prefix {
+fn compare_across_gap(earlier: &StoredLog, from: i64, later: &StoredLog, to: i64) -> Prefix {
     let after = state_at(later, to);
     // Retention deletes whole segments, so a log usually has batches below its first snapshot.
     if later.readable_from(from) >= to {
@@ -228,31 +230,34 @@ fn compare_across_gap(earlier: &Source, from: i64, later: &Source, to: i64) -> P
         return compare_states(&contents.into_state(), &after);
     }
     let before = state_at(earlier, from);
-    let mut differences = differing(&before, &after);
+    let mut differences = differing_entities(&before, &after);
     if differences.is_empty() {
-        return Prefix::Shared(Witness::EqualAcrossGap);
+        return Prefix::Shared(Evidence::EqualAcrossGap);
     }
-    let mentioned = earlier.mentioned();
+    let history = earlier.entity_history();
     // A snapshot does not show what was deleted. Only a whole log shows that an entity is new, and has not come back.
-    let is_whole = earlier.readable_from(0) >= from;
+    let is_intact = earlier.readable_from(0) >= from;
     differences.retain(|entity| match (before.get(entity), after.get(entity)) {
         (Some(old), Some(new)) => old.digest != new.digest || old.counter > new.counter,
-        (None, _) => !is_whole || mentioned.entities.contains_key(entity),
+        (None, _) => !is_intact || history.entities.contains_key(entity),
         (Some(_), None) => true,
     });
     // The ids of topics and ACLs are never reused.
     let has_returned = |entity: &Entity| {
         after.contains_key(entity)
             && match entity {
-                Entity::Topic { id, .. } => mentioned.deleted_topics.contains(id),
+                Entity::Topic { id, .. } => history.deleted_topics.contains(id),
                 Entity::Acl(_) => {
-                    matches!(mentioned.entities.get(entity), Some((_, Expected::Deleted)))
+                    matches!(
+                        history.entities.get(entity),
+                        Some((_, Expectation::Deleted))
+                    )
                 }
                 _ => false,
             }
     };
     if differences.is_empty() {
-        Prefix::Shared(Witness::ExtendedAcrossGap)
+        Prefix::Shared(Evidence::ExtendedAcrossGap)
     } else if differences.iter().any(has_returned) {
         Prefix::Forked(differences)
     } else {

@@ -14,14 +14,14 @@ pub(crate) struct Proof(pub(super) ());
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LogStatus {
     Kept(Proof),
-    Unknown(Doubt, BTreeSet<Entity>),
+    Unknown(Uncertainty, BTreeSet<Entity>),
     Lost(Proof, BTreeSet<Entity>),
 }
 
 /// Why an obligation is unknown, from the mildest reason to the most serious.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum Doubt {
+pub(crate) enum Uncertainty {
     BrokerNotGiven,
     VoterNotGiven,
     /// Deleted logs look like those of a new cluster.
@@ -37,23 +37,23 @@ pub(crate) enum Doubt {
 
 impl Default for LogStatus {
     fn default() -> Self {
-        LogStatus::Unknown(Doubt::NotCompared, BTreeSet::new())
+        LogStatus::Unknown(Uncertainty::NotCompared, BTreeSet::new())
     }
 }
 
-impl fmt::Display for Doubt {
+impl fmt::Display for Uncertainty {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Doubt::BrokerNotGiven => "a registered broker is not given",
-            Doubt::VoterNotGiven => "a voter is not given",
-            Doubt::NoContent => "no given log has content",
-            Doubt::NoOrigin => "the leader has deleted the given records before the comparison",
-            Doubt::Gap => "a gap prevents the comparison of the logs",
-            Doubt::AllLogsTorn => "no log is complete",
-            Doubt::UnsafeRestart => "a restart can replay the log wrongly",
-            Doubt::OtherElection => "another election can end differently",
-            Doubt::NotSimulated => "a run or a part of the deployment was not simulated",
-            Doubt::NotCompared => "no active controller has loaded its metadata at the end",
+            Self::BrokerNotGiven => "a registered broker is not given",
+            Self::VoterNotGiven => "a voter is not given",
+            Self::NoContent => "no given log has content",
+            Self::NoOrigin => "the leader has deleted the given records before the comparison",
+            Self::Gap => "a gap prevents the comparison of the logs",
+            Self::AllLogsTorn => "no log is complete",
+            Self::UnsafeRestart => "a restart can replay the log wrongly",
+            Self::OtherElection => "another election can end differently",
+            Self::NotSimulated => "a run or a part of the deployment was not simulated",
+            Self::NotCompared => "no active controller has loaded its metadata at the end",
         })
     }
 }

@@ -1,4 +1,4 @@
-//! The last batches of a leader that has lost its majority, as when combined nodes stop one after the other.
+//! Finds the uncommitted last batches of a leader that lost its majority, as when combined nodes stop one after the other.
 
 use std::collections::BTreeSet;
 
@@ -8,30 +8,30 @@ use records::NodeId;
 use records::metadata::MetadataRecord;
 
 use crate::inventory::relation::Relation;
-use crate::inventory::source::Source;
+use crate::inventory::stored_log::StoredLog;
 
-/// A leader resigns a few seconds after it has lost its majority, so one that appended for longer had followers.
+/// The longest duration of an uncommitted tail. A leader resigns a few seconds after it loses its majority.
 const MAX_TAIL_MS: i64 = 10_000;
-/// An idle leader appends two no-op records a second.
+/// The same limit in no-op records, of which an idle leader appends two per second.
 const MAX_TAIL_NO_OPS: usize = 20;
 
 /// Batches that can be truncated safely: a majority of the voters lacks them, and the next controller recomputes their changes.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Uncommitted {
+pub(crate) struct UncommittedBatches {
     batches: BTreeSet<u64>,
     /// The voters that have such batches.
     pub(crate) held_by: Vec<NodeId>,
 }
 
-impl Uncommitted {
-    pub(crate) fn of(sources: &[Source], voters: &BTreeSet<NodeId>) -> Self {
+impl UncommittedBatches {
+    pub(crate) fn of(sources: &[StoredLog], voters: &BTreeSet<NodeId>) -> Self {
         // An empty or corrupt log may have had the batches.
         let logs = sources.iter().filter(|log| {
             log.is_configured && voters.contains(&log.node) && log.end > 0 && !log.is_corrupt()
         });
-        let mut found = Self::default();
+        let mut result = Self::default();
         for log in logs.clone() {
-            let shared_end = |other: &Source| Relation::of(log, other).fork.unwrap_or(other.end);
+            let shared_end = |other: &StoredLog| Relation::of(log, other).fork.unwrap_or(other.end);
             let mut ends: Vec<i64> = logs.clone().map(shared_end).collect();
             ends.sort_unstable();
             let Some(end) = ends
@@ -54,11 +54,11 @@ impl Uncommitted {
                 && no_ops.count() <= MAX_TAIL_NO_OPS
                 && tail.iter().copied().all(changes_only_liveness)
             {
-                found.batches.extend(tail.into_iter().map(identity));
-                found.held_by.push(log.node);
+                result.batches.extend(tail.into_iter().map(identity));
+                result.held_by.push(log.node);
             }
         }
-        found
+        result
     }
 
     pub(crate) fn has(&self, batch: &Batch) -> bool {

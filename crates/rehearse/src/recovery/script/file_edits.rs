@@ -17,7 +17,7 @@ impl Script<'_> {
         format!("backup-{:08x}-node-{id}", self.tag)
     }
 
-    fn on_host(&self, id: NodeId, path: &str) -> String {
+    fn host_path(&self, id: NodeId, path: &str) -> String {
         operand(self.deployment.host_path(id, path))
     }
 
@@ -29,7 +29,10 @@ impl Script<'_> {
         changed(path).or(inherited).unwrap_or_else(|| {
             let input = self.inputs.nodes.get(&id);
             let is_real = input.is_none_or(|node| !node.is_formatted_in_memory);
-            let disk = self.given(id).filter(|_| is_real).map(|node| &node.disk);
+            let disk = self
+                .input_node(id)
+                .filter(|_| is_real)
+                .map(|node| &node.disk);
             disk.is_some_and(|disk| disk.look(path).is_some() || disk.clone().list(path).is_ok())
         })
     }
@@ -47,7 +50,7 @@ impl Script<'_> {
             config.unwrap_or_default()
         )];
         let mut dirs = self
-            .given(id)
+            .input_node(id)
             .map_or(Vec::new(), |node| node.server().all_directories());
         let input = self.inputs.nodes.get(&id);
         dirs.extend(input.iter().flat_map(|node| node.other_directories.clone()));
@@ -56,9 +59,9 @@ impl Script<'_> {
         for (number, dir) in (1..).zip(&dirs) {
             let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
-            let mut files: Vec<String> = files.map(|file| self.on_host(id, file)).collect();
+            let mut files: Vec<String> = files.map(|file| self.host_path(id, file)).collect();
             if with_partitions && self.exists(id, dir) {
-                files = vec![format!("{}/.", self.on_host(id, dir))];
+                files = vec![format!("{}/.", self.host_path(id, dir))];
             }
             if !files.is_empty() {
                 let into = format!("{backup}/dir-{number}");
@@ -68,26 +71,26 @@ impl Script<'_> {
                 ));
             }
         }
-        let what = if with_partitions {
+        let contents = if with_partitions {
             "whole log directories"
         } else {
             "metadata"
         };
         for command in commands {
-            let text = format!("back up the configuration and the {what}");
+            let text = format!("back up the configuration and the {contents}");
             self.add(Some(id), Action::Backup, text, Some(command));
         }
     }
 
     pub(super) fn set(&mut self, id: NodeId, key: &str, value: Option<&str>) {
         let setting = self.deployment.setting(id, key);
-        let (name, place) = setting
+        let (name, location) = setting
             .as_ref()
             .map_or((key, key), |setting| (&setting.name, &setting.location));
         let text = match value {
             Some(value) if setting.is_none() => format!("set {name}={value}"),
-            Some(value) => format!("set {name}={value} ({place})"),
-            None => format!("remove {place}"),
+            Some(value) => format!("set {name}={value} ({location})"),
+            None => format!("remove {location}"),
         };
         let shell = setting
             .filter(|setting| setting.syntax != Syntax::Other)
@@ -107,7 +110,7 @@ impl Script<'_> {
             self.edit(
                 id,
                 format!("move {name} aside"),
-                format!("mv {} {}", self.on_host(id, file), quoted(&aside)),
+                format!("mv {} {}", self.host_path(id, file), quoted(&aside)),
             );
             self.changed.insert((id, file.to_owned()), false);
             aside
@@ -118,7 +121,7 @@ impl Script<'_> {
         self.move_aside(id, to);
         if self.exists(id, from) {
             let [source, dir, target] =
-                [from, path::parent(to), to].map(|path| self.on_host(id, path));
+                [from, path::parent(to), to].map(|path| self.host_path(id, path));
             let text = format!("move {}", path::file_name(from));
             self.edit(id, text, format!("mkdir -p {dir} && mv {source} {target}"));
             self.changed
@@ -128,7 +131,7 @@ impl Script<'_> {
 
     fn create_dir(&mut self, id: NodeId, dir: &str) {
         if !self.exists(id, dir) {
-            let shell = format!("mkdir -p {}", self.on_host(id, dir));
+            let shell = format!("mkdir -p {}", self.host_path(id, dir));
             self.edit(id, "create the directory".to_owned(), shell);
             self.changed.insert((id, dir.to_owned()), true);
         }
@@ -147,7 +150,7 @@ impl Script<'_> {
         // On the wrong host, `set -C` refuses to overwrite that node's file.
         let shell = format!(
             "(set -C; printf '%s\\n' {lines} > {})",
-            self.on_host(id, file)
+            self.host_path(id, file)
         );
         self.edit(id, format!("write {}", path::file_name(file)), shell);
         self.changed.insert((id, file.to_owned()), true);
@@ -160,7 +163,7 @@ impl Script<'_> {
         if self.packed.insert(from) {
             let shell = format!(
                 "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG})",
-                self.on_host(from, &source)
+                self.host_path(from, &source)
             );
             self.edit(from, "pack the metadata log".to_owned(), shell);
         }
@@ -170,10 +173,13 @@ impl Script<'_> {
         let has_state_file = self.exists(to, &path::join(&folder, state_file));
         let aside = self.move_aside(to, &folder);
         self.create_dir(to, &target);
-        let shell = format!("tar -xf {archive} -C {}", self.on_host(to, &target));
+        let shell = format!("tar -xf {archive} -C {}", self.host_path(to, &target));
         self.edit(to, "unpack the metadata log".to_owned(), shell);
         if let Some(aside) = aside.filter(|_| has_state_file) {
-            let shell = format!("cp -p {aside}/{state_file} {}/", self.on_host(to, &folder));
+            let shell = format!(
+                "cp -p {aside}/{state_file} {}/",
+                self.host_path(to, &folder)
+            );
             self.edit(to, "keep the node's own votes".to_owned(), shell);
         }
         self.changed.extend([

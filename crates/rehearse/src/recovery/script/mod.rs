@@ -133,20 +133,19 @@ impl<'a> Script<'a> {
         shell: Option<String>,
     ) {
         let release = node.and_then(|id| self.releases.get(&id).copied());
-        let (text, until, nodes) = (text.into(), None, Vec::new());
         self.instructions.push(Instruction {
             node,
             action,
-            text,
+            text: text.into(),
             shell,
             release,
-            until,
-            nodes,
+            until: None,
+            nodes: Vec::new(),
         });
     }
 
     /// The node as it was given; `None` if the procedure creates it.
-    fn given(&self, id: NodeId) -> Option<&'a PlannedNode> {
+    fn input_node(&self, id: NodeId) -> Option<&'a PlannedNode> {
         self.inputs.plans[0].node(id)
     }
 

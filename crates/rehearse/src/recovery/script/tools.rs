@@ -8,7 +8,7 @@ use super::{Action, Script, Syntax, operand, quoted};
 use crate::diagnose::{is_blank, voter_directory};
 use crate::{Step, level_name};
 
-/// The shell refuses the command until the operator has set the variable.
+/// A shell expansion that fails until the operator has set the variable.
 pub(super) const CLUSTER_ID_VARIABLE: &str =
     "\"${CLUSTER_ID:?set it to the cluster.id of a broker}\"";
 const NEW_CLUSTER_ID_VARIABLE: &str = "\"${CLUSTER_ID:?for a new cluster, run kafka-storage.sh random-uuid once, and use that id on all nodes}\"";
@@ -63,48 +63,40 @@ impl Script<'_> {
         self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
     }
 
-    /// A request to the running quorum.
+    /// Adds the command that sends the request of `step` to the quorum.
     pub(super) fn request(&mut self, step: &Step) {
         let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
         controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
         let addresses: Vec<String> = controllers.iter().map(|id| self.address(*id)).collect();
         let bootstrap = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
-        let (node, shell) = match step {
-            Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => (
-                controllers[0],
-                Some(format!(
-                    "kafka-features.sh {bootstrap} upgrade --metadata {}",
-                    level_name(feature, *level)
-                )),
-            ),
-            Step::UpdateFeature { feature, level, .. } => (
-                controllers[0],
-                Some(format!(
-                    "kafka-features.sh {bootstrap} upgrade --feature {feature}={level}"
-                )),
-            ),
-            Step::AddVoter(id) => (
-                *id,
-                Some(format!(
-                    "kafka-metadata-quorum.sh {bootstrap} --command-config {} add-controller",
-                    self.properties(*id)
-                )),
-            ),
-            Step::RemoveVoter(id) => {
-                let directory = voter_directory(self.facts, *id);
-                let remove = |directory| {
-                    format!(
-                        "kafka-metadata-quorum.sh {bootstrap} remove-controller --controller-id {id} --controller-directory-id={directory}"
-                    )
-                };
-                (*id, directory.map(remove))
+        let node = match step {
+            Step::AddVoter(id) | Step::RemoveVoter(id) => *id,
+            _ => controllers[0],
+        };
+        let upgrade = format!("kafka-features.sh {bootstrap} upgrade");
+        let quorum = format!("kafka-metadata-quorum.sh {bootstrap}");
+        let shell = match step {
+            Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => {
+                let version = level_name(feature, *level);
+                Some(format!("{upgrade} --metadata {version}"))
             }
-            _ => (controllers[0], None),
+            Step::UpdateFeature { feature, level, .. } => {
+                Some(format!("{upgrade} --feature {feature}={level}"))
+            }
+            Step::AddVoter(id) => {
+                let file = self.properties(*id);
+                Some(format!("{quorum} --command-config {file} add-controller"))
+            }
+            Step::RemoveVoter(id) => voter_directory(self.facts, *id).map(|directory| {
+                let voter = format!("--controller-id {id} --controller-directory-id={directory}");
+                format!("{quorum} remove-controller {voter}")
+            }),
+            _ => None,
         };
         self.add(Some(node), Action::Admin, step.to_string(), shell);
     }
 
-    /// The tool finds the controller through a broker, so it runs on the host of one that serves.
+    /// Adds an unclean election. The tool connects through a broker, so it runs on the host of a serving broker.
     pub(super) fn elect(&mut self, partitions: &[(String, i32)]) {
         let broker = self
             .serving

@@ -23,33 +23,34 @@ pub struct JudgedOutcome {
 impl JudgedOutcome {
     /// Runs the audit, and searches for the causes.
     pub fn of(outcome: Outcome, checker: &Checker) -> Self {
-        let mut judged = JudgedOutcome {
+        let mut result = JudgedOutcome {
             audited: outcome.audited(),
             outcome,
             causes: Vec::new(),
             judgement: Judgement::default(),
         };
-        let decisive = judged.decisive();
+        let decisive = result.decisive();
         let mut violations = decisive.violations().to_vec();
         if !decisive.is_expected() {
             violations.extend(violations.is_empty().then(|| unexpected_outcome(decisive)));
-            judged.causes = decisive.causes();
+            result.causes = decisive.causes();
         }
-        let last_run = judged.audited.as_ref().unwrap_or(&judged.outcome);
+        let last_run = result.audited.as_ref().unwrap_or(&result.outcome);
         let mut remarks = last_run.rehearsal.remarks.clone();
         // An unsupported step can make exits expected, so they are judged by the kind of outcome.
         remarks.exits.clear();
         remarks.process_exits.clear();
-        judged.judgement = Judgement::of(&violations, remarks, checker.policy());
-        judged
+        result.judgement = Judgement::of(&violations, remarks, checker.policy());
+        result
             .judgement
-            .attribute(Status::Failed, &judged.outcome.quirks.with, |all| {
-                vec![judged.causes.clone(); all.len()]
+            .attribute(Status::Failed, &result.outcome.quirks.with, |all| {
+                vec![result.causes.clone(); all.len()]
             });
-        judged
+        result
     }
 
     /// The audited run if it has failed, and otherwise the plain one.
+    #[deprecated = "RENAME deciding_outcome"]
     pub fn decisive(&self) -> &Outcome {
         self.audited
             .as_ref()
@@ -77,13 +78,10 @@ fn unexpected_outcome(outcome: &Outcome) -> Violation {
         "the path ends with the outcome `{}`",
         outcome.ending.label()
     );
+    let phases = outcome.rehearsal.phases.iter();
     Violation {
         id: property.id,
-        at: outcome
-            .rehearsal
-            .phases
-            .iter()
-            .fold(Time::ZERO, |sum, phase| sum + phase.took),
+        at: phases.fold(Time::ZERO, |sum, phase| sum + phase.took),
         node: None,
         breach: Breach::NoProgress {
             unmet: what.clone(),

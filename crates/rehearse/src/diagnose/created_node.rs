@@ -21,7 +21,7 @@ pub struct CreatedNode {
 
 impl CreatedNode {
     /// The node before its first start, or `None` if the plan lacks the node whose configuration it copies.
-    pub(super) fn planned(&self, plan: &Plan) -> Option<PlannedNode> {
+    pub(super) fn to_planned_node(&self, plan: &Plan) -> Option<PlannedNode> {
         let template = plan.node(self.like)?;
         let server = template.server();
         let mut lines = server.lines.clone();
@@ -55,8 +55,8 @@ pub(super) fn listeners_with_address(
     address: &str,
 ) -> Option<String> {
     let name = server.controller_listener_names.first()?;
-    let own = server.lines.get(key)?.split(',');
-    let moved = own.map(|listener| match listener.trim().split_once("://") {
+    let listeners = server.lines.get(key)?.split(',');
+    let moved = listeners.map(|listener| match listener.trim().split_once("://") {
         Some((listener_name, _)) if listener_name == name => format!("{name}://{address}"),
         _ => listener.to_owned(),
     });

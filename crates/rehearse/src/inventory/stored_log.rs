@@ -21,11 +21,11 @@ use records::{NodeId, OffsetAndEpoch};
 use world::SimDisk;
 
 use super::relation::Cache;
-use super::salvage::{DamageKind, FileDamage, pieces};
+use super::salvage::{DamageKind, FileDamage, batches_and_gaps};
 
 /// The metadata log in a log directory, with its snapshots and bootstrap files.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Source {
+pub(crate) struct StoredLog {
     pub(crate) node: NodeId,
     /// The directory above `__cluster_metadata-0`.
     pub(crate) dir: String,
@@ -61,12 +61,16 @@ pub(crate) struct Source {
 pub(super) struct Snapshot {
     pub(super) file: String,
     pub(super) batches: Vec<Batch>,
-    pub(super) is_whole: bool,
+    pub(super) is_intact: bool,
     pub(super) bytes: Bytes,
 }
 
 /// The offset, path and content of each file in `folder` that is named by an offset and `suffix`, in ascending order.
-pub(super) fn by_offset(disk: &SimDisk, folder: &str, suffix: &str) -> Vec<(i64, String, Bytes)> {
+pub(super) fn files_by_offset(
+    disk: &SimDisk,
+    folder: &str,
+    suffix: &str,
+) -> Vec<(i64, String, Bytes)> {
     let files = disk.files_in(folder).filter_map(|file| {
         let offset = file.name.strip_suffix(suffix)?.parse().ok()?;
         Some((offset, path::join(folder, file.name), file.content()))
@@ -87,8 +91,8 @@ pub(crate) fn original_segment(name: &str) -> Option<&str> {
     is_renamed.then(|| &name[..offset.len() + ".log".len()])
 }
 
-impl Source {
-    /// `None` for a directory that is not the configured one and holds no log.
+impl StoredLog {
+    /// Reads the log `name` in `dir`. Returns `None` if it has no files and is not the configured log.
     pub(crate) fn read(config: &NodeConfig, disk: &SimDisk, dir: &str, name: &str) -> Option<Self> {
         let folder = path::join(dir, name);
         let is_configured =
@@ -100,16 +104,16 @@ impl Source {
         let meta = disk
             .look(&meta)
             .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
-        let mut source = Source {
+        let mut source = StoredLog {
             node: config.node_id(),
             dir: dir.to_owned(),
             name: name.to_owned(),
             is_configured,
             is_controller: config.server().has_role(config::ProcessRole::Controller),
             cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
-            ..Source::default()
+            ..StoredLog::default()
         };
-        let segments = by_offset(disk, &folder, ".log");
+        let segments = files_by_offset(disk, &folder, ".log");
         for (at, (base, file, bytes)) in segments.iter().enumerate() {
             source.read_segment(*base, file, bytes, at + 1 == segments.len());
         }
@@ -118,7 +122,7 @@ impl Source {
         source.read_renamed_segments(disk, &folder, log_end);
         source.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
-            let last_index = by_offset(disk, &folder, ".index").pop();
+            let last_index = files_by_offset(disk, &folder, ".index").pop();
             source.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
                 || source.snapshot_end() > log_end.max(*base)
                 || bytes.is_empty() && source.snapshot_end() < *base;
@@ -142,7 +146,7 @@ impl Source {
         (last.map_or(0, |(_, epoch)| epoch), self.end)
     }
 
-    /// Below this offset, only a snapshot has the records.
+    /// The log start offset. Only snapshots have the earlier records.
     pub(crate) fn start(&self) -> i64 {
         let first = self
             .epochs
@@ -169,16 +173,18 @@ impl Source {
 
     /// The offset below which a snapshot shows that the records are committed.
     pub(crate) fn snapshot_end(&self) -> i64 {
-        self.whole_snapshots()
-            .map(|(id, _)| id.offset)
-            .max()
-            .unwrap_or(0)
+        self.latest_snapshot().map_or(0, |(id, _)| id.offset)
     }
 
-    pub(super) fn whole_snapshots(&self) -> impl Iterator<Item = &(OffsetAndEpoch, Snapshot)> {
+    /// The newest undamaged snapshot.
+    pub(super) fn latest_snapshot(&self) -> Option<&(OffsetAndEpoch, Snapshot)> {
+        self.intact_snapshots().max_by_key(|(id, _)| id.offset)
+    }
+
+    pub(super) fn intact_snapshots(&self) -> impl Iterator<Item = &(OffsetAndEpoch, Snapshot)> {
         self.snapshots
             .iter()
-            .filter(|(_, snapshot)| snapshot.is_whole)
+            .filter(|(_, snapshot)| snapshot.is_intact)
     }
 
     pub(crate) fn known_epochs(&self) -> impl Iterator<Item = (Range<i64>, i32)> {
@@ -210,7 +216,7 @@ impl Source {
         }
         let (mut next, mut after_gap) = (base, false);
         let mut no_op = Bytes::new();
-        let mut pieces = pieces(file, bytes).peekable();
+        let mut pieces = batches_and_gaps(file, bytes).peekable();
         while let Some(piece) = pieces.next() {
             let batch = match piece {
                 Ok(batch) => batch,
@@ -247,7 +253,7 @@ impl Source {
         }
     }
 
-    /// Kafka ignores a file such as `….log.bak`. It matters if it has batches beyond the log and the snapshots.
+    /// Reads files such as `….log.bak`, which Kafka ignores, if they have batches beyond the log and the snapshots.
     fn read_renamed_segments(&mut self, disk: &SimDisk, folder: &str, mut log_end: i64) {
         for file in disk
             .files_in(folder)
@@ -255,7 +261,7 @@ impl Source {
         {
             let (name, bytes) = (path::join(folder, file.name), file.content());
             let new_batches = || {
-                pieces(&name, &bytes)
+                batches_and_gaps(&name, &bytes)
                     .flatten()
                     .filter(|batch| batch.base_offset() >= log_end)
             };
@@ -278,7 +284,7 @@ impl Source {
         }
     }
 
-    /// `no_op` holds the records of the last no-op batch: nearly all batches repeat them, and need not be decoded.
+    /// Adds a valid batch. `no_op` caches the records of the last no-op batch, so that repetitions need no decoding.
     fn add(&mut self, batch: Batch, no_op: &mut Bytes) {
         let (offset, next) = (batch.base_offset(), batch.next_offset());
         match self.epochs.last_mut() {
@@ -322,7 +328,7 @@ impl Source {
 
     fn snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
         let (mut batches, mut fault) = (Vec::new(), None);
-        for piece in pieces(&file, bytes) {
+        for piece in batches_and_gaps(&file, bytes) {
             match piece {
                 Ok(batch) => batches.push(batch),
                 Err(gap) => fault = fault.or(Some(gap.reason)),
@@ -344,21 +350,21 @@ impl Source {
         if !has_footer && !is_unframed {
             fault = fault.or(Some("it ends before its snapshot footer".to_owned()));
         }
-        let is_whole = fault.is_none();
+        let is_intact = fault.is_none();
         if let Some(reason) = fault {
             self.add_damage(&file, DamageKind::Corrupt, reason);
         }
         Snapshot {
             file,
             batches,
-            is_whole,
+            is_intact,
             bytes: bytes.clone(),
         }
     }
 
-    /// Deleted segments and snapshots leave traces: Kafka names producer snapshots by the log end offset, and lists where epochs begin.
+    /// Detects deleted segments and snapshots from the offsets in producer snapshot names and in the leader epoch checkpoint.
     fn check_extent(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
-        let producers = by_offset(disk, folder, ".snapshot").pop();
+        let producers = files_by_offset(disk, folder, ".snapshot").pop();
         let file = path::join(folder, leader_epochs::FILE_NAME);
         let epochs = disk
             .look(&file)

@@ -1,4 +1,4 @@
-//! Reads what one log directory shows of the partitions.
+//! Reads the partition folders and offset checkpoints of one log directory.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,7 @@ use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
 
-use super::copies::Copies;
+use super::copies::CopySummaries;
 use super::log::Log;
 use super::partition::{Folder, Partition, ReplicaFiles};
 use super::placement::has_tiered_storage;
@@ -18,7 +18,7 @@ use crate::plan::PlannedNode;
 
 /// The files and folders that a broker cannot use as they are.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Irregular {
+pub(crate) struct FileAnomalies {
     /// Damaged checkpoints and misnamed files, each with its node and its path.
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
     /// Segments whose invalid end a start does not simply truncate: node, path, and the number of invalid bytes.
@@ -30,20 +30,20 @@ pub(crate) struct Irregular {
 struct Directory<'a> {
     node: &'a PlannedNode,
     dir: &'a str,
-    copies: &'a Copies,
+    copies: &'a CopySummaries,
     /// The partitions with a `-delete` folder of an earlier topic. The checkpoints can still have the offsets of that topic.
     recreated: BTreeSet<String>,
     /// The entries of each offset checkpoint, by the name of the partition.
     checkpoints: BTreeMap<&'static str, BTreeMap<String, i64>>,
-    irregular: &'a mut Irregular,
+    anomalies: &'a mut FileAnomalies,
 }
 
 pub(super) fn read_directory(
     node: &PlannedNode,
     dir: &str,
-    copies: &Copies,
+    copies: &CopySummaries,
     partitions: &mut BTreeMap<String, Partition>,
-    irregular: &mut Irregular,
+    anomalies: &mut FileAnomalies,
 ) {
     let (id, checkpoints) = (node.id(), BTreeMap::new());
     let mut directory = Directory {
@@ -52,11 +52,11 @@ pub(super) fn read_directory(
         copies,
         recreated: BTreeSet::new(),
         checkpoints,
-        irregular,
+        anomalies,
     };
     for name in offset_checkpoint::FILE_NAMES {
         let entries = directory
-            .parsed(name, offset_checkpoint::parse)
+            .parse_file(name, offset_checkpoint::parse)
             .into_iter()
             .flatten();
         directory
@@ -85,7 +85,7 @@ pub(super) fn read_directory(
             topic_id.and_then(|topic| original_partition(partitions, (id, folder, topic), &seen))
         {
             let [from, to] = [folder, &partition.name()].map(|name| path::join(dir, name));
-            directory.irregular.renamed.push((id, from, to));
+            directory.anomalies.renamed.push((id, from, to));
             directory.add_replica(partition, folder, Folder::Renamed);
             seen.insert(partition.name());
         }
@@ -125,17 +125,17 @@ fn original_partition<'a>(
 }
 
 impl Directory<'_> {
-    /// `None` if the file is not given, or damaged.
-    fn parsed<T>(
+    /// Parses a file, and records any damage. Returns `None` if the file is missing or damaged.
+    fn parse_file<T>(
         &mut self,
         name: &str,
         parse: fn(&str, &bytes::Bytes) -> Result<T, Corrupt>,
     ) -> Option<T> {
         let file = path::join(self.dir, name);
-        let parsed = parse(&file, &self.node.disk.look(&file)?);
+        let result = parse(&file, &self.node.disk.look(&file)?);
         let id = self.node.id();
-        parsed
-            .map_err(|damage| self.irregular.damaged.push((id, file, damage)))
+        result
+            .map_err(|damage| self.anomalies.damaged.push((id, file, damage)))
             .ok()
     }
 
@@ -171,7 +171,7 @@ impl Directory<'_> {
                 && seen.insert(name.to_owned())
             {
                 let [from, to] = [folder, name].map(|name| path::join(self.dir, name));
-                self.irregular.renamed.push((id, from, to));
+                self.anomalies.renamed.push((id, from, to));
                 self.add_replica(partition, folder, Folder::Renamed);
             } else {
                 // No broker loads it, so damage in it stops nothing.
@@ -190,15 +190,12 @@ impl Directory<'_> {
         if let Some(reason) = self.copies.unread.get(&id).and_then(|all| all.get(&folder)) {
             return Err(UnknownReason::Unread(*reason));
         }
-        let read = self
-            .copies
-            .segments
-            .get(&id)
-            .and_then(|all| all.get(&folder));
+        let node_folders = self.copies.segments.get(&id);
+        let read = node_folders.and_then(|folders| folders.get(&folder));
         read.cloned().ok_or(UnknownReason::SegmentsNotGiven)
     }
 
-    fn note_irregular_files(&mut self, name: &str, segments: &SegmentOffsets) {
+    fn record_anomalies(&mut self, name: &str, segments: &SegmentOffsets) {
         for file in &segments.misnamed {
             let path = path::join(&path::join(self.dir, name), file);
             let (expected, found) = if raft_log::FileKind::is_misnamed(file) {
@@ -208,24 +205,20 @@ impl Directory<'_> {
                 ("a regular file", found.to_owned())
             };
             let damage = Corrupt::invalid(&path, 0, expected, found);
-            self.irregular.damaged.push((self.node.id(), path, damage));
+            self.anomalies.damaged.push((self.node.id(), path, damage));
         }
         // Recovery truncates the last segment, but it runs only after an unclean shutdown.
         let is_clean = self.node.disk.has_entry(&path::join(self.dir, MARKER));
         for (file, bytes, is_last) in &segments.excess {
-            let padded = (
-                self.node.id(),
-                path::join(&path::join(self.dir, name), file),
-                *bytes,
-            );
-            self.irregular
-                .padded
-                .extend((!is_last || is_clean).then_some(padded));
+            if !is_last || is_clean {
+                let path = path::join(&path::join(self.dir, name), file);
+                self.anomalies.padded.push((self.node.id(), path, *bytes));
+            }
         }
     }
 
     fn add_replica(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
-        let epochs = self.parsed(
+        let epochs = self.parse_file(
             &path::join(name, leader_epochs::FILE_NAME),
             leader_epochs::parse,
         );
@@ -250,7 +243,7 @@ impl Directory<'_> {
         let is_outdated = self.recreated.contains(&partition_name) && high_watermark > end;
         let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
         if let Ok(segments) = &mut segments {
-            self.note_irregular_files(name, segments);
+            self.record_anomalies(name, segments);
             let policy = server.lines.get("log.cleanup.policy");
             if partition.is_compacted
                 || cleaned.is_some()
@@ -258,10 +251,8 @@ impl Directory<'_> {
             {
                 compacted_gaps = std::mem::replace(&mut segments.gaps, segments.truncated.clone());
             } else {
-                (skips_offsets, samples) = (
-                    segments.skips_offsets,
-                    std::mem::take(&mut segments.samples),
-                );
+                skips_offsets = segments.skips_offsets;
+                samples = std::mem::take(&mut segments.samples);
             }
             // With tiered storage, the local segments begin after the start of the log.
             if partition.is_tiered && has_tiered_storage(server) {

@@ -8,20 +8,20 @@ use super::Inventory;
 use crate::plan::{Plan, PlannedNode};
 
 /// An inventory with all the inputs of [`Inventory::of`].
-struct Cached {
+struct CacheEntry {
     nodes: Vec<PlannedNode>,
     clock_ms: i64,
     inventory: Arc<Inventory>,
 }
 
-impl Cached {
+impl CacheEntry {
     fn of(plan: &Plan) -> Self {
         // A disk that references the shared files would keep its own cache entry alive.
         let detached = |node: &PlannedNode| PlannedNode {
             disk: node.disk.without_sharing(),
             ..node.clone()
         };
-        Cached {
+        CacheEntry {
             nodes: plan.nodes.iter().map(detached).collect(),
             clock_ms: plan.clock_ms,
             inventory: Arc::new(Inventory::of(plan)),
@@ -44,12 +44,12 @@ impl Inventory {
         let slot = plan.nodes.iter().find_map(|node| {
             let files = node.disk.shared_files();
             let memo = files.any_memo()?;
-            Some(memo.get_or_compute((), Mutex::<Option<Cached>>::default))
+            Some(memo.get_or_compute((), Mutex::<Option<CacheEntry>>::default))
         });
         let slot = slot.unwrap_or_default();
         let mut last = slot.lock().unwrap_or_else(PoisonError::into_inner);
         last.take_if(|last| !last.matches(plan));
-        let cached = last.get_or_insert_with(|| Cached::of(plan));
+        let cached = last.get_or_insert_with(|| CacheEntry::of(plan));
         cached.inventory.clone()
     }
 }
