@@ -98,6 +98,13 @@ fn read_all(readers: &[Reader], bytes: &Bytes, context: &str) {
     }
 }
 
+/// Runs all batch readers on `bytes`, both unchanged and with recomputed checksums.
+fn read_damaged_batches(bytes: &Bytes, context: &str) {
+    for bytes in [bytes, &readers::with_valid_checksums(bytes)] {
+        read_all(BATCH_READERS, bytes, context);
+    }
+}
+
 fn check_bit_flips(coverage: Coverage) {
     batch_files().par_iter().for_each(|file| {
         warm_up(file);
@@ -106,18 +113,13 @@ fn check_bit_flips(coverage: Coverage) {
             bytes[position] ^= [0x01, 0x80, 0xff, 0x40][position % 4];
             let context = format!("{} flipped at byte {position}", file.origin);
             let flipped = Bytes::from(bytes);
-            read_all(BATCH_READERS, &flipped, &context);
+            read_damaged_batches(&flipped, &context);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
             let errors = read(&readers::named("batches"), &flipped, &context);
             assert_eq!(
                 errors.is_empty(),
                 outside_checksum(file, position),
                 "{context}: {errors:?}"
-            );
-            read_all(
-                BATCH_READERS,
-                &readers::with_valid_checksums(&flipped),
-                &context,
             );
         }
     });
@@ -165,24 +167,14 @@ fn check_insertions(coverage: Coverage) {
             // Adds bytes, or lengths that exceed the remaining bytes.
             for inserted in [&[0_u8][..], &[0xff; 5]] {
                 let bytes = Bytes::from([before, inserted, after].concat());
-                read_all(BATCH_READERS, &bytes, &context);
-                read_all(
-                    BATCH_READERS,
-                    &readers::with_valid_checksums(&bytes),
-                    &context,
-                );
+                read_damaged_batches(&bytes, &context);
             }
             let mut bytes = file.content.to_vec();
             for (byte, huge) in bytes[position..].iter_mut().zip([0x7f, 0xff, 0xff, 0xff]) {
                 *byte = huge;
             }
             let huge_length = Bytes::from(bytes);
-            read_all(BATCH_READERS, &huge_length, &context);
-            read_all(
-                BATCH_READERS,
-                &readers::with_valid_checksums(&huge_length),
-                &context,
-            );
+            read_damaged_batches(&huge_length, &context);
         }
     });
 }

@@ -17,7 +17,7 @@ use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
 
-use crate::support::{elements, write_file};
+use crate::support::{elements, split_args, write_file};
 
 /// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
@@ -122,17 +122,10 @@ fn a_quote_in_a_profile_name_is_escaped() {
         &profile,
         "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n",
     );
-    let output = ask(&[
-        "explore",
-        "--profile",
-        &profile,
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-        "1",
-        "--write",
-        &file,
-    ]);
+    let output = ask(&split_args(
+        "explore --kafka 4.4.0 --seeds 1",
+        &["--profile", &profile, "--write", &file],
+    ));
     assert_eq!(
         (output.code, ask(&["run", &file]).code),
         (0, 0),
@@ -199,16 +192,9 @@ fn the_causal_slice_has_the_triggering_event() {
 
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
-    assert_eq!(
-        run_line(&format!(
-            "run --seeds 100 {}",
-            kraftsim_tests::repository::root()
-                .join("simulations/kip-1170")
-                .display()
-        ))
-        .code,
-        0
-    );
+    let scenarios = kraftsim_tests::repository::root().join("simulations/kip-1170");
+    let output = ask(&["run", "--seeds", "100", scenarios.to_str().unwrap()]);
+    assert_eq!(output.code, 0);
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("lucky.scenario").display().to_string();

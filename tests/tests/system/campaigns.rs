@@ -27,9 +27,7 @@ fn run_shards() -> TempDir {
         );
         assert!(
             output.code < 2 && output.out.contains("4 of 4 seeds ran"),
-            "{}{}",
-            output.out,
-            output.err
+            "{output:?}"
         );
     }
     folder

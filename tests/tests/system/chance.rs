@@ -57,8 +57,8 @@ fn activation_races_with_the_exit_after_a_loader_fault() {
     let recorded: Vec<RecordedStarts> =
         serde_json::from_str(&recorded).expect("starts, by release");
     assert_eq!(recorded.len(), 2);
-    let work_dir = unpack_golden("g-zero-scram-4.0.2");
-    let config = work_dir.config("phase-2/node-1");
+    let tmp = unpack_golden("g-zero-scram-4.0.2");
+    let config = tmp.config("phase-2/node-1");
     for starts in recorded {
         let release = starts.release;
         let recorded: BTreeSet<Outcome> = starts.seen.into_iter().collect();

@@ -30,13 +30,13 @@ fn invalid_arguments() {
 
 #[test]
 fn rehearse_refuses_bad_input() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work_dir.config("phase-1/node-1");
-    let broken = work_dir.write(
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = tmp.config("phase-1/node-1");
+    let broken = tmp.write(
         "broken.properties",
         "process.roles=controller\nnode.id=one\n",
     );
-    let mut session = Session::in_folder(&work_dir);
+    let mut session = Session::in_folder(&tmp);
     session.run(&["rehearse", "-c", "no-such.properties", "--on", "4.4.0"]);
     session.run(&["rehearse", "-c", &broken, "--on", "4.4.0"]);
     session.run(&["rehearse", "-c", &config, "--on", "2=4.4.0"]);
@@ -65,9 +65,9 @@ fn rehearse_output() {
         ("refusal", "a-static-f4.4.0-s3.9.2", &["--on", "3.9.2"]),
         ("no-leader", "b1-standalone-s4.3.1", &["--on", "4.3.1"]),
     ] {
-        let work_dir = unpack_golden(case);
-        let config = work_dir.config("phase-1/node-1");
-        let mut session = Session::in_folder(&work_dir);
+        let tmp = unpack_golden(case);
+        let config = tmp.config("phase-1/node-1");
+        let mut session = Session::in_folder(&tmp);
         let args: Vec<&str> = ["rehearse", "--now", "2026-12-17", "-c", &config]
             .into_iter()
             .chain(args.iter().copied())
@@ -79,12 +79,12 @@ fn rehearse_output() {
 
 #[test]
 fn a_trace_shows_messages_and_disk_operations_when_asked() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let scenario = work_dir.write(
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let scenario = tmp.write(
         "trace.scenario",
         "title \"Two controllers fetch\"\ncontrollers 1 2\nrelease 4.4.0\nquorum static\nformat all\n| node 1: formatted with metadata.version 4.4-IV2\n| node 2: formatted with metadata.version 4.4-IV2\nstart all\nrun 12ms\n",
     );
-    let mut session = Session::in_folder(&work_dir);
+    let mut session = Session::in_folder(&tmp);
     for trace in [
         "--trace",
         "--trace=messages",

@@ -238,15 +238,8 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
         disk.recover();
         disk.power_loss();
         let reopened_log = MetadataLog::open(&mut disk, DIR, CONFIG, 0).expect("it recovers again");
-        assert_eq!(
-            reopened_log.end(),
-            recovered.end(),
-            "crashed at operation {number}"
-        );
-        assert_eq!(
-            reopened_log.epochs(),
-            recovered.epochs(),
-            "crashed at operation {number}"
-        );
+        let context = format!("crashed at operation {number}");
+        assert_eq!(reopened_log.end(), recovered.end(), "{context}");
+        assert_eq!(reopened_log.epochs(), recovered.epochs(), "{context}");
     }
 }

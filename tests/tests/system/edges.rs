@@ -9,7 +9,7 @@ use kraftsim::{Console, Style};
 use kraftsim_tests::cli::{ask, unpack_golden};
 use serde_json::Value;
 
-use crate::support::{assert_bad_input, assert_contains, run_scenario, write_file};
+use crate::support::{assert_bad_input, assert_contains, run_scenario, split_args, write_file};
 
 #[test]
 fn oversized_input_is_refused_early_with_its_limit() {
@@ -123,8 +123,8 @@ fn a_typo_gets_a_suggestion() {
 
 #[test]
 fn conflicting_release_and_bug_options_are_refused() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work_dir.config("phase-1/node-1");
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = tmp.config("phase-1/node-1");
     let refused: [&[&str]; 6] = [
         &["--on", "3.9.2", "--on", "4.0.2"],
         &["--on", "1=3.9.2", "--on", "1=4.0.2"],
@@ -146,25 +146,15 @@ fn conflicting_release_and_bug_options_are_refused() {
     }
     let both = ["--with", "KAFKA-20839", "--without", "20839"];
     let others: [&[&str]; 3] = [
-        &[
-            "explore",
-            "--profile",
-            "bootstrap",
-            "--seeds",
-            "1..3",
-            "--kafka",
-            "4.4.0",
-        ],
+        &split_args(
+            "explore --profile bootstrap --seeds 1..3 --kafka 4.4.0",
+            &[],
+        ),
         &["run", "no-such.scenario"],
-        &[
-            "format",
-            "-c",
-            &config,
-            "-t",
-            "a3JhZnRzaW0tb3JhY2xlMQ",
-            "--kafka",
-            "4.4.0",
-        ],
+        &split_args(
+            "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0",
+            &["-c", &config],
+        ),
     ];
     for command in others {
         let output = ask(&[command, &both].concat());
@@ -324,15 +314,10 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
     write_file(path_of("bad.scenario"), "controllers\n");
     fs::create_dir(path_of("damaged")).unwrap();
     write_file(Path::new(&path_of("damaged")).join("quorum-state"), "{");
-    let explore_args = [
-        "explore",
-        "--no-failures",
-        "--profile",
-        "bootstrap",
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-    ];
+    let explore_args = split_args(
+        "explore --no-failures --profile bootstrap --kafka 4.4.0 --seeds",
+        &[],
+    );
     let failing_args = [&explore_args[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
         (&["run", &path_of("held.scenario")], 0),
@@ -399,8 +384,8 @@ fn an_invalid_property_is_reported_at_its_line() {
 
 #[test]
 fn a_node_without_a_leader_is_not_reported_as_a_follower() {
-    let work_dir = unpack_golden("b1-standalone-s4.3.1");
-    let config = work_dir.config("phase-1/node-1");
+    let tmp = unpack_golden("b1-standalone-s4.3.1");
+    let config = tmp.config("phase-1/node-1");
     let output = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
     assert!(!output.out.contains("is a follower"), "{output:?}");
 }

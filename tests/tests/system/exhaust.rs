@@ -5,11 +5,9 @@ use kraftsim_tests::repository::root;
 
 fn exhaust(name: &str, options: &str) -> Answer {
     let file = root().join(format!("simulations/exhaust/{name}.scenario"));
-    let args = ["exhaust", file.to_str().unwrap()];
-    ask(&args
-        .into_iter()
-        .chain(options.split(' '))
-        .collect::<Vec<_>>())
+    let mut args = vec!["exhaust", file.to_str().unwrap()];
+    args.extend(options.split(' '));
+    ask(&args)
 }
 
 #[test]
@@ -22,9 +20,7 @@ fn one_voter_survives_every_crash_in_each_state_of_kip_1170() {
             );
             assert!(
                 output.code == 0 && output.out.contains("no violation within these bounds"),
-                "{}{}",
-                output.out,
-                output.err
+                "{output:?}"
             );
         }
     }
@@ -59,9 +55,7 @@ fn a_search_that_reaches_a_limit_is_incomplete() {
             output.code == 130
                 && output.out.contains("incomplete")
                 && !output.out.contains("no violation"),
-            "{}{}",
-            output.out,
-            output.err
+            "{output:?}"
         );
     }
 }

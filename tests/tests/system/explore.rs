@@ -3,7 +3,7 @@
 use kraftsim::Exit;
 use simulator::explore::Workload;
 
-use crate::support::{assert_contains, run_captured};
+use crate::support::{assert_contains, run_captured, split_args};
 
 fn explore(args: &[&str]) -> (Exit, String) {
     run_without_warnings(&[&["explore", "--no-failures"], args].concat())
@@ -67,17 +67,10 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("seed.scenario");
         let file = file.to_str().unwrap();
-        let one_seed = [
-            "--profile",
-            "bootstrap",
-            "--kafka",
-            "4.4.0",
-            "--seeds",
-            seed,
-            "--write",
-            file,
-            "--json",
-        ];
+        let one_seed = split_args(
+            "--profile bootstrap --kafka 4.4.0 --json",
+            &["--seeds", seed, "--write", file],
+        );
         let (exit, exploration) = explore(&[&one_seed[..], bug_args].concat());
         let exploration: serde_json::Value = serde_json::from_str(&exploration).unwrap();
 
@@ -242,20 +235,13 @@ fn bad_arguments_are_reported() {
 /// An unusable output path must be refused before a long run begins.
 #[test]
 fn output_paths_are_checked_before_the_first_seed() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let file = work_dir.path().join("file");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let file = tmp.path().join("file");
     std::fs::write(&file, "kept").expect("a temporary folder can be written");
-    let folder = work_dir.path().display().to_string();
+    let folder = tmp.path().display().to_string();
     let (file, below) = (file.display().to_string(), format!("{folder}/file/below"));
     // The range is practically endless, so the test would hang if any seed ran.
-    let endless = [
-        "--profile",
-        "tiny",
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-        "1..1000000000000",
-    ];
+    let endless = split_args("--profile tiny --kafka 4.4.0 --seeds 1..1000000000000", &[]);
     for (args, phrase) in [
         (
             &["--failures", &file][..],
@@ -329,27 +315,24 @@ fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, Stri
     let (failures, coverage) = (folder.join("failures"), folder.join("reached.tsv"));
     let path = |path: &std::path::Path| path.display().to_string();
     let (failures, coverage) = (path(&failures), path(&coverage));
-    run_captured(&[
-        "explore",
-        "--profile",
-        "tiny",
-        "--kafka",
-        "4.4.0",
-        "--seeds",
-        seeds,
-        "--resume",
-        "--failures",
-        &failures,
-        "--coverage",
-        &coverage,
-    ])
+    run_captured(&split_args(
+        "explore --profile tiny --kafka 4.4.0 --resume",
+        &[
+            "--seeds",
+            seeds,
+            "--failures",
+            &failures,
+            "--coverage",
+            &coverage,
+        ],
+    ))
 }
 
 #[test]
 fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
     let coverage_tsv = ["1", "2"].map(|jobs| {
-        let file = work_dir.path().join(jobs);
+        let file = tmp.path().join(jobs);
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
         let mut argv: Vec<&str> = line.split(' ').collect();
         argv.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
@@ -365,8 +348,8 @@ fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
 
 #[test]
 fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let folder = work_dir.path().to_str().expect("UTF-8");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let folder = tmp.path().to_str().expect("UTF-8");
     let file = format!("{folder}/reached.tsv");
     let is_counted_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
@@ -382,11 +365,11 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
 
 #[test]
 fn coverage_counts_saturate() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let file = work_dir.path().join("reached.tsv");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let file = tmp.path().join("reached.tsv");
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
     std::fs::write(&file, &saturated_row).expect("a temporary folder can be written");
-    let (exit, _, printed) = explore_resumed(work_dir.path(), "1..6");
+    let (exit, _, printed) = explore_resumed(tmp.path(), "1..6");
     assert_eq!(exit, Exit::Held, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
     assert!(coverage_tsv.contains(&saturated_row), "{coverage_tsv}");
@@ -394,45 +377,38 @@ fn coverage_counts_saturate() {
 
 #[test]
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let (exit, first, _) = explore_resumed(work_dir.path(), "1..6");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let (exit, first, _) = explore_resumed(tmp.path(), "1..6");
     assert_eq!(exit, Exit::Held);
     assert!(
         first.starts_with("tiny, 4.4.0: 5 seeds: all passed\n"),
         "{first}"
     );
     assert!(first.contains("never reached: "), "{first}");
-    let (_, second, _) = explore_resumed(work_dir.path(), "1..9");
+    let (_, second, _) = explore_resumed(tmp.path(), "1..9");
     assert!(
         second.starts_with("tiny, 4.4.0: 3 seeds: all passed\n"),
         "{second}"
     );
-    let (exit, _, printed) = explore_resumed(work_dir.path(), "1..9");
+    let (exit, _, printed) = explore_resumed(tmp.path(), "1..9");
     assert_eq!(exit, Exit::Held);
     assert_contains(&printed, "ran all of these seeds");
-    let coverage_tsv = std::fs::read_to_string(work_dir.path().join("reached.tsv"));
+    let coverage_tsv = std::fs::read_to_string(tmp.path().join("reached.tsv"));
     let coverage_tsv = coverage_tsv.expect("the counts are written");
     assert_contains(&coverage_tsv, "8\taction\theal\n");
-    std::fs::write(work_dir.path().join("reached.tsv"), "eight\n").expect("the file is writable");
-    let (exit, _, printed) = explore_resumed(work_dir.path(), "9..10");
+    std::fs::write(tmp.path().join("reached.tsv"), "eight\n").expect("the file is writable");
+    let (exit, _, printed) = explore_resumed(tmp.path(), "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
 }
 
 #[test]
 fn a_resumed_run_keeps_earlier_failures() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let failures = work_dir.path().join("failures").display().to_string();
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let failures = tmp.path().join("failures").display().to_string();
     let explore = |release: &str| {
-        let seeds = [
-            "explore",
-            "--profile",
-            "bootstrap",
-            "--seeds",
-            "447..450",
-            "--resume",
-        ];
+        let seeds = split_args("explore --profile bootstrap --seeds 447..450 --resume", &[]);
         let options = ["--effort", "0", "--kafka", release, "--failures", &failures];
-        let (exit, _, printed) = run_captured(&[seeds, options].concat());
+        let (exit, _, printed) = run_captured(&[&seeds[..], &options].concat());
         (exit, printed)
     };
     // The second release fails in the same way, so the folder of the failure stays as the first one left it.
@@ -446,8 +422,8 @@ fn a_resumed_run_keeps_earlier_failures() {
 
 #[test]
 fn a_profile_can_be_a_file() {
-    let work_dir = tempfile::tempdir().expect("a temporary folder");
-    let file = work_dir.path().join("mine.toml");
+    let tmp = tempfile::tempdir().expect("a temporary folder");
+    let file = tmp.path().join("mine.toml");
     let text =
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
     std::fs::write(&file, text).expect("the file is writable");

@@ -53,11 +53,9 @@ fn with_expectations(scenario: &str, steps: &[Step]) -> String {
         let Some(step) = steps.iter().find(|step| step.line == index + 1) else {
             continue;
         };
-        lines.extend(
-            step.running
-                .iter()
-                .map(|node| format!("expect running {node}")),
-        );
+        for node in &step.running {
+            lines.push(format!("expect running {node}"));
+        }
         for fact in &facts {
             let negation = if step.facts.contains(*fact) {
                 ""
@@ -67,11 +65,9 @@ fn with_expectations(scenario: &str, steps: &[Step]) -> String {
             if fact.starts_with("voter ") {
                 lines.push(format!("expect {negation}{fact}"));
             } else {
-                lines.extend(
-                    step.running
-                        .iter()
-                        .map(|node| format!("expect {negation}{fact} on {node}")),
-                );
+                for node in &step.running {
+                    lines.push(format!("expect {negation}{fact} on {node}"));
+                }
             }
         }
     }
@@ -89,8 +85,8 @@ fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str>
 }
 
 fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
-    let work_dir = tempfile::tempdir().unwrap();
-    let file = work_dir.path().join("path.scenario");
+    let tmp = tempfile::tempdir().unwrap();
+    let file = tmp.path().join("path.scenario");
     fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
     // Two known bugs are disabled, because they depend on snapshot timing. The recordings also lack the configs of deleted
     // topics.

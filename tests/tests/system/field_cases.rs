@@ -3,9 +3,10 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kraftsim_tests::agree::Kraftsim;
 use kraftsim_tests::cli::{ask, unpack_golden, unpack_history};
 use tempfile::TempDir;
+
+use crate::support::split_args;
 
 const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 const OTHER_CLUSTER: &str = "BBBBBBBBBBBBBBBBBBBBBQ";
@@ -46,13 +47,8 @@ impl Fixture {
 
 /// Exit status and complete output.
 fn kraftsim(arguments: &[&str]) -> (i32, String) {
-    let arguments: Vec<String> = arguments
-        .iter()
-        .map(|argument| (*argument).to_owned())
-        .collect();
-    let output = Kraftsim::in_process().ask(&arguments);
-    let printed = String::from_utf8(output.out).unwrap() + &output.stderr_tail;
-    (output.exit.expect("it does not panic"), printed)
+    let output = ask(arguments);
+    (output.code.into(), output.out + &output.err)
 }
 
 fn format(config: &str, release: &str, cluster: &str) {
@@ -229,9 +225,9 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
 
 #[test]
 fn a_broker_without_controllers_is_refused() {
-    let work_dir = unpack_golden("c-restart-static-4.4.0");
-    let data = work_dir.path().join("phase-2/node-1/data");
-    let config = work_dir.write(
+    let tmp = unpack_golden("c-restart-static-4.4.0");
+    let data = tmp.path().join("phase-2/node-1/data");
+    let config = tmp.write(
         "broker.properties",
         &format!(
             "process.roles=broker\nnode.id=1\ncontroller.listener.names=C\nlisteners=PLAINTEXT://h:9092\n\
@@ -249,9 +245,9 @@ fn a_broker_without_controllers_is_refused() {
 #[test]
 fn a_damaged_log_breaks_no_invariant() {
     for from in [0, 91, 200] {
-        let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-        let config = work_dir.config("final/node-1");
-        let log = work_dir
+        let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+        let config = tmp.config("final/node-1");
+        let log = tmp
             .path()
             .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
         let intact = fs::read(&log).unwrap();
@@ -263,8 +259,8 @@ fn a_damaged_log_breaks_no_invariant() {
 }
 
 /// Replaces the value of `key` in a properties file.
-fn set_property(work_dir: &Path, file: &str, key: &str, value: &str) {
-    let path = work_dir.join(file);
+fn set_property(tmp: &Path, file: &str, key: &str, value: &str) {
+    let path = tmp.join(file);
     let text = fs::read_to_string(&path).unwrap();
     let line = |line: &str| match line.split_once('=') {
         Some((name, _)) if name == key => format!("{key}={value}\n"),
@@ -273,8 +269,8 @@ fn set_property(work_dir: &Path, file: &str, key: &str, value: &str) {
     fs::write(path, text.lines().map(line).collect::<String>()).unwrap();
 }
 
-fn get_property(work_dir: &Path, file: &str, key: &str) -> String {
-    let text = fs::read_to_string(work_dir.join(file)).unwrap();
+fn get_property(tmp: &Path, file: &str, key: &str) -> String {
+    let text = fs::read_to_string(tmp.join(file)).unwrap();
     let value = text
         .lines()
         .find_map(|line| line.strip_prefix(&format!("{key}=")));
@@ -282,41 +278,41 @@ fn get_property(work_dir: &Path, file: &str, key: &str) -> String {
 }
 
 /// Swaps the directory ids of nodes 1 and 2.
-fn swap_directory_ids(work_dir: &Path) {
+fn swap_directory_ids(tmp: &Path) {
     let [first, second] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
-    let ids = [first, second].map(|file| get_property(work_dir, file, "directory.id"));
-    set_property(work_dir, first, "directory.id", &ids[1]);
-    set_property(work_dir, second, "directory.id", &ids[0]);
+    let ids = [first, second].map(|file| get_property(tmp, file, "directory.id"));
+    set_property(tmp, first, "directory.id", &ids[1]);
+    set_property(tmp, second, "directory.id", &ids[0]);
 }
 
 /// Removes the cluster id of node 2.
-fn remove_cluster_id(work_dir: &Path) {
-    let path = work_dir.join("node-2/data/meta.properties");
+fn remove_cluster_id(tmp: &Path) {
+    let path = tmp.join("node-2/data/meta.properties");
     let text = fs::read_to_string(&path).unwrap();
     fs::write(&path, text.replace("cluster.id=", "cluster.name=")).unwrap();
 }
 
 /// Assigns each voter the address of the next voter.
-fn rotate_voter_addresses(work_dir: &Path) {
+fn rotate_voter_addresses(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get_property(work_dir, &file, "controller.quorum.voters");
+        let voters = get_property(tmp, &file, "controller.quorum.voters");
         let addresses: Vec<&str> = voters
             .split(',')
             .filter_map(|voter| voter.split('@').nth(1))
             .collect();
         let voters = format!("1@{},2@{},3@{}", addresses[1], addresses[2], addresses[0]);
-        set_property(work_dir, &file, "controller.quorum.voters", &voters);
+        set_property(tmp, &file, "controller.quorum.voters", &voters);
     }
 }
 
 /// Points the voter addresses at a host that does not exist.
-fn use_unknown_host(work_dir: &Path) {
+fn use_unknown_host(tmp: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
-        let voters = get_property(work_dir, &file, "controller.quorum.voters");
+        let voters = get_property(tmp, &file, "controller.quorum.voters");
         let voters = voters.replace("@127.0.0.1:2", "@elsewhere.example:3");
-        set_property(work_dir, &file, "controller.quorum.voters", &voters);
+        set_property(tmp, &file, "controller.quorum.voters", &voters);
     }
 }
 
@@ -387,22 +383,14 @@ fn each_kind_of_damage_is_reported() {
         ),
     ];
     for (history, release, nodes, damage, reason) in cases {
-        let (work_dir, configs) = unpack_history(history, "final");
-        damage(work_dir.path());
+        let (tmp, configs) = unpack_history(history, "final");
+        damage(tmp.path());
         let config_args = configs
             .iter()
             .zip('1'..)
             .filter(|(_, id)| nodes.contains(*id));
         let config_args = config_args.flat_map(|(config, _)| ["-c", config]);
-        let first = [
-            "rehearse",
-            "--seeds",
-            "1",
-            "--now",
-            "2026-12-17",
-            "--on",
-            release,
-        ];
+        let first = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
         let arguments: Vec<&str> = first.into_iter().chain(config_args).collect();
         let printed = ask(&arguments).out;
         assert!(printed.contains(reason), "{history}, {reason}: {printed}");

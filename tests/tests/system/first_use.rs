@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::support::assert_contains;
 
 const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
-const UPGRADE_PATH_FILE: &str = concat!(
+const PATH_FILE: &str = concat!(
     env!("CARGO_MANIFEST_DIR"),
     "/../simulations/upgrades/restart.path"
 );
@@ -91,37 +91,25 @@ fn kafka_and_on_are_the_same_flag() {
     }
     assert_eq!(
         stdout_of_success(&format!(
-            "rehearse --path {UPGRADE_PATH_FILE} --seeds 1 --kafka 2=4.0.2"
+            "rehearse --path {PATH_FILE} --seeds 1 --kafka 2=4.0.2"
         )),
         stdout_of_success(&format!(
-            "rehearse --path {UPGRADE_PATH_FILE} --seeds 1 --on 2=4.0.2"
+            "rehearse --path {PATH_FILE} --seeds 1 --on 2=4.0.2"
         ))
     );
 }
 
 #[test]
 fn a_range_of_seeds_is_a_first_seed_and_a_count() {
-    let expected = stdout_of_success(&format!(
-        "rehearse --path {UPGRADE_PATH_FILE} --seed 5 --seeds 2"
-    ));
-    assert_eq!(
-        stdout_of_success(&format!("rehearse --path {UPGRADE_PATH_FILE} --seeds 5..7")),
-        expected
-    );
-    assert_eq!(
-        stdout_of_success(&format!(
-            "rehearse --path {UPGRADE_PATH_FILE} --seeds=5..=6"
-        )),
-        expected
-    );
-    assert_ne!(
-        stdout_of_success(&format!("rehearse --path {UPGRADE_PATH_FILE} --seeds 6..8")),
-        expected
-    );
+    let rehearse = |seeds| stdout_of_success(&format!("rehearse --path {PATH_FILE} {seeds}"));
+    let expected = rehearse("--seed 5 --seeds 2");
+    assert_eq!(rehearse("--seeds 5..7"), expected);
+    assert_eq!(rehearse("--seeds=5..=6"), expected);
+    assert_ne!(rehearse("--seeds 6..8"), expected);
     for invalid_args in ["7..7", "1..3 --seed 2", "a..b"] {
         assert_eq!(
             run_line(&format!(
-                "rehearse --path {UPGRADE_PATH_FILE} --seeds {invalid_args}"
+                "rehearse --path {PATH_FILE} --seeds {invalid_args}"
             ))
             .code,
             2,
@@ -142,7 +130,7 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
     assert_contains(&output.err, "roll, upgrade-feature");
     assert_eq!(
         output.out,
-        stdout_of_success(&format!("diagnose --path {UPGRADE_PATH_FILE} --seeds 2"))
+        stdout_of_success(&format!("diagnose --path {PATH_FILE} --seeds 2"))
     );
 }
 

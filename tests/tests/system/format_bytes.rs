@@ -246,12 +246,11 @@ impl Draws for Replay<'_> {
 
 /// The salts of all credentials in order. If a salt was given as an argument, it is never requested.
 fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
-    let checkpoint = recorded
+    let checkpoints = recorded
         .iter()
-        .find(|(path, _)| path.ends_with(".checkpoint") && !path.contains("-0/0000"));
-    let checkpoint = checkpoint.or(recorded
-        .iter()
-        .find(|(path, _)| path.ends_with(".checkpoint")));
+        .filter(|(path, _)| path.ends_with(".checkpoint"));
+    // Prefer `bootstrap.checkpoint` to the checkpoint in the partition directory.
+    let checkpoint = checkpoints.min_by_key(|(path, _)| path.contains("-0/0000"));
     let Some((path, bytes)) = checkpoint else {
         return VecDeque::new();
     };

@@ -94,34 +94,19 @@ fn every_case_matches_its_recorded_result() {
 
 fn case(line: &str) -> Case<'_> {
     let columns: Vec<&str> = line.split('\t').collect();
-    let [
-        _,
-        release,
-        name,
-        flags,
-        outcome,
-        metadata_version,
-        kinds,
-        files,
-        refusal,
-    ] = columns[..]
-    else {
-        panic!("a row has nine columns: {line}");
-    };
-    let flags = if flags == "-" {
-        Vec::new()
-    } else {
-        flags.split(' ').collect()
-    };
+    assert_eq!(columns.len(), 9, "{line}");
     Case {
-        release,
-        name,
-        flags,
-        outcome,
-        metadata_version,
-        kinds,
-        files,
-        refusal,
+        release: columns[1],
+        name: columns[2],
+        flags: match columns[3] {
+            "-" => Vec::new(),
+            flags => flags.split(' ').collect(),
+        },
+        outcome: columns[4],
+        metadata_version: columns[5],
+        kinds: columns[6],
+        files: columns[7],
+        refusal: columns[8],
     }
 }
 

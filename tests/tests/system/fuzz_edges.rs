@@ -16,6 +16,8 @@ use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
 
+use crate::support::split_args;
+
 /// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
 fn assert_well_behaved(output: &Answer, context: &str) {
     assert!(output.code <= 2, "{context}: {output:?}");
@@ -173,15 +175,10 @@ fn configurations() {
             let bytes = hostile::properties::properties(&mut sampler, &data);
             fs::write(&path, bytes).unwrap();
             run_checked(&["info", "-c", &path_arg, "--kafka", release]);
-            run_checked(&[
-                "rehearse",
-                "-c",
-                &path_arg,
-                "--on",
-                release,
-                "--unformatted",
-                "1",
-            ]);
+            run_checked(&split_args(
+                "rehearse --unformatted 1",
+                &["-c", &path_arg, "--on", release],
+            ));
             assert_eq!(names(folder.path()), ["server.properties"]);
         });
 }

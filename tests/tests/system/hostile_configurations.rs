@@ -1,25 +1,23 @@
 //! Malicious `server.properties` files. They must quickly give a clear and short error, with exit status 2.
 
 use std::fs;
+use std::iter::repeat;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kraftsim_tests::cli::{Answer, ask};
 
+use crate::support::split_args;
+
 const VALID_CONFIG: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
 
 fn rehearse(config: &str) -> Answer {
-    ask(&[
-        "rehearse",
-        "-c",
-        config,
-        "--on",
-        "4.4.0",
-        "--unformatted",
-        "1",
-    ])
+    ask(&split_args(
+        "rehearse --on 4.4.0 --unformatted 1",
+        &["-c", config],
+    ))
 }
 
 fn format(config: &str) -> Answer {
@@ -111,14 +109,9 @@ fn hostile_input_is_refused_quickly_and_briefly() {
     fs::write(folder.path().join("large"), "#".repeat(1 << 20)).unwrap();
     fs::write(folder.path().join("larger"), "#".repeat((1 << 20) + 1)).unwrap();
     symlink("/dev/zero", folder.path().join("zeros")).unwrap();
-    let unreadable_cases = unreadable_cases(folder.path());
-    let cases = unreadable_cases
-        .into_iter()
-        .map(|(lines, expected_error)| (lines, expected_error, 2));
-    let invalid_cases = invalid_cases(folder.path())
-        .into_iter()
-        .map(|(lines, expected_error)| (lines, expected_error, 1));
-    for (lines, expected_error, format_exit) in cases.chain(invalid_cases) {
+    let unreadable = unreadable_cases(folder.path()).into_iter().zip(repeat(2));
+    let invalid = invalid_cases(folder.path()).into_iter().zip(repeat(1));
+    for ((lines, expected_error), format_exit) in unreadable.chain(invalid) {
         fs::write(&config, format!("{VALID_CONFIG}{lines}\n")).unwrap();
         let path = config.to_str().unwrap();
         let start_time = Instant::now();

@@ -312,8 +312,8 @@ fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
 
 #[test]
 fn an_invalid_last_offset_delta_is_reported_as_damage() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let path = work_dir
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let path = tmp
         .path()
         .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
     let intact = fs::read(&path).expect("the log exists");

@@ -26,8 +26,8 @@ fn pack(folder: &Path, from: &str) {
 
 #[test]
 fn an_ambiguous_source_is_refused() {
-    let work_dir = unpack_golden("c-restart-static-4.4.0");
-    let folder = work_dir.path();
+    let tmp = unpack_golden("c-restart-static-4.4.0");
+    let folder = tmp.path();
     let node = folder.join("phase-2/node-1");
     assert_eq!(load(folder, "phase-2/node-1").code, 0);
     fs::create_dir(node.join("a")).unwrap();
@@ -57,8 +57,8 @@ fn a_directory_in_place_of_a_file_is_an_error() {
         "bootstrap.checkpoint",
         "meta.properties",
     ] {
-        let work_dir = unpack_golden("c-restart-static-4.4.0");
-        let folder = work_dir.path();
+        let tmp = unpack_golden("c-restart-static-4.4.0");
+        let folder = tmp.path();
         let path = folder.join("phase-2/node-1/data").join(file_name);
         let _ = fs::remove_file(&path);
         fs::create_dir(&path).unwrap();

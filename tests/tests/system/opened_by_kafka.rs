@@ -118,14 +118,9 @@ fn real_kafka_continued_the_simulated_log() {
                 number(&recorded["epoch"]) > number(&recorded["epoch_before"]),
                 "{name} {continuation}"
             );
-            assert!(
-                number(&recorded["kept_batches"]) > 0,
-                "{name} {continuation}"
-            );
-            assert!(
-                number(&recorded["appended_batches"]) > 0,
-                "{name} {continuation}"
-            );
+            for key in ["kept_batches", "appended_batches"] {
+                assert!(number(&recorded[key]) > 0, "{name} {continuation}: {key}");
+            }
         }
         let (real, resimulated) = (&fixture["together"], &fixture["taken_back"]);
         assert!(

@@ -32,24 +32,24 @@ fn snapshot_tree(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
 #[test]
 fn nothing_is_written() {
     for case in ["b4-static-s4.4.0", "c-downgrade-static-4.4.0-4.3.1"] {
-        let work_dir = unpack_golden(case);
-        let config = work_dir.config("phase-1/node-1");
-        let before = snapshot_tree(work_dir.path());
-        let mut session = Session::in_folder(&work_dir);
+        let tmp = unpack_golden(case);
+        let config = tmp.config("phase-1/node-1");
+        let before = snapshot_tree(tmp.path());
+        let mut session = Session::in_folder(&tmp);
         session.run(&[
             "rehearse", "-c", &config, "--on", "4.4.0", "--then", "4.4.0",
         ]);
         assert!(session.finish().ends_with("exit 0\n\n"));
-        assert_eq!(before, snapshot_tree(work_dir.path()), "{case}");
+        assert_eq!(before, snapshot_tree(tmp.path()), "{case}");
     }
 }
 
 #[test]
 fn a_locked_directory_is_read_with_a_warning() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work_dir.config("phase-1/node-1");
-    let lock = work_dir.write("phase-1/node-1/data/.lock", "");
-    let mut session = Session::in_folder(&work_dir);
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = tmp.config("phase-1/node-1");
+    let lock = tmp.write("phase-1/node-1/data/.lock", "");
+    let mut session = Session::in_folder(&tmp);
     session.run(&["rehearse", "-c", &config, "--on", "4.4.0"]);
     let printed = session.finish();
     assert_contains(&printed, "note: <work>/phase-1/node-1/data/.lock");
@@ -59,9 +59,9 @@ fn a_locked_directory_is_read_with_a_warning() {
 
 #[test]
 fn a_missing_directory_requires_the_unformatted_flag() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work_dir.config("phase-1/node-1");
-    let data = work_dir.path().join("phase-1/node-1/data");
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = tmp.config("phase-1/node-1");
+    let data = tmp.path().join("phase-1/node-1/data");
     let rehearse = ["rehearse", "-c", &config, "--on", "4.4.0", "--json"];
     let unformatted = [&rehearse[..], &["--unformatted", "1"]].concat();
     // `--unformatted` is an error for a node that is formatted.

@@ -10,6 +10,8 @@ use kraftsim_tests::repository::{files, root};
 use regex::{Captures, Regex};
 use serde_json::Value;
 
+use crate::support::split_args;
+
 /// Unpacks the broken cluster, and returns the options that name its configurations.
 fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
     tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()))
@@ -47,16 +49,10 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
         let folder = tempfile::tempdir().unwrap();
         let configs = unpack(&path.with_file_name("input.tar.gz"), folder.path());
         let [release, now] = ["release", "now"].map(|key| recorded[key].as_str().unwrap());
-        let mut args = vec![
-            "diagnose",
-            "--json",
-            "--verbose",
-            "--seeds=12",
-            "--on",
-            release,
-            "--now",
-            now,
-        ];
+        let mut args = split_args(
+            "diagnose --json --verbose --seeds=12",
+            &["--on", release, "--now", now],
+        );
         args.extend(configs.iter().map(String::as_str));
         let output = ask(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");

@@ -12,7 +12,7 @@ use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-use crate::support::{assert_contains, run_captured};
+use crate::support::{assert_contains, run_captured, split_args};
 
 /// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const CRASHED_TWICE: &str = "\
@@ -94,15 +94,10 @@ fn directories_of_healthy_clusters_violate_nothing() {
     saved_states.par_iter().for_each(|(case, label)| {
         let spec: Spec = recorded::read(&case.folder().join("spec.json")).unwrap();
         let (_work, configs) = unpack_saved(case.folder(), label);
-        let mut args = vec![
-            "rehearse",
-            "--seeds",
-            "2",
-            "--now",
-            "2026-11-30",
-            "--on",
-            &spec.version,
-        ];
+        let mut args = split_args(
+            "rehearse --seeds 2 --now 2026-11-30",
+            &["--on", &spec.version],
+        );
         args.extend(configs.iter().flat_map(|config| ["-c", config]));
         let (exit, printed, _) = run_captured(&args);
         let expected = if WITHOUT_METADATA_VERSION.contains(&case.id().as_str()) {

@@ -111,16 +111,10 @@ fn release_specific_settings_match_the_rules() {
             "{line}"
         );
         let configured = rules.raft.fetch_limit == FetchLimit::Configured;
-        assert_eq!(
-            has_config("controller.quorum.fetch.max.bytes", line),
-            configured,
-            "{line}"
-        );
-        assert_eq!(
-            has_config("controller.quorum.fetch.snapshot.max.bytes", line),
-            configured,
-            "{line}"
-        );
+        for key in ["fetch.max.bytes", "fetch.snapshot.max.bytes"] {
+            let key = format!("controller.quorum.{key}");
+            assert_eq!(has_config(&key, line), configured, "{line}");
+        }
         let zk = has_config("zookeeper.metadata.migration.enable", line);
         assert_eq!(
             rules.controller.zk_state_record == ZkStateRecord::InTransaction,

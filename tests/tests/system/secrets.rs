@@ -20,12 +20,12 @@ const KEYS: [&str; 5] = [
 
 #[test]
 fn properties_that_no_release_knows_are_hidden_in_every_report() {
-    let work_dir = unpack_golden("c-restart-static-4.4.0");
-    let config = work_dir.config("phase-2/node-1");
+    let tmp = unpack_golden("c-restart-static-4.4.0");
+    let config = tmp.config("phase-2/node-1");
     let original_text = fs::read_to_string(&config).unwrap();
     let lines = |value: &str| KEYS.map(|key| format!("{key}={value}\n")).concat();
     write_file(&config, format!("{original_text}{}", lines(SECRET)));
-    let other = work_dir.write(
+    let other = tmp.write(
         "other.properties",
         &format!("{original_text}{}", lines("x")),
     );

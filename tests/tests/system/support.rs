@@ -70,3 +70,8 @@ pub(crate) fn read_repo_file(path: &str) -> String {
 pub(crate) fn write_file(path: impl AsRef<Path>, content: impl AsRef<[u8]>) {
     fs::write(path, content).expect("the file is writable");
 }
+
+/// Splits `line` at spaces, and appends `extra_args`, which may contain spaces.
+pub(crate) fn split_args<'a>(line: &'a str, extra_args: &[&'a str]) -> Vec<&'a str> {
+    line.split(' ').chain(extra_args.iter().copied()).collect()
+}

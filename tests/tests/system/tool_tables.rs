@@ -88,12 +88,12 @@ fn table_output_matches_its_snapshot() {
 
 #[test]
 fn format_output_matches_its_snapshot() {
-    let work_dir = unpack_golden("d-scram-dup-4.3.1");
-    let config = work_dir.config("formatted/node-1");
+    let tmp = unpack_golden("d-scram-dup-4.3.1");
+    let config = tmp.config("formatted/node-1");
     let unformatted = fs::read_to_string(&config)
         .unwrap()
         .replace("/data", "/fresh");
-    let unformatted = work_dir.write("fresh.properties", &unformatted);
+    let unformatted = tmp.write("fresh.properties", &unformatted);
     let ids = [
         "--directory-id",
         "rKbpSS2gSkUD5MsL3sIKaQ",
@@ -105,7 +105,7 @@ fn format_output_matches_its_snapshot() {
         let args = ["format", "-c", config, "-t", cluster_id, "--kafka", release];
         session.run(&[&args[..], options].concat());
     };
-    let mut session = Session::in_folder(&work_dir);
+    let mut session = Session::in_folder(&tmp);
     session.run(&["info", "-c", &unformatted, "--kafka", "4.3.1"]);
     format(&mut session, &config, "4.3.1", &[]);
     format(&mut session, &config, "4.3.1", &["--ignore-formatted"]);

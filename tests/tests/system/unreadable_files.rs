@@ -15,7 +15,7 @@ use kraftsim_tests::cli::{Answer, Work, ask, unpack_golden};
 use kraftsim_tests::repository::golden;
 use serde_json::Value;
 
-use crate::support::{assert_contains, write_file};
+use crate::support::{assert_contains, split_args, write_file};
 
 /// Maximum time, which is far more than any of these commands needs.
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -93,11 +93,11 @@ const REPLACED_FILES: [&str; 4] = [
 
 /// Unpacks a recorded node. Returns the temporary folder, the config path and the data directory.
 fn node() -> (Work, String, PathBuf) {
-    let work_dir = unpack_golden("c-restart-static-4.4.0");
-    let config = work_dir.config("phase-2/node-1");
-    let data = work_dir.path().join("phase-2/node-1/data");
+    let tmp = unpack_golden("c-restart-static-4.4.0");
+    let config = tmp.config("phase-2/node-1");
+    let data = tmp.path().join("phase-2/node-1/data");
     assert!(data.join(REPLACED_FILES[0]).is_file());
-    (work_dir, config, data)
+    (tmp, config, data)
 }
 
 fn rehearse(config: &str) -> Answer {
@@ -208,13 +208,13 @@ fn rerun_as_nobody(test: &str) {
 /// `load` and `info` must report the permission error.
 #[test]
 fn an_inaccessible_path_is_not_reported_as_missing() {
-    let (work_dir, config, data) = node();
-    let scenario = work_dir.path().join("loads.scenario");
+    let (tmp, config, data) = node();
+    let scenario = tmp.path().join("loads.scenario");
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
     write_file(&scenario, text);
     let locked_dirs = [data.parent().unwrap(), &data];
     let outputs = locked_dirs.map(|folder| {
-        let config = work_dir.write("server.properties", &fs::read_to_string(&config).unwrap());
+        let config = tmp.write("server.properties", &fs::read_to_string(&config).unwrap());
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
         let readable = fs::read_dir(folder).is_ok();
         let outputs = [
@@ -284,10 +284,10 @@ fn a_file_without_read_permission_is_an_error() {
 
 #[test]
 fn an_archive_with_unreadable_members_is_incomplete() {
-    let (work_dir, _, data) = node();
-    let scenario = work_dir.path().join("loads.scenario");
+    let (tmp, _, data) = node();
+    let scenario = tmp.path().join("loads.scenario");
     write_file(&scenario, "controllers 1\nload 1 from packed.tar\n");
-    let tar_path = work_dir.path().join("packed.tar");
+    let tar_path = tmp.path().join("packed.tar");
     let segment = data.join(REPLACED_FILES[0]);
     let pack = |options: &[&str]| {
         let tar = Command::new("tar")
@@ -347,14 +347,14 @@ fn an_archive_with_unreadable_members_is_incomplete() {
 #[test]
 fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
     for (description, create_obstacle, expected_error) in OBSTACLES {
-        let (work_dir, _, data) = node();
+        let (tmp, _, data) = node();
         let path = data.join(REPLACED_FILES[0]);
         fs::remove_file(&path).unwrap();
         create_obstacle(&path);
         if path.is_dir() {
             continue;
         }
-        let scenario = work_dir.path().join("loads.scenario");
+        let scenario = tmp.path().join("loads.scenario");
         let text = format!("controllers 1\nload 1 from {}\n", data.display());
         write_file(&scenario, text);
         let output = run_with_timeout(&["run", scenario.to_str().unwrap()]);
@@ -399,15 +399,10 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
         let path_arg = path.to_str().unwrap();
         let commands: [&[&str]; 5] = [
             &["rehearse", "-c", path_arg, "--on", "4.4.0"],
-            &[
-                "format",
-                "-c",
-                path_arg,
-                "-t",
-                "a3JhZnRzaW0tb3JhY2xlMQ",
-                "--kafka",
-                "4.4.0",
-            ],
+            &split_args(
+                "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0",
+                &["-c", path_arg],
+            ),
             &["info", "-c", path_arg, "--kafka", "4.4.0"],
             &["run", path_arg],
             &["inspect", path_arg],
@@ -431,9 +426,9 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
 
 #[test]
 fn formatting_never_blocks() {
-    let work_dir = unpack_golden("a-static-f4.3.1-s4.4.0");
-    let config = work_dir.config("phase-1/node-1");
-    let meta = work_dir.path().join("phase-1/node-1/data/meta.properties");
+    let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
+    let config = tmp.config("phase-1/node-1");
+    let meta = tmp.path().join("phase-1/node-1/data/meta.properties");
     fs::remove_file(&meta).unwrap();
     fifo(&meta);
     let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];

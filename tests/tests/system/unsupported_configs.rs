@@ -8,6 +8,8 @@ use kraftsim_tests::repository::{files, root};
 use regex::Regex;
 use releases::{Release, SupportedConfigs};
 
+use crate::support::split_args;
+
 fn fixture_dir() -> PathBuf {
     root().join("tests/operators/removed-topic-configs")
 }
@@ -33,15 +35,10 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
         fixture_dir().join("server.properties"),
         format!("1={}", fixture_dir().join("data").display()),
     );
-    let mut args = vec![
-        "rehearse",
-        "-c",
-        config.to_str().unwrap(),
-        "--data",
-        &data,
-        "--on",
-        "3.9.2",
-    ];
+    let mut args = split_args(
+        "rehearse --on 3.9.2",
+        &["-c", config.to_str().unwrap(), "--data", &data],
+    );
     args.extend(releases.iter().flat_map(|release| ["--then", release]));
     args.extend(["--seeds", "1", "--keep", output_dir.to_str().unwrap()]);
     let output = ask(&args);

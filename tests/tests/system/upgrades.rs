@@ -89,12 +89,12 @@ fn an_incomplete_rolling_restart_is_reported_first() {
 
 #[test]
 fn a_path_file_is_equivalent_to_options() {
-    let (work_dir, configs) = three_controllers();
+    let (tmp, configs) = three_controllers();
     let from_options = rehearse(&configs, &[&TO_4_4[..], &["--seeds", "2"]].concat());
     let text = "# one option a line\nconfig node-1/server.properties\nconfig node-2/server.properties\n\
                 config node-3/server.properties\n\non 3.9.2\nroll 4.0.2\nroll 4.4.0\nupgrade-feature metadata.version=4.4-IV2\n\
                 seeds 2\n";
-    let file = work_dir.path().join("upgrade.path");
+    let file = tmp.path().join("upgrade.path");
     write_file(&file, text);
     let from_file = ask(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(from_file, from_options);
@@ -122,14 +122,14 @@ fn every_order_of_a_roll_is_a_run_of_its_own() {
 
 /// A static quorum that grows from one node to three, as in published reports.
 fn grown_quorum() -> (TempDir, Vec<String>) {
-    let work_dir = tempfile::tempdir().unwrap();
+    let tmp = tempfile::tempdir().unwrap();
     let config = |id: u8, voters: &str| {
         let text = format!(
             "process.roles=controller\nnode.id={id}\ncontroller.listener.names=CONTROLLER\n\
              listeners=CONTROLLER://localhost:2909{id}\ncontroller.quorum.voters={voters}\nlog.dirs={}/data-{id}\n",
-            work_dir.path().display()
+            tmp.path().display()
         );
-        let path = work_dir.path().join(format!("n{id}.properties"));
+        let path = tmp.path().join(format!("n{id}.properties"));
         write_file(&path, text);
         path.to_str().unwrap().to_owned()
     };
@@ -140,7 +140,7 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
     };
     let standalone = config(1, "1@localhost:29091");
     format(&standalone);
-    let output_dir = work_dir.path().join("kept");
+    let output_dir = tmp.path().join("kept");
     let keep = output_dir.to_str().unwrap();
     let options = ["--on", "3.9.2", "--seeds", "1", "--keep", keep];
     let first_run = rehearse(&[standalone], &options);
@@ -150,13 +150,13 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
         .map(|entry| entry.unwrap().path())
         .find(|path| path.is_dir())
         .unwrap();
-    fs::remove_dir_all(work_dir.path().join("data-1")).unwrap();
-    fs::rename(data, work_dir.path().join("data-1")).unwrap();
+    fs::remove_dir_all(tmp.path().join("data-1")).unwrap();
+    fs::rename(data, tmp.path().join("data-1")).unwrap();
     let all = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
     let configs: Vec<String> = (1..=3).map(|id| config(id, all)).collect();
     format(&configs[1]);
     format(&configs[2]);
-    (work_dir, configs)
+    (tmp, configs)
 }
 
 #[test]
@@ -194,9 +194,9 @@ fn the_start_order_decides_who_leads() {
 
 #[test]
 fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
-    let (work_dir, configs) = grown_quorum();
-    let output_dir = work_dir.path().join("kept-scenarios");
-    let page = work_dir.path().join("rehearsal.html");
+    let (tmp, configs) = grown_quorum();
+    let output_dir = tmp.path().join("kept-scenarios");
+    let page = tmp.path().join("rehearsal.html");
     let (folder, file) = (output_dir.to_str().unwrap(), page.to_str().unwrap());
     let output = rehearse(
         &configs,
@@ -301,9 +301,9 @@ fn a_report_has_a_case_for_each_phase() {
 
 #[test]
 fn invalid_input_is_refused() {
-    let (work_dir, configs) = three_controllers();
+    let (tmp, configs) = three_controllers();
     let config = Path::new(&configs[0]);
-    assert!(config.starts_with(work_dir.path()));
+    assert!(config.starts_with(tmp.path()));
     for (options, expected) in [
         (&["--unsafe"][..], "must follow a downgrade"),
         (&["--roll", "4.0.2", "2,2"][..], "node 2 is rolled twice"),

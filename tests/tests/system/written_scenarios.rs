@@ -7,7 +7,7 @@ use std::path::Path;
 use kraftsim_tests::cli::{Answer, ask};
 use tempfile::TempDir;
 
-use crate::support::{assert_contains, write_file};
+use crate::support::{assert_contains, split_args, write_file};
 
 /// A scenario that loads a directory that 3.9.2 formatted. After an injected crash, the restarted controller has no
 /// bootstrap records to write, so the last expectation fails.
@@ -23,8 +23,8 @@ expect source legacy-file
 ";
 
 fn create_fixture() -> TempDir {
-    let work_dir = tempfile::tempdir().unwrap();
-    let root = work_dir.path();
+    let tmp = tempfile::tempdir().unwrap();
+    let root = tmp.path();
     let make = root.join("make.scenario");
     write_file(
         &make,
@@ -39,7 +39,7 @@ fn create_fixture() -> TempDir {
         fs::create_dir_all(root.join(folder)).unwrap();
     }
     write_file(root.join("one/loads.scenario"), LOAD_SCENARIO);
-    work_dir
+    tmp
 }
 
 /// Runs a command line. An argument with a slash, a dot or a space is resolved as a path relative to `root`.
@@ -56,18 +56,14 @@ fn run_in(root: &Path, line: &[&str]) -> Answer {
 
 #[test]
 fn an_exported_scenario_has_adjusted_relative_paths() {
-    let work_dir = create_fixture();
-    let root = work_dir.path();
+    let tmp = create_fixture();
+    let root = tmp.path();
     let sweep_output = run_in(
         root,
-        &[
-            "sweep",
-            "one/loads.scenario",
-            "--only",
-            "crashes",
-            "--write",
-            "other/deep/swept",
-        ],
+        &split_args(
+            "sweep one/loads.scenario --only crashes --write other/deep/swept",
+            &[],
+        ),
     );
     assert_eq!(sweep_output.code, 1, "{sweep_output:?}");
     let text = fs::read_to_string(root.join("other/deep/swept/1.scenario")).unwrap();
@@ -85,8 +81,8 @@ fn an_exported_scenario_has_adjusted_relative_paths() {
 /// The scenario cannot be swept or shrunk, but the output path is checked first.
 #[test]
 fn an_existing_target_is_refused_before_the_run() {
-    let work_dir = tempfile::tempdir().unwrap();
-    let root = work_dir.path();
+    let tmp = tempfile::tempdir().unwrap();
+    let root = tmp.path();
     write_file(root.join("idle.scenario"), "controllers 1\nrun 1s\n");
     write_file(root.join("kept.txt"), "kept");
     for (command, option) in [
@@ -111,8 +107,8 @@ fn an_existing_target_is_refused_before_the_run() {
 
 #[test]
 fn a_recording_of_another_scenario_is_refused() {
-    let work_dir = tempfile::tempdir().unwrap();
-    let root = work_dir.path();
+    let tmp = tempfile::tempdir().unwrap();
+    let root = tmp.path();
     let text = "controllers 1\nformat 1\nstart 1\nrun 2s\n";
     write_file(root.join("one.scenario"), text);
     write_file(root.join("same.scenario"), format!("# The same.\n{text}"));
@@ -128,8 +124,8 @@ fn a_recording_of_another_scenario_is_refused() {
 
 #[test]
 fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
-    let work_dir = tempfile::tempdir().unwrap();
-    let root = work_dir.path();
+    let tmp = tempfile::tempdir().unwrap();
+    let root = tmp.path();
     let text = "release 4.3.0\ncontrollers 1 2\nformat all\nstart all\nrun 2s\n";
     write_file(root.join("one.scenario"), text);
     let mut counts = Vec::new();
@@ -160,8 +156,8 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
 
 #[test]
 fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
-    let work_dir = tempfile::tempdir().unwrap();
-    let root = work_dir.path();
+    let tmp = tempfile::tempdir().unwrap();
+    let root = tmp.path();
     let museum = kraftsim_tests::repository::root().join("simulations/museum");
     let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
     write_file(root.join("given.scenario"), &text);

@@ -18,7 +18,7 @@ use simulator::rehearse::{
 };
 use simulator::run::action::Change;
 
-fn upgrade_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
+fn roll_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();
     let mut plan = Plan::new(nodes.into());
     plan.steps = vec![Step::Roll(
@@ -31,7 +31,7 @@ fn upgrade_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     plan
 }
 
-fn nodes_with_full_log(history: &History) -> [PlannedNode; 3] {
+fn voters_with(history: &History) -> [PlannedNode; 3] {
     [1, 2, 3].map(|id| history.node(id, &[0], None))
 }
 
@@ -77,7 +77,7 @@ fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
     last
 }
 
-fn violated_invariants(rehearsal: &Rehearsal) -> Vec<&'static str> {
+fn violation_ids(rehearsal: &Rehearsal) -> Vec<&'static str> {
     rehearsal
         .violations
         .iter()
@@ -132,11 +132,11 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
 #[test]
 fn damaged_and_diverged_logs_give_equal_results() {
     let history = History::new(1000);
-    let mut observed_outcomes = BTreeSet::new();
+    let mut outcomes = BTreeSet::new();
     // In case 97, a log that starts late hides the first difference between the other two.
     for case in (0..24).chain([97]) {
         let mut rng = Rng::from_seed(case);
-        let mut plan = upgrade_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
+        let mut plan = roll_plan([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
             1 => plan.way_back = RollbackCheck::Tried,
@@ -144,36 +144,23 @@ fn damaged_and_diverged_logs_give_equal_results() {
         }
         let rehearsal = assert_sharing_is_neutral(&format!("case {case}"), &plan);
         let first = &rehearsal.phases[0];
-        observed_outcomes.extend(violated_invariants(&rehearsal));
-        observed_outcomes.extend(
-            rehearsal
-                .phases
-                .iter()
-                .all(|phase| phase.leader.is_some())
-                .then_some("upgraded"),
-        );
-        observed_outcomes.insert(if first.losses.is_empty() {
-            "no loss"
-        } else {
-            "loss"
-        });
-        observed_outcomes.extend(
-            first
-                .nodes
-                .values()
-                .filter_map(|node| node.refusal.as_ref().map(|_| "exit")),
-        );
+        outcomes.extend(violation_ids(&rehearsal));
+        let is_upgraded = rehearsal.phases.iter().all(|phase| phase.leader.is_some());
+        let has_exit = first.nodes.values().any(|node| node.refusal.is_some());
+        let has_loss = !first.losses.is_empty();
+        outcomes.extend(is_upgraded.then_some("upgraded"));
+        outcomes.extend(has_exit.then_some("exit"));
+        outcomes.insert(if has_loss { "loss" } else { "no loss" });
     }
     assert!(
-        observed_outcomes
-            .is_superset(&["LOG-1", "LOG-2", "exit", "loss", "no loss", "upgraded"].into()),
-        "{observed_outcomes:?}"
+        outcomes.is_superset(&["LOG-1", "LOG-2", "exit", "loss", "no loss", "upgraded"].into()),
+        "{outcomes:?}"
     );
 }
 
 #[test]
 fn mutants_are_found_after_a_correct_run_on_the_same_files() {
-    let mut plan = upgrade_plan(nodes_with_full_log(&History::new(1000)));
+    let mut plan = roll_plan(voters_with(&History::new(1000)));
     let healthy = assert_sharing_is_neutral("healthy", &plan);
     assert_eq!(healthy.violations, []);
     assert!(healthy.phases[1].leader.is_some());
@@ -183,7 +170,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
     ] {
         plan.quirks.with = vec![mutant.to_owned()];
         assert!(
-            violated_invariants(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
+            violation_ids(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"
         );
     }
@@ -197,24 +184,20 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
             .append_filler(1500)
             .clone()
     };
-    let mut nodes = nodes_with_full_log(&history_with(isr_change(0, 1, vec![11])));
+    let mut nodes = voters_with(&history_with(isr_change(0, 1, vec![11])));
     nodes[2] = history_with(isr_change(0, 2, vec![11])).node(3, &[0], None);
-    let actual = violated_invariants(&assert_sharing_is_neutral(
+    let actual = violation_ids(&assert_sharing_is_neutral(
         "another batch",
-        &upgrade_plan(nodes),
+        &roll_plan(nodes),
     ));
     assert!(
         actual.contains(&"LOG-1") && actual.contains(&"LOG-2"),
         "{actual:?}"
     );
 
-    let too_new = upgrade_plan(nodes_with_full_log(&history_with(isr_change(
-        2,
-        1,
-        vec![11],
-    ))));
+    let too_new = roll_plan(voters_with(&history_with(isr_change(2, 1, vec![11]))));
     assert_eq!(
-        violated_invariants(&assert_sharing_is_neutral("record version", &too_new)),
+        violation_ids(&assert_sharing_is_neutral("record version", &too_new)),
         ["FEAT-2"]
     );
 }
@@ -222,7 +205,7 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
 #[test]
 fn a_loss_excludes_the_no_op_records_around_it() {
     let mut history = History::new(500);
-    let (mut nodes, common_end) = (nodes_with_full_log(&history), history.end_offset());
+    let (mut nodes, common_end) = (voters_with(&history), history.end_offset());
     nodes[2] = history
         .append_filler(50)
         .create_topic(9)
@@ -253,7 +236,7 @@ fn a_loss_excludes_the_no_op_records_around_it() {
 #[test]
 fn a_file_that_changes_after_a_run_is_read_again() {
     let mut history = History::new(500);
-    let mut plan = Plan::new(nodes_with_full_log(&history).into());
+    let mut plan = Plan::new(voters_with(&history).into());
     assert_eq!(rehearse(&plan).phases[0].losses, []);
     // The topic's records follow the corrupt bytes, so only the scan of the input files finds the topic.
     let longer = history
@@ -276,8 +259,7 @@ fn a_file_that_changes_after_a_run_is_read_again() {
 fn allocations_of_a_second_run_do_not_grow_with_the_log() {
     let allocated = |idle: usize, disk: fn(&SimDisk) -> SimDisk| {
         let history = History::new(idle);
-        let mut plan =
-            upgrade_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
+        let mut plan = roll_plan([1, 2, 3].map(|id| history.node(id, &[0], Some(3 * idle - 200))));
         for node in &mut plan.nodes {
             node.disk = disk(&node.disk);
         }
@@ -294,7 +276,7 @@ fn allocations_of_a_second_run_do_not_grow_with_the_log() {
 fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
     for partitions in [500, 5_001] {
         let mut history = History::new(0);
-        let mut plan = upgrade_plan(nodes_with_full_log(
+        let mut plan = roll_plan(voters_with(
             history
                 .register_broker()
                 .create_topic_with_partitions(9, partitions),

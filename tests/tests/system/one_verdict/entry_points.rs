@@ -30,7 +30,7 @@ pub(super) fn results(checks: &Checks) -> Results {
 }
 
 /// The results under the key `checks` of a document.
-pub(super) fn results_from_json(document: &Value) -> Results {
+pub(super) fn json_results(document: &Value) -> Results {
     let results = document["checks"]
         .as_object()
         .unwrap()
@@ -112,7 +112,7 @@ impl ScenarioFile {
             assert_same(&actual, &results(&judgement.checks()), &context);
         };
         let (status, run) = self.run_json("run");
-        compare("run", status == 0, results_from_json(&run["scenarios"][0]));
+        compare("run", status == 0, json_results(&run["scenarios"][0]));
         let step_judgement =
             tui::judge(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
         compare(
@@ -130,7 +130,7 @@ impl ScenarioFile {
         if judgement.first_failure().is_some() {
             let (status, shrunk) = self.run_json("shrink --effort 0");
             assert_eq!(status, 0, "{text}");
-            compare("shrink", false, results_from_json(&shrunk));
+            compare("shrink", false, json_results(&shrunk));
         }
         judgement
     }

@@ -15,7 +15,7 @@ use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::search::{Given, Sweep};
 
-use super::entry_points::{ScenarioFile, assert_same, command, results, results_from_json};
+use super::entry_points::{ScenarioFile, assert_same, command, json_results, results};
 use super::generator::{GeneratedScenario, scenarios};
 
 const NODE_LISTS: &[&str] = &["1", "1 2 3", "1\nbrokers 11"];
@@ -136,11 +136,7 @@ fn written_scenarios_have_one_verdict() {
         let seeds =
             &file.run_json(&format!("run --seeds {seed}..={seed}")).1["scenarios"][0]["seeds"];
         assert_eq!(seeds["failed"][0].is_null(), judgement.passed(), "{text}");
-        assert_same(
-            &results_from_json(seeds),
-            &results(&judgement.checks()),
-            &text,
-        );
+        assert_same(&json_results(seeds), &results(&judgement.checks()), &text);
 
         // A known bug is a cause only if its fix changes the run.
         let outcome = kraftsim::play(&text).unwrap();
@@ -178,15 +174,9 @@ fn written_scenarios_have_one_verdict() {
 #[test]
 fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
     let (mut recovered, mut stayed_down) = (0, 0);
-    for (
-        number,
-        GeneratedScenario {
-            text, is_healthy, ..
-        },
-    ) in with_mutants(case_count(60), NODE_LISTS, 1)
-        .into_iter()
-        .enumerate()
-    {
+    let cases = with_mutants(case_count(60), NODE_LISTS, 1);
+    for (number, case) in cases.into_iter().enumerate() {
+        let (text, is_healthy) = (case.text, case.is_healthy);
         let (scenario, input_files) = (parse(&text).unwrap(), Given::new());
         let sweep = Sweep::of(&scenario, &input_files).unwrap();
         assert_eq!(
@@ -229,11 +219,8 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
                         "{text}{sweep_judgement}"
                     );
                 }
-                *(if is_up {
-                    &mut recovered
-                } else {
-                    &mut stayed_down
-                }) += 1;
+                recovered += u32::from(is_up);
+                stayed_down += u32::from(!is_up);
             }
         }
     }
@@ -276,8 +263,8 @@ fn a_path_of_exhaust_has_the_verdict_of_its_scenario() {
             );
             if report["paths"] == 1 && report["result"] == "violation" {
                 assert_same(
-                    &results_from_json(&report),
-                    &results_from_json(&run["scenarios"][0]),
+                    &json_results(&report),
+                    &json_results(&run["scenarios"][0]),
                     &start,
                 );
             }

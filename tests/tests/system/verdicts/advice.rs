@@ -1,40 +1,40 @@
 //! Tests that `diagnose` proposes a lossless recovery procedure for faults whose obvious fix would lose data.
 
-use super::fixture::{Fixture, edit_file, files, list, set, strings_at};
+use super::env::{TestEnv, edit_file, files, list, set, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 3.9.2 --seeds 2";
 
 /// Asserts that the first proposed procedure has this `kind`, is lossless, and repairs the cluster.
 #[track_caller]
-fn assert_repaired_by(fixture: &Fixture, kind: &str) {
-    let document = fixture.json(DIAGNOSE);
+fn assert_repaired_by(env: &TestEnv, kind: &str) {
+    let document = env.json(DIAGNOSE);
     let first = &document["ways_out"][0];
     assert!(
         first["kind"] == kind && first["lossless"] == true,
         "{}",
-        fixture.run(DIAGNOSE).out
+        env.run(DIAGNOSE).out
     );
-    fixture.apply_procedure(first);
-    fixture.check(DIAGNOSE, 0, &["no problem found"]);
+    env.apply_procedure(first);
+    env.check(DIAGNOSE, 0, &["no problem found"]);
 }
 
 #[test]
 fn the_only_log_is_copied_to_an_empty_majority_with_another_cluster_id() {
-    let fixture = Fixture::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("way-out-kills-nodes");
     for file in ["data-2/meta.properties", "data-3/meta.properties"] {
-        set(fixture.path(file), "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ");
+        set(env.path(file), "cluster.id", "BBBBBBBBBBBBBBBBBBBBBQ");
     }
-    assert_repaired_by(&fixture, "copy-log");
+    assert_repaired_by(&env, "copy-log");
 }
 
 #[test]
 fn no_procedure_lets_an_empty_majority_start_alone() {
     // All metadata of these nodes is in a checkpoint.
-    let mut fixture = Fixture::from_case("live-copies");
-    fixture.shell("tar xf live-copies.tar.xz && mv live/node-* .");
-    (1..=3).for_each(|id| fixture.add_configs(&format!("node-{id}")));
-    fixture.shell("rm -r node-[23]/data/__cluster_metadata-0");
-    let procedures = &fixture.json("diagnose --on 4.4.0")["ways_out"];
+    let mut env = TestEnv::from_case("live-copies");
+    env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
+    (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
+    env.shell("rm -r node-[23]/data/__cluster_metadata-0");
+    let procedures = &env.json("diagnose --on 4.4.0")["ways_out"];
     assert!(strings_at(procedures, "kind").contains(&"copy-log"));
     for procedure in list(procedures) {
         let first = list(&procedure["commands"])
@@ -46,31 +46,27 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
 
 #[test]
 fn a_directory_with_partitions_returns_to_log_dirs() {
-    let fixture = Fixture::combined();
-    fixture.shell("mkdir new");
-    fixture.set_config(
-        0,
-        "metadata.log.dir",
-        fixture.path("data-1").to_str().unwrap(),
-    );
-    fixture.set_config(0, "log.dirs", fixture.path("new").to_str().unwrap());
-    assert_repaired_by(&fixture, "change-config");
+    let env = TestEnv::combined();
+    env.shell("mkdir new");
+    env.set_config(0, "metadata.log.dir", env.path("data-1").to_str().unwrap());
+    env.set_config(0, "log.dirs", env.path("new").to_str().unwrap());
+    assert_repaired_by(&env, "change-config");
 }
 
 #[test]
 fn a_renamed_log_gets_its_name_back() {
-    let fixture = Fixture::combined();
-    fixture.shell("cd data-1 && mv __cluster_metadata-0 __cluster_metadata-0.bak");
-    fixture.check(DIAGNOSE, 1, &["LOSS", "topic orders"]);
-    assert_repaired_by(&fixture, "move-directory");
+    let env = TestEnv::combined();
+    env.shell("cd data-1 && mv __cluster_metadata-0 __cluster_metadata-0.bak");
+    env.check(DIAGNOSE, 1, &["LOSS", "topic orders"]);
+    assert_repaired_by(&env, "move-directory");
 }
 
 #[test]
 fn trailing_garbage_in_one_log_is_damage_without_loss() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    edit_file(&files(&fixture.log(2), ".log")[0], |bytes| {
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    edit_file(&files(&env.log(2), ".log")[0], |bytes| {
         bytes.extend([7; 100]);
     });
-    fixture.check(DIAGNOSE, 1, &["DAMAGE"]);
-    assert_repaired_by(&fixture, "copy-log");
+    env.check(DIAGNOSE, 1, &["DAMAGE"]);
+    assert_repaired_by(&env, "copy-log");
 }

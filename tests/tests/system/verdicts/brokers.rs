@@ -9,14 +9,11 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-use super::fixture::{Fixture, VOTERS_KEY, assert_output, files, get, list};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, files, get, list};
 use crate::support::{assert_contains, write_file};
 
 fn recorded_phases(name: &str) -> Vec<Value> {
-    let path = root()
-        .join("tests/broker-paths")
-        .join(name)
-        .join("result.json");
+    let path = root().join(format!("tests/broker-paths/{name}/result.json"));
     let result: Value = serde_json::from_slice(&fs::read(path).unwrap()).unwrap();
     list(&result["phases"]).to_vec()
 }
@@ -69,7 +66,7 @@ fn differences(name: &str, real: &[Value]) -> Vec<String> {
         .iter()
         .map(|phase| format!(" --{}", phase["step"].as_str().unwrap()));
     let rehearsal =
-        Fixture::with_brokers(name).json(&format!("rehearse{}", steps.collect::<String>()));
+        TestEnv::with_brokers(name).json(&format!("rehearse{}", steps.collect::<String>()));
     assert!(!list(&rehearsal["outcomes"]).is_empty());
     let per_outcome = list(&rehearsal["outcomes"]).iter().map(|outcome| {
         let phases = list(&outcome["phases"]);
@@ -136,7 +133,7 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
             "4.4.0 ignores a dynamic broker config",
         ),
     ] {
-        let output = Fixture::with_brokers(name).run(&format!("rehearse {steps}"));
+        let output = TestEnv::with_brokers(name).run(&format!("rehearse {steps}"));
         assert!(output.out.contains(phrases), "{name}: {output:?}");
     }
 }
@@ -144,54 +141,53 @@ fn a_refusal_or_an_error_at_startup_is_reported() {
 #[test]
 fn the_same_partitions_become_strays() {
     for name in ["stray-partition", "partition-without-id"] {
-        let (fixture, real) = (Fixture::with_brokers(name), &recorded_phases(name)[0]);
-        let output_dir = fixture.path("kept");
-        fixture.run_with(
+        let (env, real) = (TestEnv::with_brokers(name), &recorded_phases(name)[0]);
+        let output_dir = env.path("kept");
+        env.run_with(
             &format!("rehearse --{}", real["step"].as_str().unwrap()),
-            &fixture.configs,
+            &env.configs,
             &["--keep", output_dir.to_str().unwrap()],
         );
-        let actual =
-            fixture.shell("find kept -name '*-stray' | sed 's,.*/,,; s,[.].*,,' | sort -u");
+        let actual = env.shell("find kept -name '*-stray' | sed 's,.*/,,; s,[.].*,,' | sort -u");
         assert_eq!(json!(actual.lines().collect::<Vec<_>>()), real["strays"]);
     }
 }
 
 #[test]
 fn a_registered_broker_is_rolled_even_without_its_config() {
-    let fixture = Fixture::with_brokers("path-002");
+    let env = TestEnv::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --roll-brokers 4.4.0";
     let phrases = [
         "2. roll brokers to 4.4.0",
         "offline while a broker is down: 1 partition (single-0)",
         "below min.insync.replicas while a broker is down: 3 partitions",
     ];
-    for configs in [&fixture.configs[..], &fixture.configs[..1]] {
+    for configs in [&env.configs[..], &env.configs[..1]] {
         assert_output(
-            &fixture.run_with(&format!("{line} --require healthy"), configs, &[]),
+            &env.run_with(&format!("{line} --require healthy"), configs, &[]),
             0,
             &phrases,
         );
         assert_output(
-            &fixture.run_with(&format!("{line} --require available"), configs, &[]),
+            &env.run_with(&format!("{line} --require available"), configs, &[]),
             1,
             &phrases,
         );
     }
-    fixture.check("rehearse --on 3.9.2 --require available", 0, &[]);
+    env.check("rehearse --on 3.9.2 --require available", 0, &[]);
 
-    let fixture = Fixture::with_brokers("path-003");
-    for configs in [&fixture.configs[..], &fixture.configs[..1]] {
-        let output = fixture.run_with(&format!("{line} --require healthy"), configs, &[]);
+    let env = TestEnv::with_brokers("path-003");
+    for configs in [&env.configs[..], &env.configs[..1]] {
+        let output = env.run_with(&format!("{line} --require healthy"), configs, &[]);
         assert_output(&output, 1, &["segment.bytes=10000"]);
     }
 }
 
 #[test]
 fn a_fenced_broker_is_not_healthy() {
-    let fixture = Fixture::with_brokers("path-002");
-    fixture.set_config(2, VOTERS_KEY, "1@nowhere:9093");
-    fixture.check(
+    let env = TestEnv::with_brokers("path-002");
+    env.set_config(2, VOTERS_KEY, "1@nowhere:9093");
+    env.check(
         "rehearse --on 3.9.2 --require healthy",
         1,
         &["12", "below min.insync.replicas at the end of this step"],
@@ -201,8 +197,8 @@ fn a_fenced_broker_is_not_healthy() {
 #[test]
 fn a_broker_cannot_roll_back_below_a_finalized_level() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
-    let fixture = Fixture::with_brokers("path-002");
-    fixture.check(
+    let env = TestEnv::with_brokers("path-002");
+    env.check(
         line,
         0,
         &["3a. roll brokers 11, 12 to 4.4.0", "3b. upgrade"],
@@ -215,38 +211,38 @@ fn a_broker_cannot_roll_back_below_a_finalized_level() {
         "finalized at level 33",
         "wrong metadata",
     ];
-    fixture.check(&line, 0, &phrases);
+    env.check(&line, 0, &phrases);
 }
 
 #[test]
 fn suspicious_broker_settings_and_directories_are_reported() {
     let line = "rehearse --on 3.9.2 --require healthy";
-    let fixture = Fixture::with_brokers("path-002");
-    let output = fixture.run(line);
+    let env = TestEnv::with_brokers("path-002");
+    let output = env.run(line);
     assert!(
         output.code == 0 && output.out.matches("not checked").count() == 1,
         "{output:?}"
     );
     // With the shutdown marker, the checkpoints would prove that the partition was empty.
-    fixture.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
-    fixture.set_config(1, "broker.heartbeat.interval.ms", "9000");
-    let voters = get(&fixture.configs[2], VOTERS_KEY).unwrap();
-    fixture.set_config(2, VOTERS_KEY, &voters.replace("127.0.0.1", "localhost"));
+    env.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
+    env.set_config(1, "broker.heartbeat.interval.ms", "9000");
+    let voters = get(&env.configs[2], VOTERS_KEY).unwrap();
+    env.set_config(2, VOTERS_KEY, &voters.replace("127.0.0.1", "localhost"));
     let phrases = [
         "no controller lists (node 12)",
         "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
         "broker 11: fenced repeatedly",
     ];
-    fixture.check(line, 1, &phrases);
+    env.check(line, 1, &phrases);
 }
 
 #[test]
 fn a_new_configuration_of_a_broker_comes_with_its_roll() {
-    let fixture = Fixture::with_brokers("path-002");
-    let config = format!("--then-config=11={}", fixture.configs[1]);
-    let output = fixture.run_with(
+    let env = TestEnv::with_brokers("path-002");
+    let config = format!("--then-config=11={}", env.configs[1]);
+    let output = env.run_with(
         "rehearse --on 3.9.2",
-        &fixture.configs,
+        &env.configs,
         &[&config, "--roll-brokers=4.4.0"],
     );
     assert_output(&output, 0, &["2. roll", "3. roll brokers to 4.4.0"]);
@@ -255,15 +251,15 @@ fn a_new_configuration_of_a_broker_comes_with_its_roll() {
 
 #[test]
 fn a_rehearsal_continues_from_its_own_directories() {
-    let mut fixture = Fixture::with_brokers("path-002");
+    let mut env = TestEnv::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --seeds 1 --require available";
-    let output_dir = fixture.path("kept");
-    fixture.run_with(
+    let output_dir = env.path("kept");
+    env.run_with(
         line,
-        &fixture.configs,
+        &env.configs,
         &["--keep", output_dir.to_str().unwrap()],
     );
-    fixture.configs = [1, 11, 12]
+    env.configs = [1, 11, 12]
         .map(|id| {
             format!(
                 "{}/ending-1/node-{id}/server.properties",
@@ -271,14 +267,11 @@ fn a_rehearsal_continues_from_its_own_directories() {
             )
         })
         .into();
-    let output = fixture.run(&format!(
-        "{line} --keep {}",
-        fixture.path("again").display()
-    ));
+    let output = env.run(&format!("{line} --keep {}", env.path("again").display()));
     assert_output(&output, 0, &[]);
     let log = ask(&[
         "inspect",
-        fixture.path("again/ending-1/node-1").to_str().unwrap(),
+        env.path("again/ending-1/node-1").to_str().unwrap(),
     ])
     .out;
     let incarnations = log
@@ -296,12 +289,12 @@ fn a_rehearsal_continues_from_its_own_directories() {
 
 #[test]
 fn a_bad_release_in_a_path_file_is_located() {
-    let fixture = Fixture::with_brokers("path-002");
+    let env = TestEnv::with_brokers("path-002");
     write_file(
-        fixture.path("p"),
+        env.path("p"),
         "config 1.properties\non 3.9.2\nroll-brokers 7.9.0\n",
     );
-    let output = ask(&["rehearse", "--path", fixture.path("p").to_str().unwrap()]);
+    let output = ask(&["rehearse", "--path", env.path("p").to_str().unwrap()]);
     assert_eq!(output.code, 2);
     assert!(
         output.err.contains("p:3") && output.err.contains("Confluent Platform 7.9"),
@@ -312,7 +305,7 @@ fn a_bad_release_in_a_path_file_is_located() {
 #[test]
 fn a_roll_without_brokers_is_bad_usage() {
     let output =
-        Fixture::with_brokers("small-segments").run("rehearse --on 3.9.2 --roll-brokers 4.0.2");
+        TestEnv::with_brokers("small-segments").run("rehearse --on 3.9.2 --roll-brokers 4.0.2");
     assert_eq!(output.code, 2);
     assert_contains(&output.err, "--roll upgrades combined nodes");
 }

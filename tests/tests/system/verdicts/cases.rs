@@ -1,19 +1,19 @@
 //! Tests the verdicts and recovery procedures for the cases in `tests/operators`. Most tests are named after their case.
 
-use super::fixture::{Fixture, VOTERS_KEY, assert_output, get, list, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, get, list, strings_at};
 
 /// Applies the proposed recovery procedure at `index`, and asserts that `diagnose` then finds no problem.
-fn assert_repairs(case: &str, release: &str, index: usize) -> Fixture {
-    let (fixture, line) = (Fixture::from_case(case), format!("diagnose --on {release}"));
-    fixture.apply_procedure(&fixture.json(&line)["ways_out"][index]);
-    fixture.check(&line, 0, &["no problem found", "not checked: "]);
-    fixture
+fn assert_repairs(case: &str, release: &str, index: usize) -> TestEnv {
+    let (env, line) = (TestEnv::from_case(case), format!("diagnose --on {release}"));
+    env.apply_procedure(&env.json(&line)["ways_out"][index]);
+    env.check(&line, 0, &["no problem found", "not checked: "]);
+    env
 }
 
 #[test]
 fn moved_metadata_dir() {
     let procedures =
-        &Fixture::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
+        &TestEnv::from_case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
     assert_eq!(
         strings_at(procedures, "kind"),
         ["change-config", "move-directory"]
@@ -23,43 +23,40 @@ fn moved_metadata_dir() {
             strings_at(&procedures[index]["commands"], "action")[..2],
             ["stop", "backup"]
         );
-        let fixture = assert_repairs("moved-metadata-dir", "3.9.2", index);
-        assert!(fixture.log(0).starts_with(fixture.path(dir)));
-        assert_eq!(
-            fixture.json("diagnose --on 3.9.2")["nodes"][0]["log_end"],
-            14
-        );
+        let env = assert_repairs("moved-metadata-dir", "3.9.2", index);
+        assert!(env.log(0).starts_with(env.path(dir)));
+        assert_eq!(env.json("diagnose --on 3.9.2")["nodes"][0]["log_end"], 14);
     }
 }
 
 #[test]
 fn changed_node_id() {
-    let fixture = Fixture::from_case("changed-node-id");
+    let env = TestEnv::from_case("changed-node-id");
     assert_eq!(
-        strings_at(&fixture.json("diagnose --on 3.9.2")["ways_out"], "kind"),
+        strings_at(&env.json("diagnose --on 3.9.2")["ways_out"], "kind"),
         ["change-config"]
     );
-    fixture.check("diagnose --on 3.9.2", 1, &["set node.id back to 1"]);
-    let fixture = assert_repairs("changed-node-id", "3.9.2", 0);
-    assert_eq!(get(&fixture.configs[0], "node.id").unwrap(), "1");
+    env.check("diagnose --on 3.9.2", 1, &["set node.id back to 1"]);
+    let env = assert_repairs("changed-node-id", "3.9.2", 0);
+    assert_eq!(get(&env.configs[0], "node.id").unwrap(), "1");
 }
 
 #[test]
 fn a_property_over_several_lines_is_replaced_whole() {
-    let fixture = Fixture::from_case("changed-node-id");
-    fixture.set_config(0, VOTERS_KEY, "\\\n  2@127.0.0.1:17101");
-    fixture.apply_procedure(&fixture.json("diagnose --on 3.9.2")["ways_out"][0]);
+    let env = TestEnv::from_case("changed-node-id");
+    env.set_config(0, VOTERS_KEY, "\\\n  2@127.0.0.1:17101");
+    env.apply_procedure(&env.json("diagnose --on 3.9.2")["ways_out"][0]);
     assert_eq!(
-        fixture.shell("grep @ 1.properties"),
+        env.shell("grep @ 1.properties"),
         "controller.quorum.voters=1@127.0.0.1:17101\n"
     );
 }
 
 #[test]
 fn a_damaged_log_is_reported_as_loss() {
-    let fixture = Fixture::from_case("damaged-log-is-green");
+    let env = TestEnv::from_case("damaged-log-is-green");
     for command in ["rehearse", "diagnose"] {
-        let output = fixture.run(&format!("{command} --on 3.9.2"));
+        let output = env.run(&format!("{command} --on 3.9.2"));
         assert_output(
             &output,
             1,
@@ -78,52 +75,52 @@ fn a_damaged_log_is_reported_as_loss() {
 
 #[test]
 fn bootstrap_dropped() {
-    let fixture = Fixture::from_case("bootstrap-dropped");
+    let env = TestEnv::from_case("bootstrap-dropped");
     let format = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0 -r 4.3 -S SCRAM-SHA-256=[name=alice,password=dummy]";
-    assert_eq!(fixture.run(format).code, 0);
-    fixture.check(
+    assert_eq!(env.run(format).code, 0);
+    env.check(
         "rehearse --on 4.3.1",
         1,
         &["LOSS", "the SCRAM user alice; 5 feature levels"],
     );
-    fixture.check(
+    env.check(
         "diagnose --on 4.3.1",
         1,
         &["LOSS", "start all nodes on 4.4.0"],
     );
-    fixture.check("rehearse --on 4.4.0", 0, &["starts as a new cluster"]);
+    env.check("rehearse --on 4.4.0", 0, &["starts as a new cluster"]);
 }
 
 #[test]
 fn removed_topic_configs() {
-    let fixture = Fixture::from_case("removed-topic-configs");
+    let env = TestEnv::from_case("removed-topic-configs");
     let phrases = [
         "LOSS",
         "message.downconversion.enable of topic",
         "message.timestamp.difference.max.ms of topic",
         "step 2",
     ];
-    fixture.check("rehearse --on 3.9.2 --then 4.4.0", 1, &phrases);
-    fixture.check("rehearse --on 3.9.2 --then 4.1.2", 0, &["metadata is kept"]);
+    env.check("rehearse --on 3.9.2 --then 4.4.0", 1, &phrases);
+    env.check("rehearse --on 3.9.2 --then 4.1.2", 0, &["metadata is kept"]);
 }
 
 #[test]
 fn live_copies() {
-    let mut fixture = Fixture::from_case("live-copies");
-    fixture.shell("tar xf live-copies.tar.xz && mv live/node-* .");
-    (1..=3).for_each(|id| fixture.add_configs(&format!("node-{id}")));
+    let mut env = TestEnv::from_case("live-copies");
+    env.shell("tar xf live-copies.tar.xz && mv live/node-* .");
+    (1..=3).for_each(|id| env.add_configs(&format!("node-{id}")));
     let phrases = [
         "LOSS",
         "prefixes of each other in one epoch",
         "3 minutes apart",
         "add --live-copies",
     ];
-    fixture.check("rehearse --on 3.9.2 --seeds 8", 1, &phrases);
+    env.check("rehearse --on 3.9.2 --seeds 8", 1, &phrases);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    fixture.check(live, 0, &["metadata is kept", "catch up"]);
+    env.check(live, 0, &["metadata is kept", "catch up"]);
     // `--live-copies` tolerates lagging logs, but not missing logs.
-    fixture.shell("rm -r node-[12]/data/__cluster_metadata-0");
-    fixture.check(
+    env.shell("rm -r node-[12]/data/__cluster_metadata-0");
+    env.check(
         "rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy",
         1,
         &["--live-copies extends no metadata log"],
@@ -132,7 +129,7 @@ fn live_copies() {
 
 #[test]
 fn two_voters() {
-    let output = Fixture::from_case("two-voters")
+    let output = TestEnv::from_case("two-voters")
         .run("rehearse --on 3.9.2 --kill 1 --roll 4.0.2 --require active");
     let phrases = [
         "the quorum is unavailable during step 2",
@@ -140,20 +137,20 @@ fn two_voters() {
         "no quorum while any one of nodes 1 and 2 is down",
     ];
     assert_output(&output, 0, &phrases);
-    let three_voter_report = Fixture::from_history("l4-upgrade-static", "at-3.9.2")
+    let three_voter_report = TestEnv::from_history("l4-upgrade-static", "at-3.9.2")
         .json("rehearse --on 3.9.2 --kill 1 --roll 4.0.2");
     assert_eq!(three_voter_report["verdict"]["status"], "passed");
 }
 
 #[test]
 fn a_procedure_must_not_crash_nodes() {
-    let fixture = Fixture::from_case("way-out-kills-nodes");
-    let output = fixture.run("diagnose --on 3.9.1 --verbose --seeds 32");
+    let env = TestEnv::from_case("way-out-kills-nodes");
+    let output = env.run("diagnose --on 3.9.1 --verbose --seeds 32");
     assert_output(&output, 1, &["copy __cluster_metadata-0 of node 1"]);
     for unexpected_text in ["are missing", "with --verbose"] {
         assert!(!output.out.contains(unexpected_text), "{}", output.out);
     }
-    let procedures = &fixture.json("diagnose --on 3.9.1")["ways_out"];
+    let procedures = &env.json("diagnose --on 3.9.1")["ways_out"];
     assert!(
         list(procedures)
             .iter()
@@ -169,7 +166,7 @@ fn a_procedure_must_not_crash_nodes() {
 
 #[test]
 fn authorizer_blocks_votes() {
-    let output = Fixture::from_case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
+    let output = TestEnv::from_case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
     assert_output(
         &output,
         1,
@@ -180,7 +177,7 @@ fn authorizer_blocks_votes() {
 
 #[test]
 fn scram_between_controllers() {
-    Fixture::from_case("scram-between-controllers").check(
+    TestEnv::from_case("scram-between-controllers").check(
         "diagnose --on 4.0.2",
         1,
         &["there is no leader", "why: ", "SCRAM"],
@@ -189,7 +186,7 @@ fn scram_between_controllers() {
 
 #[test]
 fn voters_share_an_address() {
-    Fixture::from_case("voters-share-an-address").check(
+    TestEnv::from_case("voters-share-an-address").check(
         "diagnose --on 3.9.2",
         1,
         &["there is no leader", "why: ", "127.0.0.1:9093", "own"],
@@ -198,7 +195,7 @@ fn voters_share_an_address() {
 
 #[test]
 fn removed_class() {
-    Fixture::from_case("removed-class").check(
+    TestEnv::from_case("removed-class").check(
         "rehearse --on 3.9.2 --roll 4.0.2 --require active",
         1,
         &[
@@ -219,12 +216,12 @@ fn old_broker_feature() {
         "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
-    Fixture::from_case("old-broker-feature").check(line, 0, &phrases);
+    TestEnv::from_case("old-broker-feature").check(line, 0, &phrases);
 }
 
 #[test]
 fn small_segments_upgrade() {
-    let output = Fixture::from_case("small-segments-upgrade")
+    let output = TestEnv::from_case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
     let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";
     assert_output(&output, 1, &["2. roll to 4.4.0", phrases]);
@@ -238,11 +235,11 @@ fn a_config_value_that_can_prevent_startup_fails() {
         ("socket.request.max.bytes", "100", [1, 0]),
         ("socket.send.buffer.bytes", "-1", [0, 0]),
     ] {
-        let fixture = Fixture::combined();
-        fixture.set_config(0, key, value);
+        let env = TestEnv::combined();
+        env.set_config(0, key, value);
         let line = "rehearse --on 3.9.2 --require healthy";
         let actual = ["", " --assume low-limits"]
-            .map(|extra_args| fixture.run(&format!("{line}{extra_args}")).code);
+            .map(|extra_args| env.run(&format!("{line}{extra_args}")).code);
         assert_eq!(actual, codes, "{key}");
     }
 }

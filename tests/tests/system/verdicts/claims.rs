@@ -1,6 +1,6 @@
 //! Tests that a verdict or a recovery procedure is called lossless only if the input metadata logs prove it.
 
-use super::fixture::{Fixture, assert_output, list, strings_at};
+use super::env::{TestEnv, assert_output, list, strings_at};
 
 /// Only node 3 has the user bob. The others were restored from a backup, and their logs begin after that of node 3 ends.
 const DIVERGED_LOGS_WITH_GAP: &str = "version 2
@@ -28,15 +28,15 @@ const DIVERGED_LOGS_WITH_GAP: &str = "version 2
 
 #[test]
 fn a_gap_between_logs_is_not_called_lossless() {
-    let fixture = Fixture::from_scenario(DIVERGED_LOGS_WITH_GAP);
+    let env = TestEnv::from_scenario(DIVERGED_LOGS_WITH_GAP);
     for command in ["rehearse --require no-loss", "diagnose"] {
-        let output = fixture.run(&format!("{command} --on 4.4.0 --seeds 2"));
+        let output = env.run(&format!("{command} --on 4.4.0 --seeds 2"));
         assert_output(&output, 0, &["a loss cannot be ruled out"]);
         assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }
     // With this seed, the two histories have different leaders in one epoch, so a node exits.
-    let fixture = Fixture::from_scenario(&DIVERGED_LOGS_WITH_GAP.replace("seed 2", "seed 6"));
-    let procedures = &fixture.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
+    let env = TestEnv::from_scenario(&DIVERGED_LOGS_WITH_GAP.replace("seed 2", "seed 6"));
+    let procedures = &env.json("diagnose --on 4.4.0 --seeds 2")["procedures"];
     assert!(
         strings_at(procedures, "kind").contains(&"start-later"),
         "{procedures}"
@@ -50,13 +50,13 @@ fn a_gap_between_logs_is_not_called_lossless() {
 
 #[test]
 fn a_lossless_verdict_requires_the_logs_of_all_voters() {
-    let fixture = Fixture::from_scenario(
+    let env = TestEnv::from_scenario(
         "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun 5s\nkill all",
     );
     for command in ["rehearse --require no-loss", "diagnose"] {
         let line = format!("{command} --on 4.4.0 --seeds 2");
-        fixture.check(&line, 0, &["nothing is lost"]);
-        let output = fixture.run_with(&line, &fixture.configs[..2], &[]);
+        env.check(&line, 0, &["nothing is lost"]);
+        let output = env.run_with(&line, &env.configs[..2], &[]);
         assert_output(&output, 0, &["the given logs are kept"]);
         assert!(!output.out.contains("nothing is lost"), "{}", output.out);
     }

@@ -4,7 +4,13 @@ use std::fs;
 
 use raft_log::batch::read_batches;
 
-use super::fixture::{Fixture, VOTERS_KEY, assert_output, edit_file, files, set, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, edit_file, files, set, strings_at};
+
+/// Appends an incomplete batch to the log of the node at `index`.
+fn append_torn_batch(env: &TestEnv, index: usize) {
+    let segment = &files(&env.log(index), ".log")[0];
+    edit_file(segment, |bytes| bytes.extend_from_within(..70));
+}
 
 #[test]
 fn recorded_clusters_lose_nothing() {
@@ -22,7 +28,7 @@ fn recorded_clusters_lose_nothing() {
     ] {
         let release = name.rsplit('-').next().unwrap();
         let line = format!("rehearse --on {release} --then {release} --seeds 1");
-        let verdict = &Fixture::from_history(name, "final").json(&line)["verdict"];
+        let verdict = &TestEnv::from_history(name, "final").json(&line)["verdict"];
         assert!(
             verdict["lossless"] == true && verdict["exit_status"] == 0,
             "{name}: {verdict}"
@@ -32,9 +38,9 @@ fn recorded_clusters_lose_nothing() {
 
 #[test]
 fn emptied_logs_are_not_mistaken_for_a_new_cluster() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    fixture.shell("for f in node-*/data/__cluster_metadata-0/*.log; do : > $f; done; rm -f node-*/data/*/*.snapshot");
-    let verdict = &fixture.json("rehearse --on 3.9.2 --seeds 1")["verdict"];
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    env.shell("for f in node-*/data/__cluster_metadata-0/*.log; do : > $f; done; rm -f node-*/data/*/*.snapshot");
+    let verdict = &env.json("rehearse --on 3.9.2 --seeds 1")["verdict"];
     assert!(
         verdict["lossless"] == false && verdict["exit_status"] == 1,
         "{verdict}"
@@ -43,10 +49,10 @@ fn emptied_logs_are_not_mistaken_for_a_new_cluster() {
 
 #[test]
 fn every_entity_kind_after_a_corrupt_batch_is_reported_missing() {
-    let fixture = Fixture::from_history("l1-rich-4.4.0", "final");
-    fixture.shell("rm node-1/data/*/*-0000000001.checkpoint");
-    edit_file(&files(&fixture.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
-    let document = fixture.json("rehearse --on 4.4.0 --seeds 1");
+    let env = TestEnv::from_history("l1-rich-4.4.0", "final");
+    env.shell("rm node-1/data/*/*-0000000001.checkpoint");
+    edit_file(&files(&env.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
+    let document = env.json("rehearse --on 4.4.0 --seeds 1");
     let kinds = strings_at(&document["verdict"]["missing"], "kind");
     for kind in [
         "topic",
@@ -65,9 +71,9 @@ fn every_entity_kind_after_a_corrupt_batch_is_reported_missing() {
 #[test]
 fn a_changed_byte_is_never_taken_for_a_torn_write() {
     for field in [7, 10, 15, 16, 18, 62] {
-        let fixture = Fixture::combined();
-        fixture.shell("rm data-1/__cluster_metadata-0/*.snapshot");
-        edit_file(&files(&fixture.log(0), ".log")[0], |bytes| {
+        let env = TestEnv::combined();
+        env.shell("rm data-1/__cluster_metadata-0/*.snapshot");
+        edit_file(&files(&env.log(0), ".log")[0], |bytes| {
             let last = read_batches("", &bytes.clone().into(), 0)
                 .last()
                 .unwrap()
@@ -75,17 +81,15 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
             let index = bytes.len() - last.size() + field;
             bytes[index] ^= 1;
         });
-        fixture.check("rehearse --on 3.9.2 --seeds 1", 1, &["is damaged"]);
+        env.check("rehearse --on 3.9.2 --seeds 1", 1, &["is damaged"]);
     }
 }
 
 #[test]
 fn a_torn_append_is_a_warning() {
-    let fixture = Fixture::combined();
-    edit_file(&files(&fixture.log(0), ".log")[0], |bytes| {
-        bytes.extend_from_within(..70);
-    });
-    fixture.check(
+    let env = TestEnv::combined();
+    append_torn_batch(&env, 0);
+    env.check(
         "diagnose --on 3.9.2",
         0,
         &["the quorum works, but", "incomplete batch"],
@@ -94,11 +98,9 @@ fn a_torn_append_is_a_warning() {
 
 #[test]
 fn damage_that_the_leader_repairs_still_fails() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    edit_file(&files(&fixture.log(1), ".log")[0], |bytes| {
-        bytes[1_000] ^= 1
-    });
-    fixture.check(
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    edit_file(&files(&env.log(1), ".log")[0], |bytes| bytes[1_000] ^= 1);
+    env.check(
         "diagnose --on 3.9.2",
         1,
         &["DAMAGE in the files of node 2", "copy __cluster_metadata-0"],
@@ -107,30 +109,30 @@ fn damage_that_the_leader_repairs_still_fails() {
 
 #[test]
 fn a_deleted_segment_is_loss() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "final");
-    fixture.shell("rm node-*/data/*/*.log");
-    fixture.check("rehearse --on 4.4.0", 1, &["LOSS", "shows that it reached"]);
+    let env = TestEnv::from_history("l4-upgrade-static", "final");
+    env.shell("rm node-*/data/*/*.log");
+    env.check("rehearse --on 4.4.0", 1, &["LOSS", "shows that it reached"]);
 }
 
 #[test]
 fn partition_folders_need_their_topic_and_their_broker() {
-    let wiped = Fixture::combined();
+    let wiped = TestEnv::combined();
     fs::remove_dir_all(wiped.log(0)).unwrap();
-    let renumbered = Fixture::from_case("changed-node-id");
+    let renumbered = TestEnv::from_case("changed-node-id");
     set(renumbered.path("data-1/meta.properties"), "node.id", "2");
     fs::remove_file(renumbered.log(0).join("quorum-state")).unwrap();
     // The renumbered broker has the directory id that its old id has registered.
-    for (fixture, final_message) in [
+    for (env, final_message) in [
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
-        fixture.check(
+        env.check(
             "rehearse --on 3.9.2",
             1,
             &["LOSS", "partition folder orders-0"],
         );
-        fixture.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        fixture.check("rehearse --on 3.9.2", 0, &[final_message]);
+        env.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
+        env.check("rehearse --on 3.9.2", 0, &[final_message]);
     }
 }
 
@@ -140,32 +142,24 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
         (1, 1, "the SCRAM user bob"),
         (2, 0, "starts as a new cluster"),
     ] {
-        let fixture = Fixture::from_case("two-voters");
-        fixture.shell("rm -r data-1 data-2");
-        for (index, config) in fixture.configs.chunks(1).enumerate() {
+        let env = TestEnv::from_case("two-voters");
+        env.shell("rm -r data-1 data-2");
+        for (index, config) in env.configs.chunks(1).enumerate() {
             let user = (index < formatted_with_user)
                 .then_some("--add-scram=SCRAM-SHA-512=[name=bob,password=x]");
-            assert_eq!(
-                fixture
-                    .run_with(
-                        "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0",
-                        config,
-                        user.as_slice()
-                    )
-                    .code,
-                0
-            );
+            let line = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0";
+            assert_eq!(env.run_with(line, config, user.as_slice()).code, 0);
         }
-        fixture.check("rehearse --on 4.4.0 --seeds 8", code, &[headline]);
+        env.check("rehearse --on 4.4.0 --seeds 8", code, &[headline]);
     }
 }
 
 #[test]
 fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
-    let fixture = Fixture::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("way-out-kills-nodes");
     let line = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
-    fixture.check(line, 1, &["loss is possible: nodes 2 and 3"]);
-    fixture.check(
+    env.check(line, 1, &["loss is possible: nodes 2 and 3"]);
+    env.check(
         &format!("{line} --start-order 1,2,+20s,3"),
         0,
         &["metadata is kept"],
@@ -194,23 +188,23 @@ fn renamed_log_files_fail_the_diagnosis() {
             "renamed metadata log",
         ),
     ] {
-        let fixture = Fixture::combined();
-        fixture.shell(&mistake);
-        fixture.check("diagnose --on 3.9.2 --seeds 1", 1, &[expected_text]);
+        let env = TestEnv::combined();
+        env.shell(&mistake);
+        env.check("diagnose --on 3.9.2 --seeds 1", 1, &[expected_text]);
     }
 }
 
 #[test]
 fn an_unconfigured_log_directory_is_found_in_a_copy() {
-    let fixture = Fixture::combined();
-    fixture.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
-    fixture.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
-    fixture.set_config(0, "log.dirs", "/data-1");
+    let env = TestEnv::combined();
+    env.shell("mkdir -p host/extra && mv data-1 host && mv host/data-1/orders-0 host/extra");
+    env.shell("grep -v directory.id host/data-1/meta.properties >host/extra/meta.properties && tar -cf host.tar -C host .");
+    env.set_config(0, "log.dirs", "/data-1");
     for copy in ["host", "host.tar"] {
-        let data = format!("1={}", fixture.path(copy).display());
-        let output = fixture.run_with(
+        let data = format!("1={}", env.path(copy).display());
+        let output = env.run_with(
             "rehearse --on 3.9.2 --seeds 1",
-            &fixture.configs,
+            &env.configs,
             &["--data", &data],
         );
         assert_output(&output, 1, &["orders-0"]);
@@ -219,9 +213,9 @@ fn an_unconfigured_log_directory_is_found_in_a_copy() {
 
 #[test]
 fn stray_folders_are_reported() {
-    let fixture = Fixture::combined();
-    fixture.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
-    fixture.check(
+    let env = TestEnv::combined();
+    env.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
+    env.check(
         "diagnose --on 3.9.2 --seeds 1",
         0,
         &["not checked: the messages in folders named -stray"],
@@ -229,41 +223,32 @@ fn stray_folders_are_reported() {
 }
 
 /// A healthy quorum of three combined nodes, on hosts of their own.
-fn three_hosts() -> Fixture {
-    let mut fixture = Fixture::combined();
+fn three_hosts() -> TestEnv {
+    let mut env = TestEnv::combined();
     let input = kraftsim_tests::repository::root()
         .join("tests/recoveries/corrupt-checkpoints/input.tar.gz");
-    fixture.shell(&format!(
+    env.shell(&format!(
         "rm -r ./* && tar -xzf '{}' && rm data-*/*/*-*.checkpoint",
         input.display()
     ));
-    fixture.configs.clear();
-    fixture.add_configs("");
-    for (id, config) in (1..).zip(&fixture.configs) {
-        set(
-            config,
-            "listeners",
-            &format!("PLAINTEXT://kafka-{id}:9092,CONTROLLER://kafka-{id}:9093"),
-        );
-        set(
-            config,
-            "advertised.listeners",
-            &format!("PLAINTEXT://kafka-{id}:9092"),
-        );
-        set(
-            config,
-            VOTERS_KEY,
-            "1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093",
-        );
+    env.configs.clear();
+    env.add_configs("");
+    let voters = "1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093";
+    for (id, config) in (1..).zip(&env.configs) {
+        let broker_listener = format!("PLAINTEXT://kafka-{id}:9092");
+        let listeners = format!("{broker_listener},CONTROLLER://kafka-{id}:9093");
+        set(config, "listeners", &listeners);
+        set(config, "advertised.listeners", &broker_listener);
+        set(config, VOTERS_KEY, voters);
     }
-    fixture.check("diagnose --on 3.9.2 --seeds 1", 0, &["no problem found"]);
-    fixture
+    env.check("diagnose --on 3.9.2 --seeds 1", 0, &["no problem found"]);
+    env
 }
 
 #[test]
 fn voters_must_lead_to_the_controller_listener_of_their_node() {
-    let fixture = three_hosts();
-    for config in &fixture.configs {
+    let env = three_hosts();
+    for config in &env.configs {
         set(config, "listeners", "PLAINTEXT://:9092,CONTROLLER://:9093");
         set(
             config,
@@ -271,10 +256,10 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
             "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
         );
     }
-    fixture.check("diagnose --on 3.9.2 --seeds 1", 1, &["no leader"]);
+    env.check("diagnose --on 3.9.2 --seeds 1", 1, &["no leader"]);
 
-    let mut fixture = three_hosts();
-    for (config, host) in fixture.configs.iter().zip([2, 1]) {
+    let mut env = three_hosts();
+    for (config, host) in env.configs.iter().zip([2, 1]) {
         set(
             config,
             "listeners",
@@ -282,25 +267,23 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
         );
     }
     // Nodes 1 and 2 have swapped listeners, so each connects to itself when it dials the other.
-    fixture.configs.pop();
-    assert_eq!(fixture.run("rehearse --on 3.9.2 --require healthy").code, 1);
+    env.configs.pop();
+    assert_eq!(env.run("rehearse --on 3.9.2 --require healthy").code, 1);
 }
 
 #[test]
 fn partitions_need_a_broker_among_their_replicas() {
-    let fixture = three_hosts();
-    fixture.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
-    fixture.check("rehearse --on 3.9.2 --seeds 1", 1, &["orders-0"]);
+    let env = three_hosts();
+    env.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
+    env.check("rehearse --on 3.9.2 --seeds 1", 1, &["orders-0"]);
 }
 
 #[test]
 fn logs_that_are_all_torn_may_hide_a_loss() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     for (node, code) in [(0, 0), (1, 0), (2, 1)] {
-        edit_file(&files(&fixture.log(node), ".log")[0], |bytes| {
-            bytes.extend_from_within(..70);
-        });
-        fixture.check(
+        append_torn_batch(&env, node);
+        env.check(
             "rehearse --on 3.9.2 --seeds 2 --require no-loss",
             code,
             &["incomplete batch"],
@@ -310,14 +293,12 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
 
 #[test]
 fn every_verdict_says_that_all_logs_are_torn() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
     for node in 0..3 {
-        edit_file(&files(&fixture.log(node), ".log")[0], |bytes| {
-            bytes.extend_from_within(..70);
-        });
+        append_torn_batch(&env, node);
     }
     let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
-    let run = |line: &str| fixture.run(&format!("{line} --on 3.9.2 --seeds 2"));
+    let run = |line: &str| env.run(&format!("{line} --on 3.9.2 --seeds 2"));
     assert_output(&run("diagnose"), 1, &[headline]);
     assert_output(&run("rehearse"), 0, &[headline]);
     for name in ["healthy", "no-loss"] {
@@ -326,84 +307,80 @@ fn every_verdict_says_that_all_logs_are_torn() {
     }
     assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 
-    fs::write(fixture.log(2).join("quorum-state"), "garbage").unwrap();
-    let diagnosis = fixture.json("diagnose --on 3.9.2 --seeds 2");
+    fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
+    let diagnosis = env.json("diagnose --on 3.9.2 --seeds 2");
     assert_eq!(diagnosis["procedures"][0]["lossless"], false, "{diagnosis}");
 }
 
 #[test]
 fn an_emptied_log_has_no_epoch() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    for segment in (0..3).flat_map(|node| files(&fixture.log(node), ".log")) {
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    for segment in (0..3).flat_map(|node| files(&env.log(node), ".log")) {
         edit_file(&segment, Vec::clear);
     }
-    let output = fixture.run("rehearse --on 3.9.2 --seeds 1");
+    let output = env.run("rehearse --on 3.9.2 --seeds 1");
     assert_output(&output, 1, &["LOSS", " gone: "]);
     assert!(!output.out.contains("epoch 0"), "{}", output.out);
 }
 
 #[test]
 fn messages_are_unchecked_without_a_registered_broker() {
-    let mut fixture = Fixture::from_case("two-voters");
-    fixture.shell("rm -r ./*");
-    fixture.configs.clear();
+    let mut env = TestEnv::from_case("two-voters");
+    env.shell("rm -r ./*");
+    env.configs.clear();
     for (id, role, listener) in [(1, "controller", "CONTROLLER"), (2, "broker", "PLAINTEXT")] {
         let text = format!(
             "process.roles={role}\nnode.id={id}\nlisteners={listener}://host-{id}:9093\nlog.dirs=data-{id}\n\
              controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@host-1:9093\n"
         );
-        fs::write(fixture.path(&format!("{id}.properties")), text).unwrap();
+        fs::write(env.path(&format!("{id}.properties")), text).unwrap();
     }
-    fixture.add_configs("");
-    let keep = fixture.path("kept").display().to_string();
+    env.add_configs("");
+    let keep = env.path("kept").display().to_string();
     let line = "rehearse --on 3.9.2 --seeds 1";
-    let first = fixture.run_with(line, &fixture.configs, &["--new-cluster", "--keep", &keep]);
+    let first = env.run_with(line, &env.configs, &["--new-cluster", "--keep", &keep]);
     assert_output(&first, 0, &["starts as a new cluster"]);
-    let saved_configs = fixture.shell("find \"$PWD/kept\" -name server.properties | sort");
-    fixture.configs = saved_configs.lines().map(str::to_owned).collect();
+    let saved_configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
+    env.configs = saved_configs.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
-    fixture.check(&line, 0, &["nothing is lost"]);
-    let output = fixture.run_with(&line, &fixture.configs[..1], &[]);
+    env.check(&line, 0, &["nothing is lost"]);
+    let output = env.run_with(&line, &env.configs[..1], &[]);
     assert_output(&output, 1, &["messages were not checked", "broker 2"]);
 }
 
 #[test]
 fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
-    let fixture = Fixture::from_history("l5-failover-4.4.0", "final");
-    fs::write(
-        fixture.log(1).join("leader-epoch-checkpoint"),
-        "0\n1\n99 0\n",
-    )
-    .unwrap();
+    let env = TestEnv::from_history("l5-failover-4.4.0", "final");
+    fs::write(env.log(1).join("leader-epoch-checkpoint"), "0\n1\n99 0\n").unwrap();
     let health_check = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
-    fixture.check(health_check, 1, &[]);
-    let diagnosis = fixture.json("diagnose --on 4.4.0 --seeds 2");
+    env.check(health_check, 1, &[]);
+    let diagnosis = env.json("diagnose --on 4.4.0 --seeds 2");
     assert!(strings_at(&diagnosis["findings"], "cause").contains(&"damaged-file"));
-    fixture.apply_procedure(&diagnosis["procedures"][0]);
-    fixture.check(health_check, 0, &[]);
+    env.apply_procedure(&diagnosis["procedures"][0]);
+    env.check(health_check, 0, &[]);
 }
 
 #[test]
 fn the_empty_log_of_a_former_leader_is_a_loss() {
-    let fixture = Fixture::from_history("l5-failover-4.4.0", "final");
-    for index in 0..fixture.configs.len() {
-        let log = fixture.log(index).display().to_string();
-        fixture.shell(&format!(
+    let env = TestEnv::from_history("l5-failover-4.4.0", "final");
+    for index in 0..env.configs.len() {
+        let log = env.log(index).display().to_string();
+        env.shell(&format!(
             "find '{log}' -type f ! -name quorum-state -delete"
         ));
     }
-    let verdict = &fixture.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    let verdict = &env.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert!(verdict["lossless"] == false && verdict["exit_status"] == 1);
 }
 
 #[test]
 fn the_procedure_for_diverged_logs_repairs_them() {
-    let fixture = Fixture::from_scenario(include_str!(
+    let env = TestEnv::from_scenario(include_str!(
         "../../../../simulations/museum/MISSING-EPOCHS.scenario"
     ));
     let line = "diagnose --on 4.4.0 --seeds 4";
-    fixture.apply_procedure(&fixture.json(line)["procedures"][0]);
-    fixture.check(line, 0, &[]);
+    env.apply_procedure(&env.json(line)["procedures"][0]);
+    env.check(line, 0, &[]);
 }
 
 /// Node 1 has another ACL than the others, at the same offset and in the same epoch.
@@ -414,7 +391,7 @@ const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun unt
 
 #[test]
 fn divergence_within_an_epoch_requires_replacing_the_log() {
-    let diagnosis = Fixture::from_scenario(FORK).json("diagnose --on 4.4.0 --seeds 4");
+    let diagnosis = TestEnv::from_scenario(FORK).json("diagnose --on 4.4.0 --seeds 4");
     let mut kinds = strings_at(&diagnosis["procedures"], "kind");
     kinds.dedup();
     assert_eq!(kinds, ["copy-log", "resync"]);
@@ -424,20 +401,20 @@ fn divergence_within_an_epoch_requires_replacing_the_log() {
 fn a_fork_that_only_the_snapshots_show_is_a_loss() {
     let cleaning = "set metadata.log.max.record.bytes.between.snapshots 500\nset metadata.max.retention.bytes 1\n\
         set metadata.log.segment.ms 5000\nstart 2 3\nrun until active within 20s\nstart 1\nrun 200s\nstop 1\nrun 2s\nstop all\n";
-    let fixture = Fixture::from_scenario(&format!("{FORK}{cleaning}"));
-    let verdict = &fixture.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
+    let env = TestEnv::from_scenario(&format!("{FORK}{cleaning}"));
+    let verdict = &env.json("rehearse --on 4.4.0 --seeds 1")["verdict"];
     assert_eq!(verdict["lossless"], false);
 }
 
 #[test]
 fn an_old_diverged_log_is_a_loss_and_is_not_copied() {
-    let fixture = Fixture::from_scenario(
+    let env = TestEnv::from_scenario(
         "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 1000\nset metadata.max.retention.bytes 1000
         set metadata.log.segment.ms 10000\nformat all\nstart all\nrun 5s\ncreate-acl allow User:a read topic t\nrun 1s\nstop all
         back-up 1 as b1\nback-up 2 as b2\nback-up 3 as b3\nstart all\nrun 5s\ndelete-acls principal User:a\nrun 1s\nkill all
         back-up 3 as old\nrestore b1 to 1\nrestore b2 to 2\nrestore b3 to 3\nstart all\nrun 205s\nkill all\nrestore old to 3\n",
     );
-    let diagnosis = fixture.json("diagnose --on 4.4.0 --seeds 2");
+    let diagnosis = env.json("diagnose --on 4.4.0 --seeds 2");
     assert_eq!(diagnosis["verdict"]["lossless"], false);
     assert_eq!(diagnosis["verdict"]["metadata"]["state"], "lost");
     assert!(!strings_at(&diagnosis["procedures"], "kind").contains(&"copy-log"));

@@ -13,7 +13,7 @@ use raft_log::batch::read_batches;
 use releases::Release;
 use serde_json::Value;
 
-use super::fixture::{Fixture, LOG, VOTERS_KEY, edit_file, files, get, list, metadata_dir, set};
+use super::env::{LOG, TestEnv, VOTERS_KEY, edit_file, files, get, list, metadata_dir, set};
 
 /// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
 fn entities(log: &Path) -> BTreeSet<String> {
@@ -47,31 +47,17 @@ fn entities(log: &Path) -> BTreeSet<String> {
             let _ = image.apply(&record, &dialect, &mut Delta::default());
         }
     }
+    let mut all = BTreeSet::new();
     let topics = image.topics().iter();
-    let mut all: BTreeSet<String> = topics
-        .map(|topic| {
-            format!(
-                "{} {} {}",
-                topic.name(),
-                topic.id(),
-                topic.partitions().count()
-            )
-        })
-        .collect();
+    all.extend(topics.map(|topic| {
+        let partitions = topic.partitions().count();
+        format!("{} {} {partitions}", topic.name(), topic.id())
+    }));
     all.extend(image.configs().iter().map(|config| format!("{config:?}")));
     all.extend(image.acls().iter().map(|acl| format!("{acl:?}")));
-    all.extend(
-        image
-            .scram()
-            .iter()
-            .map(|user| format!("{} {}", user.name, user.mechanism)),
-    );
-    all.extend(
-        image
-            .client_quotas()
-            .iter()
-            .map(|quota| format!("{quota:?}")),
-    );
+    let (users, quotas) = (image.scram().iter(), image.client_quotas().iter());
+    all.extend(users.map(|user| format!("{} {}", user.name, user.mechanism)));
+    all.extend(quotas.map(|quota| format!("{quota:?}")));
     all
 }
 
@@ -129,7 +115,7 @@ fn inject_mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Opt
 
 /// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `expected`.
 fn start(
-    fixture: &Fixture,
+    env: &TestEnv,
     configs: &[String],
     options: &str,
     expected: &BTreeSet<String>,
@@ -137,7 +123,7 @@ fn start(
     let folder = tempfile::tempdir().unwrap();
     let kept = folder.path().join("kept");
     let line = format!("rehearse --json --seeds 2 {options}");
-    let output = fixture.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
+    let output = env.run_with(&line, configs, &["--keep", kept.to_str().unwrap()]);
     let document: Value =
         serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{output:?}"));
     let is_intact = (1..)
@@ -156,7 +142,7 @@ fn start(
 
 /// Starts the nodes in the order of a recovery procedure. `ids` are the node ids from before the procedure was applied.
 fn start_after(
-    fixture: &Fixture,
+    env: &TestEnv,
     ids: &[String],
     procedure: &Value,
     expected: &BTreeSet<String>,
@@ -171,8 +157,8 @@ fn start_after(
             .position(|id| id.parse().ok() == command["node"].as_i64())
         {
             Some(index) => {
-                configs.push(fixture.configs[index].clone());
-                order.push(get(&fixture.configs[index], "node.id").unwrap());
+                configs.push(env.configs[index].clone());
+                order.push(get(&env.configs[index], "node.id").unwrap());
                 release = command["release"].as_str().unwrap();
             }
             None => order.push("+10s".to_owned()),
@@ -180,7 +166,7 @@ fn start_after(
     }
     order.pop();
     start(
-        fixture,
+        env,
         &configs,
         &format!("--on {release} --start-order {}", order.join(",")),
         expected,
@@ -189,34 +175,29 @@ fn start_after(
 
 /// Checks the property for one seed. Returns labels for the results and procedure kinds that occurred.
 fn check(seed: u64) -> Vec<String> {
-    let (fixture, release) = match seed % 5 {
-        0 => (Fixture::combined(), "3.9.2"),
-        1 => (Fixture::from_history("l1-rich-4.4.0", "final"), "4.4.0"),
+    let (env, release) = match seed % 5 {
+        0 => (TestEnv::combined(), "3.9.2"),
+        1 => (TestEnv::from_history("l1-rich-4.4.0", "final"), "4.4.0"),
         2 => (
-            Fixture::from_history("l2-snapshots-4.1.2", "final"),
+            TestEnv::from_history("l2-snapshots-4.1.2", "final"),
             "4.1.2",
         ),
         3 => (
-            Fixture::from_history("l2-snapshots-static-4.0.2", "final"),
+            TestEnv::from_history("l2-snapshots-static-4.0.2", "final"),
             "4.0.2",
         ),
-        _ => (Fixture::from_history("l4-upgrade-static", "final"), "4.4.0"),
+        _ => (TestEnv::from_history("l4-upgrade-static", "final"), "4.4.0"),
     };
-    let (expected, mut rng) = (entities(&fixture.log(0)), Rng::from_seed(seed));
+    let (expected, mut rng) = (entities(&env.log(0)), Rng::from_seed(seed));
     assert!(!expected.is_empty());
     let second = rng.chance(1, 3).then(|| rng.below(MISTAKE_KINDS));
     for kind in std::iter::once(seed % MISTAKE_KINDS).chain(second) {
-        let first = rng.below(fixture.configs.len() as u64) as usize;
-        for (index, config) in fixture.configs.iter().enumerate().skip(first) {
+        let first = rng.below(env.configs.len() as u64) as usize;
+        for (index, config) in env.configs.iter().enumerate().skip(first) {
             inject_mistake(kind, config, index > 0 || seed.is_multiple_of(5), &mut rng);
         }
     }
-    let (verdict, is_intact) = start(
-        &fixture,
-        &fixture.configs,
-        &format!("--on {release}"),
-        &expected,
-    );
+    let (verdict, is_intact) = start(&env, &env.configs, &format!("--on {release}"), &expected);
     assert!(
         is_intact || (verdict["lossless"] == false && verdict["exit_status"] == 1),
         "seed {seed}: {verdict:#}"
@@ -225,29 +206,29 @@ fn check(seed: u64) -> Vec<String> {
         "whole {is_intact}, claimed {}",
         verdict["lossless"]
     )];
-    let diagnosis = fixture.json(&format!("diagnose --on {release} --seeds 2"));
+    let diagnosis = env.json(&format!("diagnose --on {release} --seeds 2"));
     assert!(
         is_intact || diagnosis["verdict"]["lossless"] == false,
         "seed {seed}"
     );
-    let ids: Vec<String> = fixture
+    let ids: Vec<String> = env
         .configs
         .iter()
         .map(|config| get(config, "node.id").unwrap())
         .collect();
-    let messages = || fixture.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
+    let messages = || env.shell("find data-1/orders-0 -type f -exec cksum {} + | sort");
     let (before, procedures) = (messages(), list(&diagnosis["ways_out"]));
-    fixture.shell("mkdir .broken && cp -R ./* .broken");
+    env.shell("mkdir .broken && cp -R ./* .broken");
     for procedure in procedures {
         assert_eq!(
             procedure["lossless"], procedures[0]["lossless"],
             "seed {seed}"
         );
-        fixture.shell("rm -rf ./* && cp -R .broken/* .");
-        fixture.apply_procedure(procedure);
+        env.shell("rm -rf ./* && cp -R .broken/* .");
+        env.apply_procedure(procedure);
         assert_eq!(messages(), before, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
-            let (verdict, is_intact) = start_after(&fixture, &ids, procedure, &expected);
+            let (verdict, is_intact) = start_after(&env, &ids, procedure, &expected);
             assert!(
                 is_intact && verdict["lossless"] == true,
                 "seed {seed}: {procedure:#}\n{verdict:#}"

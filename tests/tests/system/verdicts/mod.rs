@@ -4,7 +4,7 @@ mod advice;
 mod brokers;
 mod cases;
 mod claims;
-mod fixture;
+mod env;
 mod loss;
 mod mistakes;
 mod output_formats;

@@ -1,14 +1,14 @@
 //! Tests that all output formats show the same verdict.
 
-use super::fixture::{Fixture, assert_output, strings_at};
+use super::env::{TestEnv, assert_output, strings_at};
 
 #[test]
 fn all_formats_and_the_exit_status_agree() {
-    let three_voters = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    let damaged = Fixture::from_case("damaged-log-is-green");
+    let three_voters = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    let damaged = TestEnv::from_case("damaged-log-is-green");
     let refused_upgrade = "--upgrade-feature metadata.version=4.4-IV2";
     let irreversible_upgrade = "--roll 4.0.2 --upgrade-feature metadata.version=4.0-IV3";
-    for (fixture, steps, status, code) in [
+    for (env, steps, status, code) in [
         (&three_voters, "--require healthy", "passed", 0),
         (&three_voters, irreversible_upgrade, "warning", 0),
         (&three_voters, refused_upgrade, "unhealthy", 0),
@@ -27,7 +27,7 @@ fn all_formats_and_the_exit_status_agree() {
         (&damaged, "--then 4.0.2", "failed", 1),
     ] {
         let line = format!("rehearse --on 3.9.2 --seeds 2 {steps}");
-        let verdict = &fixture.json(&line)["verdict"];
+        let verdict = &env.json(&line)["verdict"];
         assert_eq!(
             (&verdict["status"], &verdict["exit_status"]),
             (&status.into(), &code.into()),
@@ -37,7 +37,7 @@ fn all_formats_and_the_exit_status_agree() {
         assert!(!parts.is_empty());
         parts.insert(0, verdict["headline"].as_str().unwrap());
         let [text, markdown, junit] = ["", " --markdown", " --junit"]
-            .map(|format_flag| fixture.run(&format!("{line}{format_flag}")));
+            .map(|format_flag| env.run(&format!("{line}{format_flag}")));
         for output in [&text, &markdown, &junit] {
             assert_output(output, code, &parts);
         }
@@ -50,9 +50,9 @@ fn all_formats_and_the_exit_status_agree() {
 
 #[test]
 fn without_a_leader_no_requirement_is_met() {
-    let fixture = Fixture::from_case("moved-metadata-dir");
+    let env = TestEnv::from_case("moved-metadata-dir");
     for requirement in ["active", "no-loss", "way-back", "healthy"] {
-        fixture.check(
+        env.check(
             &format!("rehearse --on 3.9.2 --require {requirement}"),
             1,
             &["no controller is active", "is not met"],
@@ -62,11 +62,10 @@ fn without_a_leader_no_requirement_is_met() {
 
 #[test]
 fn a_follower_that_exits_is_in_the_first_line() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    std::fs::write(fixture.log(2).join("quorum-state"), "garbage").unwrap();
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    std::fs::write(env.log(2).join("quorum-state"), "garbage").unwrap();
     assert!(
-        fixture
-            .run("rehearse --on 3.9.2")
+        env.run("rehearse --on 3.9.2")
             .out
             .starts_with("node 3 is down")
     );
@@ -74,7 +73,7 @@ fn a_follower_that_exits_is_in_the_first_line() {
 
 #[test]
 fn several_orders_are_one_junit_document() {
-    let output = Fixture::from_case("two-voters")
+    let output = TestEnv::from_case("two-voters")
         .run("rehearse --on 3.9.2 --roll 4.0.2 every-order --junit");
     assert_eq!(
         ["<?xml", "<testsuite "].map(|tag| output.out.matches(tag).count()),
@@ -84,9 +83,9 @@ fn several_orders_are_one_junit_document() {
 
 #[test]
 fn the_number_of_jobs_changes_nothing() {
-    let fixture = Fixture::from_case("way-out-kills-nodes");
+    let env = TestEnv::from_case("way-out-kills-nodes");
     let run_with_jobs = |jobs: u8| {
-        fixture.run(&format!(
+        env.run(&format!(
             "rehearse --on 4.0.2 --seeds 8 --json --jobs {jobs}"
         ))
     };
@@ -96,8 +95,8 @@ fn the_number_of_jobs_changes_nothing() {
 
 #[test]
 fn an_unmet_requirement_is_named_once() {
-    let fixture = Fixture::with_brokers("path-002");
-    let output = fixture.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
+    let env = TestEnv::with_brokers("path-002");
+    let output = env.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
     assert_output(&output, 1, &["--require available is not met", "why: "]);
     assert_eq!(
         output.out.matches("is not met").count(),
@@ -109,9 +108,9 @@ fn an_unmet_requirement_is_named_once() {
 
 #[test]
 fn quoted_file_content_is_truncated() {
-    let fixture = Fixture::from_history("l4-upgrade-static", "at-3.9.2");
-    std::fs::write(fixture.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
-    fixture.check(
+    let env = TestEnv::from_history("l4-upgrade-static", "at-3.9.2");
+    std::fs::write(env.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
+    env.check(
         "diagnose --on 3.9.2 --seeds 1",
         1,
         &["found `\\u0000\\u0000…`"],

@@ -5,7 +5,7 @@ use std::fs;
 use kraftsim_tests::cli::Answer;
 use serde_json::{Value, json};
 
-use super::fixture::{Fixture, VOTERS_KEY, assert_output, list, set, strings_at};
+use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set, strings_at};
 
 const LEFTOVER: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
@@ -13,51 +13,50 @@ const TO_4_4: &str = "on 4.1.2; roll 4.4.0; release-version 4.4";
 
 /// Three controllers that have run on `release`. The seed differs from the rehearsal's, so that incarnation ids do not
 /// repeat.
-fn three_controllers(release: &str, voters: &str) -> Fixture {
-    Fixture::from_scenario(&format!(
+fn three_controllers(release: &str, voters: &str) -> TestEnv {
+    TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nrelease {release}\nformat all {voters}\nstart all\nrun 10s\ncrash all\n"
     ))
 }
 
-/// Three controllers of 3.9.2. Of the brokers 11 and 12, only the first has a replica, and the fixture omits both configs.
-fn with_brokers(extra_commands: &str) -> Fixture {
-    let mut fixture = Fixture::from_scenario(&format!(
+/// Three controllers of 3.9.2. Of the brokers 11 and 12, only the first has a replica, and both configs are omitted.
+fn with_brokers(extra_commands: &str) -> TestEnv {
+    let mut env = TestEnv::from_scenario(&format!(
         "seed 1000\ncontrollers 1 2 3\nbrokers 11 12\nrelease 3.9.2\nformat all\nstart all\nrun 15s\ncreate-topic orders on 11\nrun 2s\n{extra_commands}\nrun 3s\ncrash 1 2 3\n"
     ));
-    fixture
-        .configs
+    env.configs
         .retain(|config| !config.contains("node-11") && !config.contains("node-12"));
-    fixture
+    env
 }
 
 /// Adds the configuration of a controller that has no directory yet.
-fn add_controller(fixture: &mut Fixture, id: u8) -> String {
-    let config = fixture.path("new.properties").display().to_string();
-    fs::copy(&fixture.configs[0], &config).unwrap();
+fn add_controller(env: &mut TestEnv, id: u8) -> String {
+    let config = env.path("new.properties").display().to_string();
+    fs::copy(&env.configs[0], &config).unwrap();
     set(&config, "node.id", &id.to_string());
     for key in ["listeners", "advertised.listeners"] {
         set(&config, key, "CONTROLLER://new:9093");
     }
     for key in ["log.dirs", "metadata.log.dir"] {
-        set(&config, key, fixture.path("new").to_str().unwrap());
+        set(&config, key, env.path("new").to_str().unwrap());
     }
-    fixture.configs.push(config.clone());
+    env.configs.push(config.clone());
     config
 }
 
 /// Rehearses an upgrade path file. In `path`, semicolons separate the lines.
-fn run(fixture: &Fixture, path: &str) -> Answer {
-    let file = fixture.path("a.path");
+fn run(env: &TestEnv, path: &str) -> Answer {
+    let file = env.path("a.path");
     fs::write(&file, path.replace("; ", "\n")).unwrap();
-    fixture.run_with(
+    env.run_with(
         "rehearse --seeds 1",
-        &fixture.configs,
+        &env.configs,
         &["--path", file.to_str().unwrap()],
     )
 }
 
-fn report(fixture: &Fixture, path: &str) -> Value {
-    let output = run(fixture, &format!("{path}; json"));
+fn report(env: &TestEnv, path: &str) -> Value {
+    let output = run(env, &format!("{path}; json"));
     serde_json::from_str(&output.out).unwrap_or_else(|_| panic!("{path}: {output:?}"))
 }
 
@@ -69,8 +68,8 @@ fn problems(report: &Value) -> Vec<&str> {
 }
 
 #[track_caller]
-fn assert_problems(fixture: &Fixture, path: &str, expected: &[&str]) -> Value {
-    let report = report(fixture, path);
+fn assert_problems(env: &TestEnv, path: &str, expected: &[&str]) -> Value {
+    let report = report(env, path);
     assert_eq!(problems(&report), expected, "{path}: {}", report["verdict"]);
     report
 }
@@ -81,7 +80,7 @@ fn last_quorum(report: &Value) -> &Value {
 
 #[test]
 fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
-    let fixture = three_controllers("3.9.2", "");
+    let env = three_controllers("3.9.2", "");
     for (release, level, expected) in [
         ("3.9.2", 21, &[][..]),
         ("4.0.2", 25, &[]),
@@ -89,25 +88,21 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
         ("4.4.0", 33, &[DYNAMIC]),
     ] {
         let report = assert_problems(
-            &fixture,
+            &env,
             &format!("on {release}; release-version {release}"),
             expected,
         );
         assert_eq!(last_quorum(&report)["metadata_version"], level);
     }
     // Kafka raises kraft.version before it rejects the unsupported level (docs/findings/refused-upgrade.md).
-    assert_problems(
-        &fixture,
-        "on 4.1.2; release-version 4.4",
-        &["refused", DYNAMIC],
-    );
+    assert_problems(&env, "on 4.1.2; release-version 4.4", &["refused", DYNAMIC]);
     assert_problems(
         &three_controllers("4.1.2", "initial-controllers"),
         TO_4_4,
         &[],
     );
     let requested = assert_problems(
-        &fixture,
+        &env,
         "on 4.4.0; upgrade-feature kraft.version=1",
         &[DYNAMIC],
     );
@@ -116,9 +111,9 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
 
 #[test]
 fn every_output_format_warns_that_the_change_is_irreversible() {
-    let fixture = three_controllers("4.1.2", "");
+    let env = three_controllers("4.1.2", "");
     let (page, warning) = (
-        fixture.path("a.html"),
+        env.path("a.html"),
         "step 3 makes the quorum dynamic, which cannot be undone",
     );
     for output_format in [
@@ -128,7 +123,7 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
         &format!("report {}", page.display()),
     ] {
         let output = run(
-            &fixture,
+            &env,
             &format!("{TO_4_4}; reformat 3; require healthy; {output_format}"),
         );
         assert_output(&output, 1, &[warning, "KAFKA-21426"]);
@@ -138,31 +133,23 @@ fn every_output_format_warns_that_the_change_is_irreversible() {
 
 #[test]
 fn requested_changes_are_not_reported_as_loss() {
-    let fixture = three_controllers("4.1.2", "initial-controllers");
-    let lowered = assert_problems(
-        &fixture,
-        "on 4.4.0; downgrade-feature release-version 4.0",
-        &[],
-    );
+    let env = three_controllers("4.1.2", "initial-controllers");
+    let lowered = assert_problems(&env, "on 4.4.0; downgrade-feature release-version 4.0", &[]);
     assert_eq!(last_quorum(&lowered)["metadata_version"], 25);
     assert_problems(
-        &fixture,
+        &env,
         "on 4.4.0; downgrade-feature release-version 3.9",
         &["refused"],
     );
-    let fixture = with_brokers("alter-config broker 11 set min.insync.replicas 1");
-    assert_problems(
-        &fixture,
-        TO_4_4,
-        &["old-brokers", "removed-configs", DYNAMIC],
-    );
+    let env = with_brokers("alter-config broker 11 set min.insync.replicas 1");
+    assert_problems(&env, TO_4_4, &["old-brokers", "removed-configs", DYNAMIC]);
 }
 
 /// Real 4.1.2 wrote the directory. Real 4.4.0 refused the upgrade, and accepted it after these steps.
 #[test]
 fn a_retired_observer_is_named_and_its_remedy_works() {
-    let mut fixture = Fixture::from_case("retired-controller");
-    let diagnosis = fixture.json("diagnose --on 4.4.0");
+    let mut env = TestEnv::from_case("retired-controller");
+    let diagnosis = env.json("diagnose --on 4.4.0");
     assert_eq!(problems(&diagnosis), [LEFTOVER]);
     assert_eq!(diagnosis["verdict"]["status"], "warning");
     let remedy = [
@@ -171,17 +158,17 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
         "--no-initial-controllers",
         "unregister-controller --id 2",
     ];
-    fixture.check("diagnose --on 4.4.0", 0, &remedy);
-    assert_output(&run(&fixture, TO_4_4), 0, &remedy);
-    assert_problems(&fixture, TO_4_4, &[LEFTOVER, "refused"]);
+    env.check("diagnose --on 4.4.0", 0, &remedy);
+    assert_output(&run(&env, TO_4_4), 0, &remedy);
+    assert_problems(&env, TO_4_4, &[LEFTOVER, "refused"]);
     assert_problems(
-        &fixture,
+        &env,
         "on 4.4.0; unregister-controller 2",
         &["refused", LEFTOVER],
     );
-    add_controller(&mut fixture, 2);
+    add_controller(&mut env, 2);
     assert_problems(
-        &fixture,
+        &env,
         "unformatted 2; on 4.4.0; start 2; release-version 4.4; stop 2; unregister-controller 2",
         &[],
     );
@@ -189,15 +176,15 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
 
 #[test]
 fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
-    let mut fixture = three_controllers("4.1.2", "initial-controllers");
+    let mut env = three_controllers("4.1.2", "initial-controllers");
     let retired = "on 4.1.2; remove-voter 3; stop 3; roll 4.4.0; release-version 4.4";
-    assert_problems(&fixture, retired, &[LEFTOVER, "refused"]);
-    assert_problems(&fixture, "on 4.1.2; stop 3", &[LEFTOVER]);
-    fixture.configs.pop();
-    assert_problems(&fixture, "on 4.1.2", &[]);
-    assert_problems(&fixture, TO_4_4, &["voter-not-given", "refused"]);
+    assert_problems(&env, retired, &[LEFTOVER, "refused"]);
+    assert_problems(&env, "on 4.1.2; stop 3", &[LEFTOVER]);
+    env.configs.pop();
+    assert_problems(&env, "on 4.1.2", &[]);
+    assert_problems(&env, TO_4_4, &["voter-not-given", "refused"]);
     assert_problems(
-        &fixture,
+        &env,
         "on 4.1.2; remove-voter 3; remove-voter 3",
         &["refused", LEFTOVER],
     );
@@ -205,17 +192,17 @@ fn a_retired_voter_differs_from_a_voter_missing_from_the_input() {
 
 #[test]
 fn the_remedy_works_in_a_static_quorum() {
-    let mut fixture = three_controllers("4.1.2", "");
-    fixture.configs.pop();
-    for config in &fixture.configs {
+    let mut env = three_controllers("4.1.2", "");
+    env.configs.pop();
+    for config in &env.configs {
         set(config, VOTERS_KEY, "1@node-1:9093,2@node-2:9093");
     }
-    fixture.check(
+    env.check(
         "diagnose --on 4.1.2",
         0,
         &["controller 3", "raise kraft.version"],
     );
-    let config = add_controller(&mut fixture, 3);
+    let config = add_controller(&mut env, 3);
     set(&config, VOTERS_KEY, "");
     set(
         &config,
@@ -223,31 +210,31 @@ fn the_remedy_works_in_a_static_quorum() {
         "node-1:9093",
     );
     let path = "unformatted 3; on 4.4.0; upgrade-feature kraft.version 1; start 3; release-version 4.4; stop 3; unregister-controller 3";
-    assert_problems(&fixture, path, &[DYNAMIC]);
+    assert_problems(&env, path, &[DYNAMIC]);
 }
 
 #[test]
 fn a_controller_is_replaced_by_a_new_one() {
-    let mut fixture = three_controllers("4.4.0", "initial-controllers");
-    add_controller(&mut fixture, 4);
+    let mut env = three_controllers("4.4.0", "initial-controllers");
+    add_controller(&mut env, 4);
     let path = "unformatted 4; on 4.4.0; format 4 no-initial-controllers; start 4; add-voter 4; remove-voter 3; stop 3; unregister-controller 3; then 4.4.0";
-    let report = assert_problems(&fixture, path, &[]);
+    let report = assert_problems(&env, path, &[]);
     assert_eq!(last_quorum(&report)["voters"], json!([1, 2, 4]));
 }
 
 #[test]
 fn a_decommissioned_broker_blocks_until_it_is_unregistered() {
-    let fixture = with_brokers("stop 12");
+    let env = with_brokers("stop 12");
     let upgrade = "roll to 4.4.0; upgrade-feature metadata.version 4.4";
-    assert_eq!(problems(&fixture.json("diagnose --on 3.9.2")), [LEFTOVER]);
-    assert_problems(&fixture, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
+    assert_eq!(problems(&env.json("diagnose --on 3.9.2")), [LEFTOVER]);
+    assert_problems(&env, &format!("on 3.9.2; {upgrade}"), &[LEFTOVER]);
     assert_problems(
-        &fixture,
+        &env,
         &format!("on 3.9.2; stop 12; {upgrade}"),
         &[LEFTOVER, "refused"],
     );
     assert_problems(
-        &fixture,
+        &env,
         &format!("on 3.9.2; unregister-broker 12; {upgrade}"),
         &[],
     );
@@ -270,7 +257,7 @@ fn the_rollback_of_half_a_roll_does_not_upgrade_the_other_nodes() {
 
 #[test]
 fn scenario_syntax_is_equivalent_to_option_syntax() {
-    let fixture = three_controllers("4.1.2", "");
+    let env = three_controllers("4.1.2", "");
     for (scenario, options) in [
         ("roll to 4.4.0", "roll 4.4.0 # a comment"),
         ("roll controllers on 4.4.0", "roll 4.4.0"),
@@ -293,7 +280,7 @@ fn scenario_syntax_is_equivalent_to_option_syntax() {
             format!("start all on 4.1.2; {scenario}"),
             format!("on 4.1.2; {options}"),
         ];
-        let [left, right] = paths.map(|path| report(&fixture, &path)["hash"].take());
+        let [left, right] = paths.map(|path| report(&env, &path)["hash"].take());
         assert_eq!(left, right, "{scenario}");
     }
     for line in [
@@ -303,7 +290,7 @@ fn scenario_syntax_is_equivalent_to_option_syntax() {
         "format 1 standalone again",
         "roll to 4.4.0+jars",
     ] {
-        let output = run(&fixture, &format!("on 4.1.2; {line}"));
+        let output = run(&env, &format!("on 4.1.2; {line}"));
         assert!(
             output.code == 2 && output.err.contains("a.path:2"),
             "{line}: {output:?}"
@@ -317,10 +304,6 @@ fn scenario_syntax_is_equivalent_to_option_syntax() {
         "roll to 4.4.0; roll 3",
         "kill 1; roll 4.4.0; start 1",
     ] {
-        assert_eq!(
-            run(&fixture, &format!("on 4.1.2; {lines}")).code,
-            2,
-            "{lines}"
-        );
+        assert_eq!(run(&env, &format!("on 4.1.2; {lines}")).code, 2, "{lines}");
     }
 }

@@ -1,4 +1,4 @@
-//! A test fixture that holds a cluster's files in a temporary folder, and runs commands and recovery procedures on them.
+//! A test environment that holds a cluster's files in a temporary folder, and runs commands and recovery procedures on them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,7 +13,7 @@ pub(super) const LOG: &str = "__cluster_metadata-0";
 pub(super) const VOTERS_KEY: &str = "controller.quorum.voters";
 
 /// A temporary folder with a cluster's files. `configs` has the path of each node's configuration.
-pub(super) struct Fixture {
+pub(super) struct TestEnv {
     folder: TempDir,
     pub configs: Vec<String>,
 }
@@ -84,58 +84,49 @@ pub(super) fn assert_output(output: &Answer, code: u8, parts: &[&str]) {
     }
 }
 
-impl Fixture {
-    fn new(folder: TempDir) -> Fixture {
-        Fixture {
+impl TestEnv {
+    fn new(folder: TempDir) -> TestEnv {
+        TestEnv {
             folder,
             configs: Vec::new(),
         }
     }
 
     /// Copies a case from `tests/operators`. The temporary folder's name has special characters, to test shell quoting.
-    pub(super) fn from_case(name: &str) -> Fixture {
+    pub(super) fn from_case(name: &str) -> TestEnv {
         let folder = tempfile::Builder::new()
             .prefix("it's $x ")
             .tempdir()
             .unwrap();
         let from = root().join("tests/operators").join(name).join(".");
-        assert!(
-            Command::new("cp")
-                .arg("-R")
-                .arg(from)
-                .arg(folder.path())
-                .status()
-                .unwrap()
-                .success()
-        );
-        let mut fixture = Fixture::new(folder);
-        fixture.add_configs("");
-        fixture
+        let mut copy = Command::new("cp");
+        copy.arg("-R").arg(from).arg(folder.path());
+        assert!(copy.status().unwrap().success());
+        let mut env = TestEnv::new(folder);
+        env.add_configs("");
+        env
     }
 
     /// Runs a scenario, and keeps the final files of its nodes.
-    pub(super) fn from_scenario(scenario: &str) -> Fixture {
-        let mut fixture = Fixture::new(TempDir::new().unwrap());
-        let paths = [fixture.path("a.scenario"), fixture.path("kept")];
+    pub(super) fn from_scenario(scenario: &str) -> TestEnv {
+        let mut env = TestEnv::new(TempDir::new().unwrap());
+        let paths = [env.path("a.scenario"), env.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
         let [scenario, kept] = paths.map(|path| path.display().to_string());
         assert_ne!(ask(&["run", &scenario, "--keep", &kept]).code, 2);
-        let configs = fixture.shell("find \"$PWD/kept\" -name server.properties | sort");
-        fixture.configs = configs.lines().map(str::to_owned).collect();
-        fixture
+        let configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
+        env.configs = configs.lines().map(str::to_owned).collect();
+        env
     }
 
     /// The cluster of a folder in `tests/broker-paths`.
-    pub(super) fn with_brokers(name: &str) -> Fixture {
-        let mut fixture = Fixture::new(TempDir::new().unwrap());
-        let archive = root()
-            .join("tests/broker-paths")
-            .join(name)
-            .join("input.tar.gz");
-        fs::copy(archive, fixture.path("input.tar.gz")).unwrap();
-        fixture.shell("tar -xzf input.tar.gz && rm input.tar.gz");
-        fixture.add_configs("");
-        fixture
+    pub(super) fn with_brokers(name: &str) -> TestEnv {
+        let mut env = TestEnv::new(TempDir::new().unwrap());
+        let archive = root().join(format!("tests/broker-paths/{name}/input.tar.gz"));
+        fs::copy(archive, env.path("input.tar.gz")).unwrap();
+        env.shell("tar -xzf input.tar.gz && rm input.tar.gz");
+        env.add_configs("");
+        env
     }
 
     /// Adds the configurations in a folder, with their relative paths made absolute.
@@ -154,17 +145,17 @@ impl Fixture {
     }
 
     /// A healthy combined node of 3.9.2 with the topic `orders` and its messages.
-    pub(super) fn combined() -> Fixture {
-        let fixture = Fixture::from_case("changed-node-id");
-        fixture.set_config(0, "node.id", "1");
-        fixture.set_config(0, VOTERS_KEY, "1@127.0.0.1:17101");
-        fixture
+    pub(super) fn combined() -> TestEnv {
+        let env = TestEnv::from_case("changed-node-id");
+        env.set_config(0, "node.id", "1");
+        env.set_config(0, VOTERS_KEY, "1@127.0.0.1:17101");
+        env
     }
 
     /// Unpacks the directories that a recorded cluster history saved under `label`.
-    pub(super) fn from_history(name: &str, label: &str) -> Fixture {
+    pub(super) fn from_history(name: &str, label: &str) -> TestEnv {
         let (folder, configs) = unpack_history(name, label);
-        Fixture { folder, configs }
+        TestEnv { folder, configs }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
