@@ -1,4 +1,4 @@
-//! Searches for a bug with random runs: a mutant, or a known bug of Kafka.
+//! Searches for a bug with random runs. The bug is either a known Kafka bug or a mutant (an artificial bug).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -61,12 +61,12 @@ pub struct Hit {
     pub seed: u64,
     /// The violated invariants, in order.
     pub invariants: Vec<String>,
-    /// The time for the seeds of this profile up to this one.
+    /// The wall-clock time spent on this profile up to and including this seed.
     pub millis: u64,
 }
 
 impl Hit {
-    /// Number of seeds of this profile in its range, up to this one.
+    /// The number of seeds that were tried in the range, including this one.
     pub fn seeds(&self) -> u64 {
         self.seed % SEED_RANGE_STRIDE
     }
@@ -78,14 +78,17 @@ pub struct Search {
     /// The hit with the median number of seeds; `None` if most ranges had none.
     pub median: Option<Hit>,
     /// Number of seed ranges in which a run failed.
-    pub found: usize,
+    #[serde(rename = "found")]
+    pub ranges_with_hit: usize,
     /// Number of seed ranges that were searched.
     pub ranges: usize,
     /// The maximum number of runs in each range.
     pub limit: u64,
-    /// The commands without which none of the found runs fails.
+    /// The scenario commands that every hit needs in order to fail.
     pub needs: BTreeSet<String>,
-    /// Runs that violate only one invariant, by this invariant.
+    /// Hits that violate exactly one invariant, keyed by that invariant.
+    #[serde(rename = "alone")]
+    #[deprecated = "RENAME single_violations"]
     pub alone: BTreeMap<String, Hit>,
 }
 
@@ -98,7 +101,7 @@ impl Bug {
         self.exploration(profile, injected).seed(seed)
     }
 
-    /// The releases of its runs in a profile. Only a broker of an older release can lack a feature.
+    /// The releases to run in `profile`. The brokers profile adds an older release, so that a broker can lack a feature.
     pub fn releases(self, profile: &str) -> Vec<Release> {
         let older = (profile == BROKERS_PROFILE).then_some(Release::V4_3_1);
         older.into_iter().chain([self.release]).collect()
@@ -107,7 +110,7 @@ impl Bug {
     /// The runs of a profile without any known bug, except `injected`.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        let others = KNOWN_BUGS
+        let other_bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| {
                 !bug.is_outside_the_contract() && (profile == "limits" || !bug.is_pedantic())
@@ -116,23 +119,23 @@ impl Bug {
                 releases.iter().any(|release| bug.affects.contains(release))
                     && Some(bug.id) != injected
             });
-        let quirks = BugOverrides {
+        let overrides = BugOverrides {
             with: injected.into_iter().map(str::to_owned).collect(),
-            without: others.map(|bug| bug.id.to_owned()).collect(),
+            without: other_bugs.map(|bug| bug.id.to_owned()).collect(),
         };
         let runs = match profile.parse::<Profile>() {
-            Ok(profile) => Exploration::new(profile, &releases, quirks).map_err(Into::into),
-            Err(_) => Exploration::of_recipe(shipped(profile), &releases, quirks),
+            Ok(profile) => Exploration::new(profile, &releases, overrides).map_err(Into::into),
+            Err(_) => Exploration::of_recipe(shipped(profile), &releases, overrides),
         };
         runs.expect("the bug and the profile are known")
     }
 
     /// The invariants that the run of an earlier hit violates now.
     pub fn violated_by(self, hit: &Hit) -> Vec<String> {
-        self.violated(&self.run(&hit.profile, hit.seed, Some(self.id)))
+        self.violated_invariants(&self.run(&hit.profile, hit.seed, Some(self.id)))
     }
 
-    fn violated(self, outcome: &SeedOutcome) -> Vec<String> {
+    fn violated_invariants(self, outcome: &SeedOutcome) -> Vec<String> {
         let ids = outcome.violations.iter().map(|violation| violation.id);
         let is_mutant = Mutant::named(self.id).is_some();
         ids.filter(|id| !is_mutant || is_tested_by_mutants(id))
@@ -140,7 +143,7 @@ impl Bug {
             .collect()
     }
 
-    /// The run of an earlier hit.
+    /// The scenario that reproduces a hit.
     pub fn scenario_of(self, hit: &Hit) -> Scenario {
         self.run(&hit.profile, hit.seed, Some(self.id)).scenario()
     }
@@ -159,7 +162,7 @@ impl Bug {
             .collect()
     }
 
-    /// Only one profile can show a mutant of brokers.
+    /// The profiles to search. Only the brokers profile can detect a broker mutant.
     fn profiles(self) -> &'static [&'static str] {
         match Mutant::named(self.id).map(Mutant::damage) {
             Some(Damage::Brokers) => &[BROKERS_PROFILE],
@@ -169,24 +172,24 @@ impl Bug {
 
     /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.
     fn hits(self, profiles: &[&str], range: usize, limit: u64) -> impl Iterator<Item = Hit> {
-        let before = range as u64 * SEED_RANGE_STRIDE;
+        let base_seed = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles
             .iter()
-            .map(|name| (0, *name, before, Duration::ZERO))
+            .map(|name| (0, *name, base_seed, Duration::ZERO))
             .collect();
         (0..limit).filter_map(move |_| {
             let (events, profile, seed, time) = profiles.iter_mut().min()?;
             *seed += 1;
-            let began = Instant::now();
+            let start = Instant::now();
             let outcome = self.run(profile, *seed, Some(self.id));
-            *time += began.elapsed();
+            *time += start.elapsed();
             *events += outcome.events;
-            let is_hit = !self.violated(&outcome).is_empty()
+            let is_hit = !self.violated_invariants(&outcome).is_empty()
                 && self.run(profile, *seed, None).violations.is_empty();
             is_hit.then(|| Hit {
                 profile: (*profile).to_owned(),
                 seed: *seed,
-                invariants: self.violated(&outcome),
+                invariants: self.violated_invariants(&outcome),
                 millis: time.as_millis() as u64,
             })
         })
@@ -202,16 +205,14 @@ impl Bug {
             hits.push(first);
         }
         hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
-        let needs = hits
-            .iter()
-            .fold(None, |candidates: Option<BTreeSet<String>>, hit| {
-                let outcome = self.run(&hit.profile, hit.seed, Some(self.id));
-                Some(needs(&outcome, candidates.as_ref()))
-            });
+        let mut needs = None;
+        for hit in &hits {
+            needs = Some(required_commands(&self.scenario_of(hit), needs.as_ref()));
+        }
         let single_violations = hits.iter().filter(|hit| hit.invariants.len() == 1);
         Search {
             median: hits.get(ranges / 2).cloned(),
-            found: hits.len(),
+            ranges_with_hit: hits.len(),
             ranges,
             limit,
             needs: needs.unwrap_or_default(),
@@ -222,7 +223,7 @@ impl Bug {
     }
 
     /// The first of `limit` runs that violates this invariant and no other.
-    pub fn alone(self, invariant: &str, limit: u64) -> Option<Hit> {
+    pub fn find_single_violation(self, invariant: &str, limit: u64) -> Option<Hit> {
         self.hits(self.profiles(), 0, limit)
             .find(|hit| hit.invariants == [invariant])
     }
@@ -235,7 +236,7 @@ pub fn is_tested_by_mutants(id: &str) -> bool {
         && StrictProperty::all().all(|property| property.definition().0 != id)
 }
 
-/// The command that a line of a run performs at a certain time, without its arguments.
+/// The verb of a scenario line `at TIME VERB ...`; `None` for other lines and for recovery commands.
 fn timed_verb(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("at ")?.split(' ').skip(1);
     words
@@ -244,8 +245,11 @@ fn timed_verb(line: &str) -> Option<&str> {
 }
 
 /// The commands without which the run of a seed violates nothing. With `candidates`, only those are tried.
-fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeSet<String> {
-    let text = outcome.scenario().to_string();
+fn required_commands(
+    scenario: &Scenario,
+    candidates: Option<&BTreeSet<String>>,
+) -> BTreeSet<String> {
+    let text = scenario.to_string();
     let mut verbs: BTreeSet<&str> = text.lines().filter_map(timed_verb).collect();
     verbs.retain(|verb| candidates.is_none_or(|candidates| candidates.contains(*verb)));
     let passes_without = |verb: &&str| {
@@ -282,10 +286,12 @@ pub fn write_searches(file: &str, searches: &Searches) -> Result<(), String> {
 /// Searches for several bugs in parallel, and writes the file after each of them. A search begins with the profile that found the bug
 /// last time.
 pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, limit: u64) -> Result<(), String> {
-    let before = read_searches(file)?;
-    let searches = Mutex::new(before.clone());
+    let previous_searches = read_searches(file)?;
+    let searches = Mutex::new(previous_searches.clone());
     bugs.iter().par_bridge().try_for_each(|bug| {
-        let last = before.get(bug.id).and_then(|search| search.median.as_ref());
+        let last = previous_searches
+            .get(bug.id)
+            .and_then(|search| search.median.as_ref());
         let search = bug.search(last.map(|hit| &*hit.profile), ranges, limit);
         eprintln!("{}: {:?}", bug.id, search.median);
         let mut searches = searches.lock().map_err(|error| error.to_string())?;
@@ -294,7 +300,7 @@ pub fn search_all(file: &str, bugs: &[Bug], ranges: usize, limit: u64) -> Result
     })
 }
 
-/// For a table: the number of seeds until the bug was found, and the profile.
+/// Formats the number of seeds until the bug was found, and the profile, for a table.
 pub fn seeds_until_found(search: Option<&Search>) -> String {
     match search {
         None => "not searched".to_owned(),

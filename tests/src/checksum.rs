@@ -1,4 +1,4 @@
-//! Checksums of files, as recordings and releases state them.
+//! Computes the file checksums used in recordings and release artifacts.
 
 use std::fmt::Write as _;
 

@@ -11,33 +11,31 @@ use crate::agree::{UnpackedCell, cells_in, node_folders, relocate_config};
 use crate::kafka_files::in_archive;
 use crate::repository::{golden, root};
 
-/// The directories of one recorded cell in a temporary folder.
+/// The directories of one recorded case in a temporary folder.
+#[deprecated = "RENAME GoldenDir"]
 pub struct Work {
-    cell: UnpackedCell,
+    case: UnpackedCell,
 }
 
-/// Unpacks a cell of `tests/golden`.
+/// Unpacks a case of `tests/golden`.
 pub fn unpack_golden(id: &str) -> Work {
-    let cells = cells_in(&golden().join(id)).expect("the repository carries its cells");
-    let cell = cells
+    let cases = cells_in(&golden().join(id)).expect("the repository carries its cells");
+    let case = cases
         .first()
         .unwrap_or_else(|| panic!("there is no cell {id}"));
-    Work {
-        cell: cell
-            .unpack()
-            .expect("the repository's cells can be unpacked"),
-    }
+    let case = case.unpack().expect("a recorded case can be unpacked");
+    Work { case }
 }
 
 /// Unpacks the controllers of a cluster history, as they were saved with this label, to a temporary folder. Returns the folder and the
 /// paths of the configurations.
-pub fn unpack_history(cell: &str, label: &str) -> (TempDir, Vec<String>) {
-    unpack_saved(&root().join("tests/lived").join(cell), label)
+pub fn unpack_history(case: &str, label: &str) -> (TempDir, Vec<String>) {
+    unpack_saved(&root().join("tests/lived").join(case), label)
 }
 
 /// Like [`unpack_history`], for a cluster history in any folder.
-pub fn unpack_saved(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
-    let archive = cell.join("controllers.tar.xz");
+pub fn unpack_saved(case: &Path, label: &str) -> (TempDir, Vec<String>) {
+    let archive = case.join("controllers.tar.xz");
     let work = tempfile::tempdir().expect("a temporary folder");
     for (name, content) in in_archive(&archive) {
         if let Some(name) = name.strip_prefix(&format!("{label}/")) {
@@ -57,17 +55,14 @@ pub fn unpack_saved(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
 
 impl Work {
     pub fn path(&self) -> &Path {
-        self.cell.work()
+        self.case.work()
     }
 
     /// The path of a node's `server.properties`, which refers to the node's unpacked directories.
     pub fn config(&self, node: &str) -> String {
         let folder = self.path().join(node);
-        let base = folder
-            .parent()
-            .expect("a node's folder lies in a phase's")
-            .to_path_buf();
-        relocate_config(&folder, &base).expect("a cell's configuration can be written")
+        let base = folder.parent().expect("a node's folder has a parent");
+        relocate_config(&folder, base).expect("a cell's configuration can be written")
     }
 
     /// Writes a file in the folder, and returns its path.
@@ -80,6 +75,7 @@ impl Work {
 
 /// The result of a command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[deprecated = "RENAME CliOutput"]
 pub struct Answer {
     pub code: u8,
     pub out: String,
@@ -87,6 +83,7 @@ pub struct Answer {
 }
 
 /// Runs one command line, without the name of the program.
+#[deprecated = "RENAME run_cli"]
 pub fn ask<A: AsRef<str>>(args: &[A]) -> Answer {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let line = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
@@ -123,11 +120,12 @@ impl Session {
     /// Runs one command line, without the name of the program.
     pub fn run(&mut self, args: &[&str]) {
         let Answer { code, out, err } = ask(args);
-        write!(self.text, "$ kraftsim {}\n{out}", args.join(" ")).expect("text takes any writing");
+        write!(self.text, "$ kraftsim {}\n{out}", args.join(" "))
+            .expect("writing to a String cannot fail");
         for line in err.lines() {
-            writeln!(self.text, "stderr: {line}").expect("text takes any writing");
+            writeln!(self.text, "stderr: {line}").expect("writing to a String cannot fail");
         }
-        write!(self.text, "exit {code}\n\n").expect("text takes any writing");
+        write!(self.text, "exit {code}\n\n").expect("writing to a String cannot fail");
     }
 
     /// The text of the whole session.

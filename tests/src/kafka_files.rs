@@ -1,4 +1,4 @@
-//! The files of real Kafka in the archives of the cells.
+//! Extracts the files that real Kafka wrote from the archives of the recorded test cases.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -13,7 +13,7 @@ use crate::repository::{files, root};
 /// A file from the directory of a real controller.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct KafkaFile {
-    /// The cell and the path of the file. Equal files appear only once, with the first origin.
+    /// The case and the path of the file. Equal files appear only once, with the first origin.
     pub origin: String,
     /// Name without folders.
     pub name: String,
@@ -22,48 +22,52 @@ pub struct KafkaFile {
     pub tampered: bool,
 }
 
-/// Cells whose input was damaged on purpose.
-const TAMPERED: [&str; 9] = [
+/// Name prefixes of the cases whose input was corrupted on purpose.
+const TAMPERED_PREFIXES: [&str; 9] = [
     "e-boot-", "e-zero-", "e-log-", "e-state-", "e-left-", "e-meta-", "g-empty-", "g-torn-", "x-",
 ];
 
-/// All files of the golden cells and the cluster histories. Files with equal names and contents appear only once.
+/// All files of the golden cases and the cluster histories. Files with equal names and contents appear only once.
+#[deprecated = "RENAME distinct_files"]
 pub fn distinct() -> Vec<KafkaFile> {
     let tests = root().join("tests");
     let mut archives = files(&tests.join("golden"), &["input.tar.gz"]);
     archives.extend(files(&tests.join("lived"), &["controllers.tar.xz"]));
-    let read: Vec<Vec<KafkaFile>> = archives.par_iter().map(|path| files_of(path)).collect();
+    let files_by_archive: Vec<Vec<KafkaFile>> =
+        archives.par_iter().map(|path| files_of(path)).collect();
     let mut distinct: BTreeMap<(String, Bytes), KafkaFile> = BTreeMap::new();
-    for file in read.into_iter().flatten() {
+    for file in files_by_archive.into_iter().flatten() {
         let key = (file.name.clone(), file.content.clone());
-        let kept = distinct.entry(key).or_insert_with(|| file.clone());
-        // A file that is also in an undamaged cell is not damaged.
-        kept.tampered &= file.tampered;
+        let entry = distinct.entry(key).or_insert_with(|| file.clone());
+        // A file that is also in an undamaged case is not damaged.
+        entry.tampered &= file.tampered;
     }
     distinct.into_values().collect()
 }
 
 /// The files of an archive in the repository, with their paths in the archive.
 pub fn in_archive(path: &Path) -> Vec<(String, Bytes)> {
-    let reading = archive::open(path, &mut Budget::default(), &mut |_| Want::Whole);
-    let (_, reading) = reading
+    let contents = archive::open(path, &mut Budget::default(), &mut |_| Want::Whole);
+    let (_, contents) = contents
         .expect("an archive of the repository can be read")
-        .expect("an archive of the repository is one");
-    let files = reading.whole();
-    let files = files.unwrap_or_else(|not_read| panic!("{}: {not_read:?}", path.display()));
+        .expect("an archive of the repository has a known format");
+    let files = contents.whole();
+    let files = files.unwrap_or_else(|error| panic!("{}: {error:?}", path.display()));
     let content = |file: ReadFile| (file.path, file.content.expect("its content is wanted"));
     files.into_iter().map(content).collect()
 }
 
 fn files_of(path: &Path) -> Vec<KafkaFile> {
-    let cell = path
+    let case = path
         .parent()
         .and_then(Path::file_name)
         .unwrap_or_default()
         .to_string_lossy();
-    let tampered = TAMPERED.iter().any(|prefix| cell.starts_with(prefix));
+    let tampered = TAMPERED_PREFIXES
+        .iter()
+        .any(|prefix| case.starts_with(prefix));
     let file = |(path, content): (String, Bytes)| KafkaFile {
-        origin: format!("{cell}/{path}"),
+        origin: format!("{case}/{path}"),
         name: path.rsplit('/').next().unwrap_or_default().to_owned(),
         content,
         tampered,

@@ -1,4 +1,4 @@
-//! The museum: Kafka's known bugs, and whether a scenario and random runs show them.
+//! Checks that the scenarios of the museum, the catalogue of Kafka's known bugs, reproduce them, and renders the table of these bugs.
 
 use std::fs;
 use std::path::Path;
@@ -19,7 +19,8 @@ const HEADING: &str = "## Injectable bugs\n";
 const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";
 
-/// The bug in the newest release from 3.9.1 on that has it, or else added to 4.4.0. Older releases cannot run most profiles.
+/// Selects the release in which to search for a bug: the newest affected one from 3.9.1 on, or else 4.4.0 with the bug injected. Older
+/// releases cannot run most profiles.
 pub fn search_target(bug: &KnownBug) -> Bug {
     let newest = bug
         .affects
@@ -33,36 +34,28 @@ pub fn search_target(bug: &KnownBug) -> Bug {
     }
 }
 
-fn with(bug: &KnownBug) -> BugOverrides {
-    let (with, without) = (vec![bug.id.to_owned()], Vec::new());
-    BugOverrides { with, without }
-}
-
-fn without(bug: &KnownBug) -> BugOverrides {
-    let (with, without) = (Vec::new(), vec![bug.id.to_owned()]);
-    BugOverrides { with, without }
-}
-
-/// Plays the scenario of a bug with the bug and without it.
+/// Runs the scenario of a bug with the bug and without it.
 ///
 /// # Errors
 ///
 /// Describes the problem if the bug has no scenario or makes no difference, if an invariant is violated unexpectedly without it,
 /// or if a violation that only the bug causes is not attributed to it.
+#[deprecated = "RENAME check_reproduction"]
 pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
     let scenario = bug.scenario.ok_or("it has no scenario")?;
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
-    let play = |quirks: BugOverrides| {
+    let run_scenario = |with: Vec<String>, without: Vec<String>| {
         let options = Options {
-            quirks,
+            quirks: BugOverrides { with, without },
             ..Options::default()
         };
         let mut load = |_: &str| Err("the museum loads no directories".to_owned());
         let outcome = run(&scenario, &options, &mut load);
         Ok::<_, String>((outcome.map_err(|problem| format!("{problem:?}"))?, options))
     };
-    let ((with_bug, options), (without_bug, _)) = (play(with(bug))?, play(without(bug))?);
+    let (with_bug, options) = run_scenario(vec![bug.id.to_owned()], Vec::new())?;
+    let (without_bug, _) = run_scenario(Vec::new(), vec![bug.id.to_owned()])?;
     let causes = known_causes(
         &scenario,
         &options,
@@ -70,11 +63,11 @@ pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
         (&with_bug.violations, with_bug.events),
     );
     for (violation, causes) in with_bug.violations.iter().zip(causes) {
-        let is_own = without_bug
+        let is_caused_by_bug = without_bug
             .violations
             .iter()
             .all(|other| other.id != violation.id);
-        if is_own && causes.iter().all(|cause| cause.id != bug.id) {
+        if is_caused_by_bug && causes.iter().all(|cause| cause.id != bug.id) {
             return Err(format!("not attributed: {:?}", Failure::of(violation)));
         }
     }
@@ -92,30 +85,32 @@ pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
 /// `docs/generated/known-bugs.md` with a new table of the bugs. All other sections stay.
 pub fn page(old: &str, searches: &Searches) -> String {
     let (before, rest) = old.split_once(HEADING).unwrap_or((old, ""));
-    let after = rest.find("\n## ").map_or("", |at| &rest[at..]);
+    let after = rest.find("\n## ").map_or("", |index| &rest[index..]);
     let rows: String = KNOWN_BUGS.iter().map(|bug| row(bug, searches)).collect();
     let is_found = |bug: &&KnownBug| {
         searches
             .get(bug.id)
             .is_some_and(|search| search.median.is_some())
     };
-    let (found, all) = (KNOWN_BUGS.iter().filter(is_found).count(), KNOWN_BUGS.len());
-    let total = format!("\nRandom runs find {found} of these {all} bugs. Each has a scenario.\n");
-    format!("{before}{HEADING}{total}{TABLE_HEAD}{rows}{after}")
+    let (found_count, bug_count) = (KNOWN_BUGS.iter().filter(is_found).count(), KNOWN_BUGS.len());
+    let summary = format!(
+        "\nRandom runs find {found_count} of these {bug_count} bugs. Each has a scenario.\n"
+    );
+    format!("{before}{HEADING}{summary}{TABLE_HEAD}{rows}{after}")
 }
 
 fn row(bug: &KnownBug, searches: &Searches) -> String {
-    let shown = bug.scenario.map_or_else(String::new, |path| {
+    let scenario = bug.scenario.map_or_else(String::new, |path| {
         let path = path.strip_prefix("simulations/").unwrap_or(path);
         format!("`{path}`")
     });
-    let found = if bug.is_outside_the_contract() {
+    let search_result = if bug.is_outside_the_contract() {
         "outside the fault model".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))
     };
     let (id, summary, releases) = (bug.id, bug.summary, releases_of(bug));
-    format!("| {id} | {summary} | {releases} | {shown} | {found} |\n")
+    format!("| {id} | {summary} | {releases} | {scenario} | {search_result} |\n")
 }
 
 /// The published releases with the bug, as ranges. A fix can reach an older line before a newer one.
@@ -123,11 +118,14 @@ fn releases_of(bug: &KnownBug) -> String {
     if bug.affects.is_empty() {
         return bug.source.split(':').next().unwrap_or_default().to_owned();
     }
-    let lacks = |release: &Release| *release > Release::V4_4_0 || !bug.affects.contains(release);
-    let ranges = Release::ALL.split(lacks).filter_map(|range| match range {
-        [] => None,
-        [only] => Some(only.name().to_owned()),
-        [first, .., last] => Some(format!("{first} to {last}")),
-    });
+    let is_unaffected =
+        |release: &Release| *release > Release::V4_4_0 || !bug.affects.contains(release);
+    let ranges = Release::ALL
+        .split(is_unaffected)
+        .filter_map(|range| match range {
+            [] => None,
+            [only] => Some(only.name().to_owned()),
+            [first, .., last] => Some(format!("{first} to {last}")),
+        });
     ranges.collect::<Vec<_>>().join(", ")
 }

@@ -1,4 +1,4 @@
-//! Searches injected bugs with random runs, and prints `docs/generated/mutants.md`.
+//! Searches for mutants (injected bugs) with random runs, and generates `docs/generated/mutants.md`.
 
 use std::fmt::Write as _;
 
@@ -17,17 +17,24 @@ pub fn needs_upgrade(mutant: Mutant) -> bool {
 }
 
 /// The mutants that [`RESULTS`] has a run for.
+#[deprecated = "RENAME searched_mutants"]
 pub fn searched() -> Vec<Mutant> {
     let all = Mutant::ALL.iter().copied();
     all.filter(|mutant| !needs_upgrade(*mutant)).collect()
 }
 
-/// The mutant in the release in which it is searched.
+/// The search target for a mutant: release 4.4.0 with the mutant injected.
+#[deprecated = "RENAME mutant_target"]
 pub fn injected(mutant: Mutant) -> Bug {
     Bug {
         id: mutant.name(),
         release: Release::V4_4_0,
     }
+}
+
+fn tested_invariants() -> impl Iterator<Item = &'static str> {
+    let ids = Invariants::catalogue().into_iter().map(|(id, ..)| id);
+    ids.filter(|id| is_tested_by_mutants(id))
 }
 
 /// A mutant with a run that violates this invariant and no other.
@@ -38,17 +45,14 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
 }
 
 /// For each invariant without a run that violates only it, searches `limit` runs of each mutant that violates it.
-pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
-    for (id, ..) in Invariants::catalogue()
-        .into_iter()
-        .filter(|(id, ..)| is_tested_by_mutants(id))
-    {
+pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
+    for id in tested_invariants() {
         for mutant in mutants {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
                 && let Some(median) = &search.median
                 && median.invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) = injected(*mutant).alone(id, limit)
+                && let Some(hit) = injected(*mutant).find_single_violation(id, limit)
             {
                 search.alone.insert(id.to_owned(), hit);
             }
@@ -87,34 +91,31 @@ violate other invariants too.
 pub fn page(searches: &Searches) -> String {
     let mut page = INTRODUCTION.to_owned();
 
-    let found = searches
+    let hit_count = searches
         .values()
         .filter(|search| search.median.is_some())
         .count();
-    let (all, known) = (Mutant::ALL.len(), searches.len());
+    let (all, searched_count) = (Mutant::ALL.len(), searches.len());
     write!(
         page,
-        "\nThere are {all} mutants. {known} were searched, and {found} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
+        "\nThere are {all} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
     )
-    .expect("text takes any writing");
+    .expect("writing to a String cannot fail");
     for damage in Damage::ALL {
         let rows = Mutant::ALL
             .iter()
             .filter(|mutant| mutant.damage() == damage);
         let rows: String = rows.map(|mutant| row(*mutant, searches)).collect();
         let title = damage.title();
-        write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("text takes any writing");
+        write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("writing to a String cannot fail");
     }
     page.push_str(SINGLE_VIOLATIONS_HEAD);
-    for (id, ..) in Invariants::catalogue()
-        .into_iter()
-        .filter(|(id, ..)| is_tested_by_mutants(id))
-    {
+    for id in tested_invariants() {
         let run = match caught_only_by(id, searches) {
             Some((mutant, hit)) => format!("{} | {} | {}", mutant.name(), hit.profile, hit.seed),
             None => "none was found | |".to_owned(),
         };
-        writeln!(page, "| {id} | {run} |").expect("text takes any writing");
+        writeln!(page, "| {id} | {run} |").expect("writing to a String cannot fail");
     }
     page
 }
@@ -123,7 +124,7 @@ const TABLE_HEAD: &str = "\n| mutant | defect | location | invariant | seeds | s
                           |---|---|---|---|---|---|---|---|\n";
 
 fn row(mutant: Mutant, searches: &Searches) -> String {
-    let (name, summary, place) = (mutant.name(), mutant.summary(), mutant.place());
+    let (name, summary, location) = (mutant.name(), mutant.summary(), mutant.place());
     let search = searches.get(name);
     let seeds = seeds_until_found(search);
     let result = match search.and_then(|search| Some((search, search.median.as_ref()?))) {
@@ -132,10 +133,10 @@ fn row(mutant: Mutant, searches: &Searches) -> String {
         Some((search, hit)) => {
             let (invariants, tenths) = (hit.invariants.join(", "), hit.millis.div_ceil(100));
             let seconds = format!("{}.{}", tenths / 10, tenths % 10);
-            let (found, ranges) = (search.found, search.ranges);
+            let (hit_count, ranges) = (search.ranges_with_hit, search.ranges);
             let needs = search.needs.iter().cloned().collect::<Vec<_>>().join(" ");
-            format!("{invariants} | {seeds} | {seconds} | {found} of {ranges} | {needs}")
+            format!("{invariants} | {seeds} | {seconds} | {hit_count} of {ranges} | {needs}")
         }
     };
-    format!("| {name} | {summary} | `{place}` | {result} |\n")
+    format!("| {name} | {summary} | `{location}` | {result} |\n")
 }

@@ -1,4 +1,4 @@
-//! All readers of files in the same form: a function from bytes to the errors that it finds.
+//! Wraps each file parser in a common signature: a function from bytes to the corruption errors that the parser reports.
 
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
@@ -15,7 +15,7 @@ use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{Corrupt, leader_epochs};
 use records::OffsetAndEpoch;
 
-/// The name of a reader, and its function for the bytes of a file `f`.
+/// The name of a parser, and the function that runs it.
 pub type Reader = (&'static str, fn(&Bytes) -> Vec<Corrupt>);
 
 /// The file name that the readers use in their errors.
@@ -23,8 +23,13 @@ pub const FILE: &str = "f";
 
 /// Readers of files with record batches.
 pub const BATCH_READERS: &[Reader] = &[
-    ("batches", batches),
-    ("batches whatever their checksum", unchecked_batches),
+    ("batches", |bytes| {
+        batch_errors(read_batches(FILE, bytes, 0), RecordRules::Raft)
+    }),
+    ("batches whatever their checksum", |bytes| {
+        let batches = read_batches_with(FILE, bytes, 0, Checksum::Ignore);
+        batch_errors(batches, RecordRules::Plain)
+    }),
     ("checkpoint", checkpoint),
     ("legacy file", legacy_file),
     ("segment of a log", log),
@@ -59,43 +64,31 @@ pub fn named(name: &str) -> Reader {
 }
 
 /// The errors in the records of a batch at `position`.
-fn records(batch: &Batch, position: u64, rules: RecordRules) -> Vec<Corrupt> {
+fn record_errors(batch: &Batch, position: u64, rules: RecordRules) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     errors.extend(batch.records_with(rules).filter_map(Result::err));
-    let typed = if batch.is_control() {
+    let decode_error = if batch.is_control() {
         batch.control_records().err()
     } else {
         batch.data_records().err()
     };
-    errors.extend(typed);
+    errors.extend(decode_error);
     errors
         .into_iter()
         .map(|error| error.in_file(FILE, position))
         .collect()
 }
 
-fn batches(bytes: &Bytes) -> Vec<Corrupt> {
+fn batch_errors(
+    batches: impl Iterator<Item = Result<Batch, Corrupt>>,
+    rules: RecordRules,
+) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     let mut position = 0;
-    for batch in read_batches(FILE, bytes, 0) {
+    for batch in batches {
         match batch {
             Ok(batch) => {
-                errors.extend(records(&batch, position, RecordRules::Raft));
-                position += batch.size() as u64;
-            }
-            Err(error) => errors.push(error),
-        }
-    }
-    errors
-}
-
-fn unchecked_batches(bytes: &Bytes) -> Vec<Corrupt> {
-    let mut errors = Vec::new();
-    let mut position = 0;
-    for batch in read_batches_with(FILE, bytes, 0, Checksum::Ignore) {
-        match batch {
-            Ok(batch) => {
-                errors.extend(records(&batch, position, RecordRules::Plain));
+                errors.extend(record_errors(&batch, position, rules));
                 position += batch.size() as u64;
             }
             Err(error) => errors.push(error),
@@ -125,8 +118,9 @@ fn legacy_file(bytes: &Bytes) -> Vec<Corrupt> {
 fn log(bytes: &Bytes) -> Vec<Corrupt> {
     const SEGMENT: &str = "d/00000000000000000000.log";
     let mut disk = MemDisk::new();
-    let put = disk.create_dir_all("d").and_then(|()| disk.create(SEGMENT));
-    put.and_then(|()| disk.append(SEGMENT, bytes))
+    let create_result = disk.create_dir_all("d").and_then(|()| disk.create(SEGMENT));
+    create_result
+        .and_then(|()| disk.append(SEGMENT, bytes))
         .expect("memory can be written");
     let rename = |error: Corrupt| Corrupt {
         file: FILE.to_owned(),
@@ -136,16 +130,23 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
         Err(OpenError::Corrupt(error)) => vec![rename(error)],
         Err(error) => panic!("a damaged segment gave {error}"),
         Ok(log) => {
-            let again = MetadataLog::open(&mut disk, "d", LogConfig::default(), 0)
+            let reopened_log = MetadataLog::open(&mut disk, "d", LogConfig::default(), 0)
                 .expect("what recovery left can be opened");
-            assert_eq!(again.recovery(), [], "recovery leaves nothing to recover");
             assert_eq!(
-                again.end(),
+                reopened_log.recovery(),
+                [],
+                "recovery leaves nothing to recover"
+            );
+            assert_eq!(
+                reopened_log.end(),
                 log.end(),
                 "the log is the same when opened again"
             );
-            let kept = log.size();
-            assert!(kept <= bytes.len() as u64, "recovery adds nothing");
+            let recovered_size = log.size();
+            assert!(
+                recovered_size <= bytes.len() as u64,
+                "recovery adds nothing"
+            );
             Vec::new()
         }
     }
@@ -154,9 +155,9 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
 /// Corrects the checksum of every batch with a complete frame.
 pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
     let mut repaired = bytes.to_vec();
-    let mut at = 0;
+    let mut position = 0;
     while let Some(batch) = repaired
-        .get(at..)
+        .get(position..)
         .filter(|rest| rest.len() >= BATCH_OVERHEAD)
     {
         let length = i32::from_be_bytes([8, 9, 10, 11].map(|byte| batch[byte]));
@@ -167,8 +168,8 @@ pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
             break;
         };
         let checksum = crc32c::crc32c(&batch[21..size]);
-        repaired[at + 17..at + 21].copy_from_slice(&checksum.to_be_bytes());
-        at += size;
+        repaired[position + 17..position + 21].copy_from_slice(&checksum.to_be_bytes());
+        position += size;
     }
     Bytes::from(repaired)
 }

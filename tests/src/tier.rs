@@ -1,6 +1,6 @@
-//! The two tiers of the tests. `cargo test` runs samples of the long ranges, and `.ci/long` runs them whole.
+//! Selects the size of a test. `cargo test` runs a sample of the seeds or inputs, and `.ci/long` runs all of them.
 
-/// `sample`, or `whole` if the variable `KRAFTSIM_LONG` is set.
+/// Returns `whole` if the environment variable `KRAFTSIM_LONG` is set, and `sample` otherwise.
 pub fn sample_or_whole<T>(sample: T, whole: T) -> T {
     match std::env::var_os("KRAFTSIM_LONG") {
         Some(_) => whole,

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::workspace::{cargo, packages};
 
-/// The packages of a selection, each with its version and its enabled features.
-fn resolved(selection: &str) -> BTreeSet<String> {
+/// The packages that cargo builds for `selection` (such as `-p NAME`), each with its version and enabled features.
+fn resolved_packages(selection: &str) -> BTreeSet<String> {
     let tree = cargo(&format!(
         "tree --locked --prefix none --format {{p}}[{{f}}] {selection}"
     ));
@@ -13,25 +13,25 @@ fn resolved(selection: &str) -> BTreeSet<String> {
     lines.map(|line| line.replace(" (*)", "")).collect()
 }
 
-/// What a selection compiles with other features than `cargo test --workspace`.
+/// The packages that any of `selections` compiles with different features than `cargo test --workspace`.
 fn rebuilt_packages(selections: &[String]) -> Vec<String> {
-    let all = resolved("--workspace");
-    let differences = |selection: &String| -> Vec<String> {
-        let selected = resolved(selection);
-        let rebuilt = selected.difference(&all);
-        rebuilt
-            .map(|package| format!("{selection}: {package}"))
-            .collect()
-    };
-    selections.iter().flat_map(differences).collect()
+    let all = resolved_packages("--workspace");
+    let mut rebuilt = Vec::new();
+    for selection in selections {
+        for package in resolved_packages(selection).difference(&all) {
+            rebuilt.push(format!("{selection}: {package}"));
+        }
+    }
+    rebuilt
 }
 
 #[test]
 fn running_and_testing_enable_the_same_features() {
     // `determinism` has no dependencies, and `releases` must remain testable without mutants.
-    let tested = packages().into_iter();
-    let tested = tested.filter(|package| !["determinism", "releases"].contains(&&*package.name));
-    let mut selections: Vec<String> = tested
+    let tested_packages = packages().into_iter();
+    let tested_packages =
+        tested_packages.filter(|package| !["determinism", "releases"].contains(&&*package.name));
+    let mut selections: Vec<String> = tested_packages
         .map(|package| format!("-p {}", package.full_name))
         .collect();
     selections.extend(["-p kraftsim-tests", "--workspace --edges no-dev"].map(str::to_owned));
@@ -44,7 +44,7 @@ fn running_and_testing_enable_the_same_features() {
 }
 
 #[test]
-fn other_features_are_noticed() {
+fn a_feature_mismatch_is_detected() {
     let rebuilt = rebuilt_packages(&["-p kraftsim-raft --edges no-dev".to_owned()]);
     assert!(
         rebuilt

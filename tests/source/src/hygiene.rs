@@ -13,6 +13,7 @@ const MAX_FUNCTION_LINES: usize = 80;
 /// A table of test cases can be longer, because it is read line by line.
 const MAX_TEST_LINES: usize = 120;
 
+/// The relative path and the text of every Rust file.
 fn sources() -> Vec<(String, String)> {
     let root = root();
     files(&root, &[".rs"])
@@ -36,8 +37,8 @@ fn is_test(name: &str) -> bool {
 /// indentation.
 fn long_functions(text: &str, max_lines: usize) -> Vec<(usize, usize)> {
     let lines: Vec<&str> = text.lines().collect();
-    let mut long = Vec::new();
-    for (at, line) in lines.iter().enumerate() {
+    let mut too_long = Vec::new();
+    for (index, line) in lines.iter().enumerate() {
         let code = line.trim_start();
         let indent = &line[..line.len() - code.len()];
         let is_function = [
@@ -54,32 +55,32 @@ fn long_functions(text: &str, max_lines: usize) -> Vec<(usize, usize)> {
             continue;
         }
         let end = format!("{indent}}}");
-        let length = lines[at..]
+        let length = lines[index..]
             .iter()
             .position(|line| **line == end)
             .map_or(0, |last| last + 1);
         if length > max_lines {
-            long.push((at + 1, length));
+            too_long.push((index + 1, length));
         }
     }
-    long
+    too_long
 }
 
 #[test]
 fn files_are_short_enough_to_read() {
-    let mut long = Vec::new();
+    let mut too_long = Vec::new();
     for (name, text) in sources() {
         let lines = text.lines().count();
         if lines > MAX_FILE_LINES {
-            long.push(format!("{name}: {lines} lines"));
+            too_long.push(format!("{name}: {lines} lines"));
         }
     }
-    assert!(long.is_empty(), "too long:\n{}", long.join("\n"));
+    assert!(too_long.is_empty(), "too long:\n{}", too_long.join("\n"));
 }
 
 #[test]
 fn functions_are_short_enough_to_read() {
-    let mut long = Vec::new();
+    let mut too_long = Vec::new();
     for (name, text) in sources() {
         let max_lines = if is_test(&name) {
             MAX_TEST_LINES
@@ -87,18 +88,18 @@ fn functions_are_short_enough_to_read() {
             MAX_FUNCTION_LINES
         };
         for (line, length) in long_functions(&text, max_lines) {
-            long.push(format!("{name}:{line}: {length} lines"));
+            too_long.push(format!("{name}:{line}: {length} lines"));
         }
     }
     assert!(
-        long.is_empty(),
+        too_long.is_empty(),
         "over {MAX_FUNCTION_LINES} lines:\n{}",
-        long.join("\n")
+        too_long.join("\n")
     );
 }
 
 #[test]
-fn a_long_function_is_noticed() {
+fn a_long_function_is_detected() {
     let text = "impl X {\n    fn a() {\n        1;\n        2;\n    }\n}\nfn b() {\n}\n";
     assert_eq!(long_functions(text, 3), [(2, 4)]);
     assert_eq!(long_functions(text, 4), []);
@@ -106,23 +107,21 @@ fn a_long_function_is_noticed() {
 
 /// The repository must not contain paths of the machine on which it was written, or host names of package registries.
 #[test]
-fn no_machine_and_no_registry_is_named() {
+fn no_local_paths_or_registry_hosts() {
     let root = root();
-    // The words are composed here, so that this file does not contain them.
-    let forbidden: Vec<String> = [
-        ["/work", "/"],
-        ["/ro", "ot/"],
-        ["/home", "/"],
-        ["crates", ".io/"],
-        ["repo1", ".maven"],
-        ["repo.mav", "en.apache"],
-        ["index.crates", ".io"],
-        ["localhost", ":80"],
+    // The strings are split so that this file does not fail its own check.
+    let forbidden = [
+        "/work|/",
+        "/ro|ot/",
+        "/home|/",
+        "crates|.io/",
+        "repo1|.maven",
+        "repo.mav|en.apache",
+        "index.crates|.io",
+        "localhost|:80",
     ]
-    .iter()
-    .map(|parts| parts.concat())
-    .collect();
-    let endings = [
+    .map(|text| text.replace('|', ""));
+    let suffixes = [
         ".rs",
         ".md",
         ".toml",
@@ -136,24 +135,27 @@ fn no_machine_and_no_registry_is_named() {
         "run",
         "kafka-oracle",
     ];
-    let mut found = Vec::new();
-    for path in files(&root, &endings)
+    let mut violations = Vec::new();
+    for path in files(&root, &suffixes)
         .iter()
         .chain(&files(&root.join(".ci"), &["run"]))
     {
-        for (at, line) in read(path).lines().enumerate() {
+        for (index, line) in read(path).lines().enumerate() {
             if let Some(word) = forbidden.iter().find(|word| line.contains(word.as_str())) {
-                found.push(format!("{}:{}: {word}", relative_path(&root, path), at + 1));
+                violations.push(format!(
+                    "{}:{}: {word}",
+                    relative_path(&root, path),
+                    index + 1
+                ));
             }
         }
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
-/// Only `releases` distinguishes releases (and `records`, which defines release lines). No other crate may have a `match`
-/// with a release.
+/// Only the `releases` crate may match on a Kafka release. Other crates must use its rule tables.
 #[test]
-fn no_match_over_releases_elsewhere() {
+fn only_the_releases_crate_matches_on_releases() {
     let is_arm = |line: &str| {
         let is_pattern = |text: &str| {
             let text = text.trim_start().trim_start_matches("| ");
@@ -178,21 +180,15 @@ fn no_match_over_releases_elsewhere() {
     ] {
         assert!(is_arm(line), "{line}");
     }
-    let elsewhere = sources()
+    let other_sources = sources()
         .into_iter()
         .filter(|(name, _)| !name.starts_with("crates/releases/") && !is_test(name));
-    let found: Vec<String> = elsewhere
-        .flat_map(|(name, text)| {
-            let arms: Vec<String> = text
-                .lines()
-                .enumerate()
-                .filter(|(_, line)| is_arm(line))
-                .map(|(at, _)| format!("{name}:{}", at + 1))
-                .collect();
-            arms
-        })
-        .collect();
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    let mut violations = Vec::new();
+    for (name, text) in other_sources {
+        let arms = text.lines().enumerate().filter(|(_, line)| is_arm(line));
+        violations.extend(arms.map(|(index, _)| format!("{name}:{}", index + 1)));
+    }
+    assert!(violations.is_empty(), "{}", violations.join("\n"));
 }
 
 /// Only these crates can read clocks and the environment, and can use threads.
@@ -235,13 +231,13 @@ fn every_crate_has_docs_and_the_right_lints() {
 /// Public types, and public functions with arguments, that have no doc comment. rustc's `missing_docs` would also demand one for
 /// every getter and field, where it could only repeat the name.
 #[derive(Default)]
-struct Undocumented(Vec<String>);
+struct UndocumentedItems(Vec<String>);
 
-impl Undocumented {
-    fn of(text: &str) -> Vec<String> {
-        let mut found = Undocumented::default();
-        found.visit_file(&syn::parse_file(text).expect("it is Rust"));
-        found.0
+impl UndocumentedItems {
+    fn find_in(text: &str) -> Vec<String> {
+        let mut visitor = UndocumentedItems::default();
+        visitor.visit_file(&syn::parse_file(text).expect("it is Rust"));
+        visitor.0
     }
 
     fn check(
@@ -266,7 +262,7 @@ fn has_arguments(function: &syn::Signature) -> bool {
         .any(|input| matches!(input, syn::FnArg::Typed(_)))
 }
 
-impl Visit<'_> for Undocumented {
+impl Visit<'_> for UndocumentedItems {
     fn visit_item(&mut self, item: &syn::Item) {
         match item {
             syn::Item::Struct(item) => self.check(&item.vis, &item.attrs, &item.ident),
@@ -290,14 +286,14 @@ impl Visit<'_> for Undocumented {
 fn public_types_and_functions_with_arguments_are_documented() {
     let sample =
         "#[derive(Debug)] pub struct A; impl A { pub const fn b(_: u8) {} pub fn c(&self) {} }";
-    assert_eq!(Undocumented::of(sample), ["A", "b"]);
+    assert_eq!(UndocumentedItems::find_in(sample), ["A", "b"]);
     let mut undocumented = Vec::new();
     for (name, text) in sources()
         .iter()
         .filter(|(name, _)| !is_test(name) && !name.contains("/src/compat"))
     {
         undocumented.extend(
-            Undocumented::of(text)
+            UndocumentedItems::find_in(text)
                 .iter()
                 .map(|item| format!("{name}: {item}")),
         );

@@ -21,7 +21,7 @@ const LAYERS: &[&[&str]] = &[
     &["kraftsim"],
 ];
 
-/// The crates below the engine may use only these.
+/// For each crate below the engine, the workspace crates that it may depend on.
 const ALLOWED: &[(&str, &str)] = &[
     ("determinism", ""),
     ("disk", "determinism"),
@@ -68,7 +68,7 @@ const ALLOWED: &[(&str, &str)] = &[
     ),
 ];
 
-/// Dependencies of other crates that the layers would allow, and the design does not.
+/// (crate, dependency) pairs that are forbidden although the layers would allow them.
 const FORBIDDEN: &[(&str, &str)] = &[
     ("engine", "terminal"),
     ("search", "terminal"),
@@ -78,7 +78,7 @@ const FORBIDDEN: &[(&str, &str)] = &[
     ("viewer", "files"),
 ];
 
-/// Libraries that only the outer crates may use, with these crates.
+/// External libraries, each with the only crates that may depend on it.
 const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
     ("clap", &["files", "cli"]),
@@ -103,25 +103,26 @@ const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
 /// The crates without a layer, and the dependencies that are not allowed.
 fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
     let layer = |name: &str| LAYERS.iter().position(|layer| layer.contains(&name));
-    let mut wrong = Vec::new();
+    let mut violations = Vec::new();
     for Package { name, uses, .. } in packages {
         if layer(name).is_none() {
-            wrong.push(format!("{name} has no layer"));
+            violations.push(format!("{name} has no layer"));
         }
         let allowed = ALLOWED.iter().find(|(user, _)| user == name);
-        let is_wrong = |used: &&String| {
-            let is_listed = allowed.is_none_or(|(_, all)| all.split(' ').any(|name| name == *used));
-            layer(used) >= layer(name)
-                || layer(used).is_some() && !is_listed
-                || FORBIDDEN.contains(&(name, used))
+        let is_forbidden = |dependency: &&String| {
+            let is_listed =
+                allowed.is_none_or(|(_, all)| all.split(' ').any(|name| name == *dependency));
+            layer(dependency) >= layer(name)
+                || layer(dependency).is_some() && !is_listed
+                || FORBIDDEN.contains(&(name, dependency))
         };
-        wrong.extend(
+        violations.extend(
             uses.iter()
-                .filter(is_wrong)
-                .map(|used| format!("{name} -> {used}")),
+                .filter(is_forbidden)
+                .map(|dependency| format!("{name} -> {dependency}")),
         );
     }
-    wrong
+    violations
 }
 
 #[test]
@@ -130,7 +131,7 @@ fn dependencies_follow_the_layers() {
 }
 
 #[test]
-fn a_forbidden_dependency_is_noticed() {
+fn a_forbidden_dependency_is_detected() {
     let raft = Package {
         name: "raft".to_owned(),
         full_name: "kraftsim-raft".to_owned(),
@@ -163,10 +164,10 @@ fn modules_have_no_cycles() {
     let has_modules = |package: &Package| !["simulations", "simulator"].contains(&&*package.name);
     let mut cycles = Vec::new();
     for Package { name, .. } in packages().into_iter().filter(has_modules) {
-        let modules = ModuleGraph::of_crate(&root().join("crates").join(&name).join("src"));
+        let modules = ModuleGraph::from_crate(&root().join("crates").join(&name).join("src"));
         assert!(modules.len() > 1, "{name} has modules");
-        let found = modules.cycles().into_iter();
-        cycles.extend(found.map(|cycle| format!("{name}: {}", cycle.join(", "))));
+        let crate_cycles = modules.cycles().into_iter();
+        cycles.extend(crate_cycles.map(|cycle| format!("{name}: {}", cycle.join(", "))));
     }
     assert!(cycles.is_empty(), "{}", cycles.join("\n"));
 }

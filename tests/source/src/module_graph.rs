@@ -1,4 +1,4 @@
-//! Finds out which modules of a crate use each other, from the paths in their source, and finds cycles.
+//! Builds the dependency graph of the modules of a crate from the paths in their source, and finds cycles.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -17,8 +17,12 @@ pub(crate) struct ModuleGraph {
     uses: BTreeMap<Module, BTreeSet<Module>>,
 }
 
-/// The parsed source of a module.
+/// The paths that one module uses and re-exports.
+#[derive(Default)]
 struct Source {
+    /// The path of this module.
+    current: Module,
+    children: BTreeSet<String>,
     /// The paths that the module uses, from the root of the crate. Paths in tests are left out.
     used: Vec<Module>,
     /// The names that the module re-exports, with their original paths.
@@ -27,7 +31,7 @@ struct Source {
 
 impl ModuleGraph {
     /// Reads all files below `src`.
-    pub(crate) fn of_crate(src: &Path) -> Self {
+    pub(crate) fn from_crate(src: &Path) -> Self {
         let module = |path: &Path| -> Module {
             let path = path.strip_prefix(src).unwrap().with_extension("");
             let parts = path.iter().map(|part| part.to_string_lossy().into_owned());
@@ -39,29 +43,34 @@ impl ModuleGraph {
         // A program's `main.rs` would take the place of the library's root.
         let paths = paths.filter(|path| *path != src.join("main.rs"));
         let texts: Vec<_> = paths.map(|path| (module(&path), read(&path))).collect();
-        Self::of_sources(texts.iter().map(|(at, text)| (at.clone(), text.as_str())))
+        Self::from_sources(
+            texts
+                .iter()
+                .map(|(current, text)| (current.clone(), text.as_str())),
+        )
     }
 
-    fn of_sources<'a>(files: impl IntoIterator<Item = (Module, &'a str)>) -> Self {
+    fn from_sources<'a>(files: impl IntoIterator<Item = (Module, &'a str)>) -> Self {
         let sources: BTreeMap<Module, Source> = files
             .into_iter()
-            .map(|(at, text)| {
+            .map(|(current, text)| {
                 let file = syn::parse_file(text);
-                let file = file.unwrap_or_else(|error| panic!("{}: {error}", at.join("::")));
-                let source = Source::of(&at, &file);
-                (at, source)
+                let file = file.unwrap_or_else(|error| panic!("{}: {error}", current.join("::")));
+                let source = Source::from_file(&current, &file);
+                (current, source)
             })
             .collect();
         let mut graph = ModuleGraph::default();
         // `compat` adapts the rest of its crate to old releases, so it may use the modules that use it.
-        for (at, source) in sources
+        for (current, source) in sources
             .iter()
-            .filter(|(at, _)| !at.starts_with(&["compat".to_owned()]))
+            .filter(|(current, _)| !current.starts_with(&["compat".to_owned()]))
         {
             let used = source.used.iter().map(|path| owner(&sources, path, 0));
-            graph
-                .uses
-                .insert(at.clone(), used.filter(|used| used != at).collect());
+            graph.uses.insert(
+                current.clone(),
+                used.filter(|used| used != current).collect(),
+            );
         }
         graph
     }
@@ -75,10 +84,11 @@ impl ModuleGraph {
         let deepest = self.uses.keys().map(Vec::len).max().unwrap_or(0);
         let mut cycles = BTreeSet::new();
         for graph in (1..=deepest).map(|depth| self.merged_below(depth)) {
-            for at in graph.uses.keys() {
-                let reached = graph.reached_from(at);
-                if reached.contains(at) {
-                    let reaches_back = |other: &&Module| graph.reached_from(other).contains(at);
+            for current in graph.uses.keys() {
+                let reached = graph.reachable_from(current);
+                if reached.contains(current) {
+                    let reaches_back =
+                        |other: &&Module| graph.reachable_from(other).contains(current);
                     cycles.insert(reached.iter().filter(reaches_back).map(name).collect());
                 }
             }
@@ -90,18 +100,25 @@ impl ModuleGraph {
     fn merged_below(&self, depth: usize) -> Self {
         let merged = |module: &Module| -> Module { module.iter().take(depth).cloned().collect() };
         let mut graph = ModuleGraph::default();
-        for (at, used) in &self.uses {
-            let others = used.iter().map(merged).filter(|used| *used != merged(at));
-            graph.uses.entry(merged(at)).or_default().extend(others);
+        for (current, used) in &self.uses {
+            let others = used
+                .iter()
+                .map(merged)
+                .filter(|used| *used != merged(current));
+            graph
+                .uses
+                .entry(merged(current))
+                .or_default()
+                .extend(others);
         }
         graph
     }
 
-    fn reached_from(&self, start: &Module) -> BTreeSet<Module> {
+    fn reachable_from(&self, start: &Module) -> BTreeSet<Module> {
         let mut reached = BTreeSet::new();
         let mut next = vec![start];
-        while let Some(at) = next.pop() {
-            for used in self.uses.get(at).into_iter().flatten() {
+        while let Some(current) = next.pop() {
+            for used in self.uses.get(current).into_iter().flatten() {
                 if reached.insert(used.clone()) {
                     next.push(used);
                 }
@@ -122,8 +139,8 @@ fn name(module: &Module) -> String {
 /// The module to which a path belongs. This is the longest part of the path that names a module. Re-exported names
 /// are resolved.
 fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Module {
-    let longest = (0..=path.len()).rev();
-    let module = longest
+    let prefix_lengths = (0..=path.len()).rev();
+    let module = prefix_lengths
         .map(|length| path[..length].to_vec())
         .find(|part| sources.contains_key(part))
         .unwrap_or_default();
@@ -139,48 +156,29 @@ fn owner(sources: &BTreeMap<Module, Source>, path: &Module, depth: usize) -> Mod
 }
 
 impl Source {
-    fn of(at: &Module, file: &File) -> Self {
-        let children: BTreeSet<String> = file
-            .items
-            .iter()
-            .filter_map(|item| match item {
-                Item::Mod(child) => Some(child.ident.to_string()),
-                _ => None,
-            })
-            .collect();
-        let mut reader = Reader {
-            at,
-            children: &children,
-            used: Vec::new(),
-            re_exported: BTreeMap::new(),
+    fn from_file(current: &Module, file: &File) -> Self {
+        let children = file.items.iter().filter_map(|item| match item {
+            Item::Mod(child) => Some(child.ident.to_string()),
+            _ => None,
+        });
+        let mut source = Source {
+            current: current.clone(),
+            children: children.collect(),
+            ..Source::default()
         };
-        reader.visit_file(file);
-        Source {
-            used: reader.used,
-            re_exported: reader.re_exported,
-        }
+        source.visit_file(file);
+        source
     }
-}
 
-struct Reader<'a> {
-    at: &'a Module,
-    children: &'a BTreeSet<String>,
-    used: Vec<Module>,
-    re_exported: BTreeMap<String, Module>,
-}
-
-impl Reader<'_> {
     /// A path from the root of the crate; `None` for a path into another crate.
     fn absolute(&self, segments: &[String]) -> Option<Module> {
         let (first, mut rest) = segments.split_first()?;
         let mut base = match first.as_str() {
             "crate" => Vec::new(),
-            "self" => self.at.clone(),
-            "super" => self.at.split_last()?.1.to_vec(),
+            "self" => self.current.clone(),
+            "super" => self.current.split_last()?.1.to_vec(),
             child if self.children.contains(child) => {
-                let mut base = self.at.clone();
-                base.push(first.clone());
-                base
+                [self.current.as_slice(), &segments[..1]].concat()
             }
             _ => return None,
         };
@@ -206,16 +204,20 @@ impl Reader<'_> {
                     self.walk(tree, prefix, is_re_exported);
                 }
             }
-            UseTree::Name(name) => self.leaf(&name.ident, &name.ident, prefix, is_re_exported),
-            UseTree::Rename(name) => self.leaf(&name.ident, &name.rename, prefix, is_re_exported),
+            UseTree::Name(name) => {
+                self.add_import(&name.ident, &name.ident, prefix, is_re_exported)
+            }
+            UseTree::Rename(name) => {
+                self.add_import(&name.ident, &name.rename, prefix, is_re_exported)
+            }
             UseTree::Glob(_) => self.used.extend(self.absolute(prefix)),
         }
     }
 
-    fn leaf(
+    fn add_import(
         &mut self,
         ident: &syn::Ident,
-        known_as: &syn::Ident,
+        alias: &syn::Ident,
         prefix: &[String],
         is_re_exported: bool,
     ) {
@@ -227,7 +229,7 @@ impl Reader<'_> {
             return;
         };
         if is_re_exported {
-            self.re_exported.insert(known_as.to_string(), path);
+            self.re_exported.insert(alias.to_string(), path);
         } else {
             self.used.push(path);
         }
@@ -237,15 +239,14 @@ impl Reader<'_> {
 /// Whether an item exists only in tests.
 fn is_for_tests(attributes: &[Attribute]) -> bool {
     attributes.iter().any(|attribute| {
-        let is_test = |text: &str| text == "test";
         attribute.path().is_ident("cfg")
             && attribute
                 .parse_args::<syn::Path>()
-                .is_ok_and(|path| path.get_ident().is_some_and(|i| is_test(&i.to_string())))
+                .is_ok_and(|path| path.is_ident("test"))
     })
 }
 
-impl<'ast> Visit<'ast> for Reader<'_> {
+impl<'ast> Visit<'ast> for Source {
     fn visit_item_mod(&mut self, module: &'ast ItemMod) {
         if !is_for_tests(&module.attrs) {
             visit::visit_item_mod(self, module);
@@ -273,15 +274,15 @@ mod tests {
     use super::*;
 
     fn cycles(files: &[(&str, &str)]) -> Vec<Vec<String>> {
-        let files = files.iter().map(|(at, text)| {
-            let at = at.split("::").filter(|part| !part.is_empty());
-            (at.map(str::to_owned).collect(), *text)
+        let files = files.iter().map(|(current, text)| {
+            let current = current.split("::").filter(|part| !part.is_empty());
+            (current.map(str::to_owned).collect(), *text)
         });
-        ModuleGraph::of_sources(files).cycles()
+        ModuleGraph::from_sources(files).cycles()
     }
 
     #[test]
-    fn cycles_are_found_and_nothing_else() {
+    fn only_real_cycles_are_reported() {
         let one_way = [
             ("", "mod a; mod b; pub use a::A;"),
             ("a", "use crate::b::B; pub struct A(B);"),
@@ -297,12 +298,12 @@ mod tests {
             ("b", "pub fn f(_: super::a::A) {}"),
         ];
         assert_eq!(cycles(&by_path), [["a", "b"]]);
-        let by_a_name_re_exported = [
+        let by_re_export = [
             ("", "mod a; mod b; pub use a::A;"),
             ("a", "use crate::b::B; pub struct A(B);"),
             ("b", "use crate::A; pub struct B(Box<A>);"),
         ];
-        assert_eq!(cycles(&by_a_name_re_exported), [["a", "b"]]);
+        assert_eq!(cycles(&by_re_export), [["a", "b"]]);
         let parent_and_child = [
             ("", "mod a;"),
             ("a", "mod b; use b::B; pub struct A(B);"),

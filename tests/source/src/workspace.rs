@@ -12,20 +12,20 @@ pub(crate) fn root() -> PathBuf {
     manifest.ancestors().nth(2).unwrap().to_path_buf()
 }
 
-/// The files below `folder` whose names end in one of `endings`, sorted by name. Build output and hidden folders are left out.
-pub(crate) fn files(folder: &Path, endings: &[&str]) -> Vec<PathBuf> {
-    let mut found = Vec::new();
+/// The files below `folder` whose names end in one of `suffixes`, sorted by name. Build output and hidden folders are left out.
+pub(crate) fn files(folder: &Path, suffixes: &[&str]) -> Vec<PathBuf> {
+    let mut paths = Vec::new();
     for entry in fs::read_dir(folder).unwrap().map(Result::unwrap) {
         let name = entry.file_name().to_string_lossy().into_owned();
         if !entry.path().is_dir() {
-            let is_wanted = endings.iter().any(|ending| name.ends_with(ending));
-            found.extend(is_wanted.then(|| entry.path()));
+            let is_wanted = suffixes.iter().any(|suffix| name.ends_with(suffix));
+            paths.extend(is_wanted.then(|| entry.path()));
         } else if !name.starts_with("target") && !name.starts_with('.') {
-            found.extend(files(&entry.path(), endings));
+            paths.extend(files(&entry.path(), suffixes));
         }
     }
-    found.sort();
-    found
+    paths.sort();
+    paths
 }
 
 pub(crate) fn read(path: &Path) -> String {
@@ -48,7 +48,7 @@ pub(crate) struct Package {
     /// The name without the prefix `kraftsim-`, which only some packages have.
     pub(crate) name: String,
     pub(crate) full_name: String,
-    /// Its dependencies, except those for tests.
+    /// The short names of the package's dependencies, except dev-dependencies.
     pub(crate) uses: BTreeSet<String>,
 }
 

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::recorded::{Batch, Record};
 
-/// How much of a log must agree; the rest is random.
+/// Selects the parts of a log that are compared. The other parts vary between runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strictness {
     /// There was one controller. Everything must agree, except periodic no-op batches.
@@ -25,7 +25,7 @@ pub(super) fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictnes
         });
     match strictness {
         Strictness::SingleController => batches.map(|batch| json!(batch)).collect(),
-        Strictness::MultipleControllers => without_random_parts(batches),
+        Strictness::MultipleControllers => normalize_timing(batches),
     }
 }
 
@@ -34,21 +34,24 @@ fn is_only_no_ops(batch: &Batch) -> bool {
     !batch.records.is_empty() && records.all(|record| record.kind == "NO_OP_RECORD")
 }
 
-fn without_random_parts(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
-    let (mut kept, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
+fn normalize_timing(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
+    let (mut normalized, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
         let mut as_json = json!(batch);
-        let (registered, rest): (Vec<Record>, Vec<Record>) =
+        let (new_registrations, rest): (Vec<Record>, Vec<Record>) =
             batch.records.into_iter().partition(Record::is_registration);
-        let is_mixed = !registered.is_empty();
-        registrations.extend(registered);
+        let has_registrations = !new_registrations.is_empty();
+        registrations.extend(new_registrations);
         let Some(first) = rest.first().map(|record| record.kind.clone()) else {
             continue;
         };
         let sets_voters = first == "KRaftVoters";
         let ignored_fields = [
             ("epoch", true),
-            ("size", is_mixed || sets_voters || first == "LeaderChange"),
+            (
+                "size",
+                has_registrations || sets_voters || first == "LeaderChange",
+            ),
             ("offset", !registrations.is_empty()),
         ];
         if let Some(fields) = as_json.as_object_mut() {
@@ -59,13 +62,13 @@ fn without_random_parts(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
         if sets_voters {
             voters = Some(as_json);
         } else {
-            kept.push(as_json);
+            normalized.push(as_json);
         }
     }
-    kept.extend(voters);
+    normalized.extend(voters);
     registrations.sort_by_key(|record| record.field("controllerId").to_string());
-    kept.push(json!({ "registrations": registrations }));
-    kept
+    normalized.push(json!({ "registrations": registrations }));
+    normalized
 }
 
 fn without_granting_voters(mut record: Record) -> Value {
@@ -91,25 +94,31 @@ mod tests {
 
     #[test]
     fn no_op_batches_are_left_out() {
-        let kept = batch(1, &json!([{ "type": "X", "version": 0, "data": {} }]));
-        let mut after = kept.clone();
+        let normalized = batch(1, &json!([{ "type": "X", "version": 0, "data": {} }]));
+        let mut after = normalized.clone();
         after["noops_before"] = 1.into();
         let all = json!([batch(0, &json!([{ "type": "NO_OP_RECORD" }])), after]);
-        assert_eq!(comparable(log(all), Strictness::SingleController), [kept]);
+        assert_eq!(
+            comparable(log(all), Strictness::SingleController),
+            [normalized]
+        );
     }
 
     #[test]
     fn registrations_and_epochs_are_normalized_with_several_controllers() {
         let registration = |id| json!({ "type": "REGISTER_CONTROLLER_RECORD", "version": 0, "data": { "controllerId": id } });
-        let leads = |data| json!([{ "type": "LeaderChange", "version": 0, "data": data }]);
+        let leader_change = |data| json!([{ "type": "LeaderChange", "version": 0, "data": data }]);
         let other = json!({ "type": "X", "version": 0, "data": {} });
         let all = json!([
-            batch(0, &leads(json!({ "leaderId": 1, "grantingVoters": [1] }))),
+            batch(
+                0,
+                &leader_change(json!({ "leaderId": 1, "grantingVoters": [1] }))
+            ),
             batch(1, &json!([registration(2), other])),
             batch(3, &json!([registration(1)])),
         ]);
         let expected = [
-            json!({ "offset": 0, "control": false, "records": leads(json!({ "leaderId": 1 })) }),
+            json!({ "offset": 0, "control": false, "records": leader_change(json!({ "leaderId": 1 })) }),
             json!({ "control": false, "records": [other] }),
             json!({ "registrations": [registration(1), registration(2)] }),
         ];

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::cell::{Cell, UnpackedCell};
+use super::case::{Cell, UnpackedCell};
 use super::kraftsim::Kraftsim;
-use super::rehearsed::{newest_record_time, node_args};
+use super::phases::{newest_record_time, node_args};
 use crate::cli::unpack_saved;
 use crate::recorded::golden::Phase;
 use crate::recorded::lived::{self, Operation, StartNodes};
@@ -18,8 +18,9 @@ const SEEDS: &str = "4";
 /// An outage with its diagnosis.
 #[derive(Clone, Debug)]
 pub struct DiagnosedOutage {
+    #[deprecated = "RENAME case_id"]
     pub cell: String,
-    /// `phase 2`, or `end` of a cluster history.
+    /// When the outage occurred: `phase N` of a golden case, or the `end` of a cluster history.
     pub moment: String,
     /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
     pub outcome: String,
@@ -28,24 +29,27 @@ pub struct DiagnosedOutage {
     pub recovered_in_kafka: bool,
 }
 
-/// The fields of `diagnose --json` that are checked here.
+/// The fields of `diagnose --json` that the tests check.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Diagnosis {
     pub findings: Vec<Finding>,
+    #[serde(rename = "ways_out")]
+    #[deprecated = "RENAME procedures"]
     pub ways_out: Vec<Procedure>,
 }
 
-/// A finding.
+/// A diagnosed cause, with a one-sentence explanation.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Finding {
     pub cause: String,
     pub sentence: String,
 }
 
-/// A recovery procedure that was verified on copies.
+/// A recovery procedure that was verified on copies of the log directories.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Procedure {
     #[serde(rename = "do")]
+    #[deprecated = "RENAME description"]
     pub words: String,
     pub only_if: Option<String>,
 }
@@ -56,31 +60,32 @@ impl DiagnosedOutage {
     }
 }
 
-/// Diagnoses each outage in a cell of `tests/golden` or `tests/lived`.
-pub fn explain(kraftsim: &Kraftsim, cell: &Cell) -> Result<Vec<DiagnosedOutage>, String> {
-    let failed = |error: ReadError| error.to_string();
-    if cell.folder().join("controllers.tar.xz").is_file() {
+/// Diagnoses each outage in a case of `tests/golden` or `tests/lived`.
+#[deprecated = "RENAME diagnose_outages"]
+pub fn explain(kraftsim: &Kraftsim, case: &Cell) -> Result<Vec<DiagnosedOutage>, String> {
+    let to_message = |error: ReadError| error.to_string();
+    if case.folder().join("controllers.tar.xz").is_file() {
         let outcome: lived::Outcome =
-            recorded::read(&cell.folder().join("result.json")).map_err(failed)?;
-        return final_outage(kraftsim, cell, &outcome);
+            recorded::read(&case.folder().join("result.json")).map_err(to_message)?;
+        return final_outage(kraftsim, case, &outcome);
     }
-    let unpacked = cell.unpack().map_err(failed)?;
+    let unpacked = case.unpack().map_err(to_message)?;
     let phases = unpacked.outcome.phases.iter().enumerate();
-    let outages = phases.filter_map(|(at, phase)| Some((at, phase, outage_of(phase)?)));
+    let outages = phases.filter_map(|(index, phase)| Some((index, phase, outage_of(phase)?)));
     outages
-        .map(|(at, phase, outcome)| {
+        .map(|(index, phase, outcome)| {
             Ok(DiagnosedOutage {
-                cell: cell.id(),
-                moment: format!("phase {}", at + 1),
+                cell: case.id(),
+                moment: format!("phase {}", index + 1),
                 outcome,
-                diagnosis: diagnose_phase(kraftsim, &unpacked, at, phase)?,
-                recovered_in_kafka: was_recovered(&unpacked, at),
+                diagnosis: diagnose_phase(kraftsim, &unpacked, index, phase)?,
+                recovered_in_kafka: was_recovered(&unpacked, index),
             })
         })
         .collect()
 }
 
-/// What was wrong at the end of a phase; `None` where a controller was active and every server ran.
+/// Describes the outage at the end of a phase; `None` if there was a leader and no server exited.
 fn outage_of(phase: &Phase) -> Option<String> {
     let exited = phase.nodes.iter().filter(|(_, node)| node.exited);
     let exited: Vec<&str> = exited.map(|(id, _)| id.as_str()).collect();
@@ -93,27 +98,27 @@ fn outage_of(phase: &Phase) -> Option<String> {
 }
 
 /// Whether a recovery procedure followed this phase, and resulted in a leader with all servers running.
-fn was_recovered(cell: &UnpackedCell, at: usize) -> bool {
-    let next = cell.outcome.phases.get(at + 1);
-    cell.spec.way_out.is_some() && next.is_some_and(|next| outage_of(next).is_none())
+fn was_recovered(case: &UnpackedCell, index: usize) -> bool {
+    let next = case.outcome.phases.get(index + 1);
+    case.spec.way_out.is_some() && next.is_some_and(|next| outage_of(next).is_none())
 }
 
 /// The diagnosis of the directories before a phase.
 pub fn diagnose_phase(
     kraftsim: &Kraftsim,
-    cell: &UnpackedCell,
-    at: usize,
+    case: &UnpackedCell,
+    index: usize,
     phase: &Phase,
 ) -> Result<Diagnosis, String> {
-    let base = cell.work().join(format!("phase-{}", at + 1));
-    let node_args = node_args(&base, phase, &cell.spec.phases[at])?;
+    let base = case.work().join(format!("phase-{}", index + 1));
+    let node_args = node_args(&base, phase, &case.spec.phases[index])?;
     diagnose(kraftsim, &base, node_args)
 }
 
-/// The outage at the end of a cluster history; `None` if the cluster had a leader.
+/// The outage at the end of a cluster history; empty if the cluster had a leader.
 fn final_outage(
     kraftsim: &Kraftsim,
-    cell: &Cell,
+    case: &Cell,
     outcome: &lived::Outcome,
 ) -> Result<Vec<DiagnosedOutage>, String> {
     if outcome
@@ -123,21 +128,22 @@ fn final_outage(
     {
         return Ok(Vec::new());
     }
-    let spec: lived::Spec = recorded::read(&cell.folder().join("spec.json"))
+    let spec: lived::Spec = recorded::read(&case.folder().join("spec.json"))
         .map_err(|error: ReadError| error.to_string())?;
-    let started = outcome.actions.iter().rev();
-    let release = started
-        .clone()
-        .find_map(|done| match &done.action.operation {
+    let release = outcome
+        .actions
+        .iter()
+        .rev()
+        .find_map(|entry| match &entry.action.operation {
             Operation::Start(StartNodes { version, .. }) => version.clone(),
             _ => None,
         });
-    let (work, configs) = unpack_saved(cell.folder(), "final");
+    let (work, configs) = unpack_saved(case.folder(), "final");
     let configs = configs.into_iter().flat_map(|path| ["-c".to_owned(), path]);
     let release_args = ["--on".to_owned(), release.unwrap_or(spec.version)];
     let diagnosis = diagnose(kraftsim, work.path(), configs.chain(release_args).collect())?;
     Ok(vec![DiagnosedOutage {
-        cell: cell.id(),
+        cell: case.id(),
         moment: "end".to_owned(),
         outcome: "no leader".to_owned(),
         diagnosis,
@@ -153,8 +159,8 @@ fn diagnose(kraftsim: &Kraftsim, base: &Path, node_args: Vec<String>) -> Result<
     if let Some(now) = newest_record_time(base) {
         arguments.extend(["--now".to_owned(), now]);
     }
-    let answer = kraftsim.ask(&arguments);
-    let text = String::from_utf8_lossy(&answer.out).replace(&base.display().to_string(), "");
+    let output = kraftsim.ask(&arguments);
+    let text = String::from_utf8_lossy(&output.out).replace(&base.display().to_string(), "");
     serde_json::from_str(&text)
-        .map_err(|error| format!("exit {:?}, {error}: {}", answer.exit, answer.stderr_tail))
+        .map_err(|error| format!("exit {:?}, {error}: {}", output.exit, output.stderr_tail))
 }

@@ -1,4 +1,4 @@
-//! Compares the Java exceptions that the model names with those that real servers logged when they ended.
+//! Compares the Java exceptions that the model names with those that real servers logged when they exited.
 
 use std::fmt;
 use std::path::Path;
@@ -8,25 +8,25 @@ use kraftsim::{Console, Style};
 use releases::Release;
 use simulator::rehearse::{Plan, PlannedNode, rehearse};
 
-use super::cell::{node_folders, relocate_config};
-use super::rehearsed::newest_record_time;
-use crate::recorded::golden::{Fatal, Phase, SpecPhase};
+use super::case::{node_folders, relocate_config};
+use super::phases::newest_record_time;
+use crate::recorded::golden::{LoggedError, Phase, SpecPhase};
 
 /// Counts the processes that exited both in Kafka and in the model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Exits {
-    /// The model names an exception.
+pub struct ExitCounts {
+    /// The number of exits for which the model reports an exception.
     pub compared: usize,
-    /// The model names none.
+    /// The number of exits for which the model reports no exception.
     pub unnamed: usize,
 }
 
-impl Exits {
+impl ExitCounts {
     /// Counts an exit. It is an error if the model's exception is the root cause of none of the recorded errors.
     pub(crate) fn compare<'a>(
         &mut self,
         simulated: Option<&str>,
-        recorded: impl IntoIterator<Item = &'a Fatal>,
+        recorded: impl IntoIterator<Item = &'a LoggedError>,
     ) -> Result<(), String> {
         let Some(simulated) = simulated else {
             self.unnamed += 1;
@@ -51,31 +51,31 @@ impl Exits {
             return Ok(());
         }
         let rehearsal = rehearse(&plan(base, expected, spec)?);
-        for (id, found) in &rehearsal.phases[0].nodes {
+        for (id, simulated_node) in &rehearsal.phases[0].nodes {
             let node = &expected.nodes[&id.to_string()];
-            if node.exited && found.refusal.is_some() {
+            if node.exited && simulated_node.refusal.is_some() {
                 // Several threads can fail, and the first error may be only a symptom, so any fatal error may match.
                 let errors = node.errors.iter().filter(|error| error.ends_process());
-                self.compare(found.exception, node.fatal.iter().chain(errors))
-                    .map_err(|what| format!("node {id}: {what}"))?;
+                self.compare(simulated_node.exception, node.fatal.iter().chain(errors))
+                    .map_err(|difference| format!("node {id}: {difference}"))?;
             }
         }
         Ok(())
     }
 }
 
-impl std::iter::Sum for Exits {
+impl std::iter::Sum for ExitCounts {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
-        all.fold(Exits::default(), |sum, exits| Exits {
+        all.fold(ExitCounts::default(), |sum, exits| ExitCounts {
             compared: sum.compared + exits.compared,
             unnamed: sum.unnamed + exits.unnamed,
         })
     }
 }
 
-impl fmt::Display for Exits {
+impl fmt::Display for ExitCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Exits { compared, unnamed } = self;
+        let ExitCounts { compared, unnamed } = self;
         write!(
             f,
             "exceptions of {compared} exits compared, {unnamed} exits name none"
@@ -84,7 +84,7 @@ impl fmt::Display for Exits {
 }
 
 /// The simple class name of the innermost exception.
-fn root_cause(error: &Fatal) -> Option<&str> {
+fn root_cause(error: &LoggedError) -> Option<&str> {
     let class = error.exceptions.last()?.split(':').next()?;
     class.rsplit('.').next()
 }
@@ -95,7 +95,7 @@ fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String>
         let Some(node) = expected.nodes.get(&id) else {
             continue;
         };
-        let name = node.version.as_deref().or(spec.version.of(&id));
+        let name = node.version.as_deref().or(spec.version.for_node(&id));
         let release = name.and_then(|name| name.parse::<Release>().ok());
         releases.push(release.ok_or_else(|| format!("node {id}: unknown release {name:?}"))?);
         config.push(relocate_config(&folder, base).map_err(|error| error.to_string())?);
@@ -113,12 +113,12 @@ fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String>
     };
     let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let subjects = args.read(&rules, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let subjects = subjects.map_err(|error| format!("{error:?}"))?;
-    let nodes = subjects.into_iter().zip(releases);
-    let nodes = nodes.map(|(subject, release)| PlannedNode {
-        config: subject.loaded.config,
-        disk: subject.loaded.disk,
+    let inputs = args.read(&rules, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let inputs = inputs.map_err(|error| format!("{error:?}"))?;
+    let nodes = inputs.into_iter().zip(releases);
+    let nodes = nodes.map(|(input, release)| PlannedNode {
+        config: input.loaded.config,
+        disk: input.loaded.disk,
         release,
     });
     let mut plan = Plan::new(nodes.collect());
@@ -131,15 +131,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_root_cause_agrees() {
-        let fatal = Fatal {
+    fn only_the_root_cause_matches() {
+        let fatal = LoggedError {
             message: String::new(),
             exceptions: vec![
                 "java.io.UncheckedIOException: a.b".to_owned(),
                 "java.io.EOFException: c.d".to_owned(),
             ],
         };
-        let agrees = |name| Exits::default().compare(Some(name), [&fatal]).is_ok();
+        let agrees = |name| ExitCounts::default().compare(Some(name), [&fatal]).is_ok();
         assert!(agrees("EOFException"));
         assert!(!agrees("UncheckedIOException"));
         assert!(!agrees("IOException"));

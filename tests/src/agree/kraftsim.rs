@@ -1,4 +1,4 @@
-//! Runs kraftsim.
+//! Runs kraftsim commands, in this process or as a subprocess.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::PathBuf;
@@ -6,25 +6,25 @@ use std::process::{Command, Stdio};
 
 use kraftsim::{Console, Style};
 
-/// The kraftsim that is judged.
+/// The kraftsim under test.
 #[derive(Clone, Debug)]
 pub struct Kraftsim {
-    pub place: Place,
-    /// The seed of its rehearsals; `None` for the default seed. A cell must agree with every seed.
+    pub invocation: Invocation,
+    /// The seed for `kraftsim rehearse`; `None` for the default. A recorded case must match under every seed.
     pub seed: Option<u64>,
 }
 
 /// How kraftsim is run.
 #[derive(Clone, Debug)]
-pub enum Place {
+pub enum Invocation {
     /// `kraftsim::run` is called in this process.
     InProcess,
     Program(PathBuf),
 }
 
-/// The result of a call.
+/// The exit status and output of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Answer {
+pub struct CommandOutput {
     /// The exit status; `None` after a panic or a signal.
     pub exit: Option<i32>,
     pub out: Vec<u8>,
@@ -38,21 +38,22 @@ impl Kraftsim {
     /// Calls `kraftsim::run` in this process, with the default seed.
     pub fn in_process() -> Self {
         Kraftsim {
-            place: Place::InProcess,
+            invocation: Invocation::InProcess,
             seed: None,
         }
     }
 
     /// Runs one command line, without the name of the program.
-    pub fn ask(&self, args: &[String]) -> Answer {
-        let (exit, out, err) = match &self.place {
-            Place::InProcess => in_process(args),
-            Place::Program(program) => as_program(program, args),
+    #[deprecated = "RENAME run"]
+    pub fn ask(&self, args: &[String]) -> CommandOutput {
+        let (exit, out, err) = match &self.invocation {
+            Invocation::InProcess => in_process(args),
+            Invocation::Program(program) => in_subprocess(program, args),
         };
         let text = String::from_utf8_lossy(&err);
         let text = text.trim();
         let skipped = text.chars().count().saturating_sub(STDERR_TAIL_CHARS);
-        Answer {
+        CommandOutput {
             exit,
             out,
             stderr_tail: text.chars().skip(skipped).collect(),
@@ -64,7 +65,7 @@ fn in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let line = std::iter::once("kraftsim").chain(args.iter().map(String::as_str));
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
-    // A panic counts as a difference of this cell, and must not end the whole run.
+    // A panic fails only the current test case, and must not abort the others.
     let exit = catch_unwind(AssertUnwindSafe(|| kraftsim::run(line, &mut console)));
     match exit {
         Ok(exit) => (Some(i32::from(exit.code())), out, err),
@@ -77,7 +78,7 @@ fn in_process(args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     }
 }
 
-fn as_program(program: &PathBuf, args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
+fn in_subprocess(program: &PathBuf, args: &[String]) -> (Option<i32>, Vec<u8>, Vec<u8>) {
     match Command::new(program)
         .args(args)
         .stdin(Stdio::null())

@@ -8,11 +8,11 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::alphabet::URL_SAFE;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use serde_json::{Map, Value};
+use serde_json::Value;
 
-use super::cell::files_below;
-use crate::recorded::Batch;
-use crate::recorded::golden::Volatile;
+use super::case::files_below;
+use crate::recorded::golden::Placeholders;
+use crate::recorded::{Batch, replace_strings, unquoted};
 
 const KINDS: [&str; 9] = [
     "dir",
@@ -43,8 +43,8 @@ pub(super) fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
 
 /// Whether the text contains a placeholder.
 pub(super) fn has_placeholder(text: &str) -> bool {
-    text.match_indices('<').any(|(at, _)| {
-        let rest = &text[at + 1..];
+    text.match_indices('<').any(|(index, _)| {
+        let rest = &text[index + 1..];
         rest.find('>')
             .is_some_and(|end| is_placeholder(&rest[..end]))
     })
@@ -53,11 +53,11 @@ pub(super) fn has_placeholder(text: &str) -> bool {
 fn is_placeholder(inner: &str) -> bool {
     KINDS
         .iter()
-        .any(|kind| inner.strip_prefix(kind).is_some_and(is_numbering))
+        .any(|kind| inner.strip_prefix(kind).is_some_and(is_numeric_suffix))
 }
 
 /// Whether the text consists only of parts `-N` and `.N`.
-fn is_numbering(mut text: &str) -> bool {
+fn is_numeric_suffix(mut text: &str) -> bool {
     while let Some(rest) = text.strip_prefix(['-', '.']) {
         let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
         if digits == 0 {
@@ -70,14 +70,15 @@ fn is_numbering(mut text: &str) -> bool {
 
 /// The known values of placeholders.
 #[derive(Clone, Debug, Default)]
+#[deprecated = "RENAME PlaceholderValues"]
 pub struct Known {
     values: BTreeMap<String, Value>,
 }
 
 impl Known {
-    /// The ports of a result, and some of its directory ids. An id is known if a file below `folder` contains it, as
-    /// text or as 16 bytes. All other ids were drawn later, and can have any value.
-    pub fn of(volatile: &Volatile, folder: &Path) -> Known {
+    /// Collects the recorded ports and the known directory ids. An id is known if a file below `folder` contains it, as
+    /// text or as 16 bytes. All other ids were generated later, and can have any value.
+    pub fn of(volatile: &Placeholders, folder: &Path) -> Known {
         let mut values = BTreeMap::new();
         for (kind, ports) in [
             ("port", &volatile.ports),
@@ -105,38 +106,21 @@ impl Known {
     }
 
     /// Replaces every known placeholder in a JSON value by its actual value.
-    pub fn resolved(&self, value: &Value) -> Value {
-        match value {
-            Value::String(text) => self.values.get(text).unwrap_or(value).clone(),
-            Value::Array(items) => items.iter().map(|item| self.resolved(item)).collect(),
-            Value::Object(fields) => {
-                let resolved = fields
-                    .iter()
-                    .map(|(name, value)| (name.clone(), self.resolved(value)));
-                Value::Object(resolved.collect::<Map<_, _>>())
-            }
-            _ => value.clone(),
-        }
+    pub fn resolve(&self, value: &Value) -> Value {
+        replace_strings(value, &|text| self.values.get(text).cloned())
     }
 
     /// Replaces the known placeholders in the records of a batch.
     pub fn batch(&self, batch: &Batch) -> Batch {
-        let records = batch.records.iter();
-        let resolved = records.map(|record| record.map(|value| self.resolved(value)));
-        Batch {
-            records: resolved.collect(),
-            ..batch.clone()
-        }
+        batch.map_fields(|value| self.resolve(value))
     }
 
     /// Replaces every known placeholder in a text.
     pub fn filled_in(&self, text: &str) -> String {
-        self.values
-            .iter()
-            .fold(text.to_owned(), |text, (name, value)| match value {
-                Value::String(value) => text.replace(name, value),
-                value => text.replace(name, &value.to_string()),
-            })
+        let values = self.values.iter();
+        values.fold(text.to_owned(), |text, (name, value)| {
+            text.replace(name, &unquoted(value))
+        })
     }
 }
 
@@ -192,7 +176,7 @@ mod tests {
         );
         assert_eq!(
             known
-                .resolved(&serde_json::json!({"p": ["<port-1>", "<dir-2>"]}))
+                .resolve(&serde_json::json!({"p": ["<port-1>", "<dir-2>"]}))
                 .to_string(),
             r#"{"p":[9093,"<dir-2>"]}"#
         );

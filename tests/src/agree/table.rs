@@ -1,28 +1,22 @@
-//! The page `docs/generated/agreement.md` with all verdicts.
+//! Generates `docs/generated/agreement.md` from the verdicts of the cases recorded from real Kafka.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::Verdict;
+use crate::recorded::parse_reasons;
 
-/// Cells that cannot agree, with the reasons.
+/// The cases that are known to differ from real Kafka, with the reasons.
 #[derive(Clone, Debug, Default)]
 pub struct Differences {
     reasons: BTreeMap<String, String>,
 }
 
 impl Differences {
-    /// Reads tab-separated lines `cell, reason`, after a header line.
+    /// Reads tab-separated lines `case, reason`, after a header line.
     pub fn parse(text: &str) -> Differences {
-        let lines = text
-            .lines()
-            .skip(1)
-            .filter_map(|line| line.split_once('\t'));
-        Differences {
-            reasons: lines
-                .map(|(id, reason)| (id.to_owned(), reason.to_owned()))
-                .collect(),
-        }
+        let reasons = parse_reasons(text);
+        Self { reasons }
     }
 
     /// The accepted differences in this repository.
@@ -30,22 +24,22 @@ impl Differences {
         Differences::parse(include_str!("../../differences.tsv"))
     }
 
-    /// The reason why a cell cannot agree.
+    /// The reason why a case cannot agree.
     pub fn reason(&self, id: &str) -> Option<&str> {
         self.reasons.get(id).map(String::as_str)
     }
 
-    /// Whether a verdict is accepted: the cell agrees, its difference has a known reason, or it is not judged.
+    /// Whether a verdict is accepted: the case agrees, its difference has a known reason, or it is not judged.
     pub fn check_verdict(&self, id: &str, verdict: &Verdict) -> Result<(), String> {
         match (verdict, self.reason(id)) {
             (Verdict::Agree | Verdict::Skip(_), None) | (Verdict::Differ(_), Some(_)) => Ok(()),
-            (Verdict::Differ(what), None) => Err(what.clone()),
+            (Verdict::Differ(description), None) => Err(description.clone()),
             (_, Some(_)) => Err("stands in tests/differences.tsv and does not differ".to_owned()),
         }
     }
 }
 
-/// The meaning of the first word in the name of a cell.
+/// The meaning of the first word in the name of a case.
 const GROUPS: [(&str, &str); 13] = [
     (
         "a",
@@ -84,16 +78,16 @@ const GROUPS: [(&str, &str); 13] = [
 ];
 
 #[derive(Clone, Copy, Default)]
-struct Count {
-    cells: usize,
+struct VerdictCounts {
+    cases: usize,
     agree: usize,
     differ: usize,
     skip: usize,
 }
 
-impl Count {
+impl VerdictCounts {
     fn add(&mut self, verdict: &Verdict) {
-        self.cells += 1;
+        self.cases += 1;
         match verdict {
             Verdict::Agree => self.agree += 1,
             Verdict::Differ(_) => self.differ += 1,
@@ -102,50 +96,47 @@ impl Count {
     }
 }
 
-/// Makes the page from the verdicts of all cells.
+/// Makes the page from the verdicts of all cases.
 pub fn page(verdicts: &[(String, Verdict)], differences: &Differences) -> String {
-    let mut groups: BTreeMap<&str, Count> = BTreeMap::new();
-    let mut all = Count::default();
+    let mut groups: BTreeMap<&str, VerdictCounts> = BTreeMap::new();
+    let mut all = VerdictCounts::default();
     for (id, verdict) in verdicts {
         let group = id.split('-').next().unwrap_or_default();
         groups.entry(group).or_default().add(verdict);
         all.add(verdict);
     }
-    let mut page = String::from(OPENING);
+    let mut page = String::from(INTRODUCTION);
     page.push_str(
         "\n| group | subject | cases | agree | differ | skipped |\n|---|---|--:|--:|--:|--:|\n",
     );
     for (group, count) in &groups {
-        let what = GROUPS
+        let description = GROUPS
             .iter()
             .find(|(name, _)| name == group)
-            .map_or("", |(_, what)| what);
-        line(&mut page, group, what, *count);
+            .map_or("", |(_, description)| description);
+        write_row(&mut page, group, description, *count);
     }
-    line(&mut page, "all", "", all);
-    let reason = |id: &str| {
-        differences
-            .reason(id)
-            .unwrap_or("no reason known")
-            .to_owned()
-    };
-    section(
+    write_row(&mut page, "all", "", all);
+    let reason = |id: &str| differences.reason(id).unwrap_or("no reason known");
+    write_section(
         &mut page,
         "Differences",
         verdicts,
         |id, verdict| match verdict {
-            Verdict::Differ(what) => Some(format!("{}. First difference: `{what}`", reason(id))),
+            Verdict::Differ(description) => {
+                Some(format!("{}. First difference: `{description}`", reason(id)))
+            }
             _ => None,
         },
     );
-    section(&mut page, "Skipped", verdicts, |_, verdict| match verdict {
-        Verdict::Skip(why) => Some(why.clone()),
+    write_section(&mut page, "Skipped", verdicts, |_, verdict| match verdict {
+        Verdict::Skip(skip_reason) => Some(skip_reason.clone()),
         _ => None,
     });
     page
 }
 
-const OPENING: &str = "\
+const INTRODUCTION: &str = "\
 # Agreement: golden cases
 
 Each case in `tests/golden` is a set of log directories, with the recorded behaviour of Kafka's servers and tools on it.
@@ -154,21 +145,16 @@ Each case in `tests/golden` is a set of log directories, with the recorded behav
     cargo xtask agree --table tests/golden
 ";
 
-fn line(page: &mut String, group: &str, what: &str, count: Count) {
-    let Count {
-        cells,
-        agree,
-        differ,
-        skip,
-    } = count;
+fn write_row(page: &mut String, group: &str, description: &str, count: VerdictCounts) {
     writeln!(
         page,
-        "| {group} | {what} | {cells} | {agree} | {differ} | {skip} |"
+        "| {group} | {description} | {} | {} | {} | {} |",
+        count.cases, count.agree, count.differ, count.skip
     )
-    .expect("text takes any writing");
+    .expect("writing to a String cannot fail");
 }
 
-fn section(
+fn write_section(
     page: &mut String,
     title: &str,
     verdicts: &[(String, Verdict)],
@@ -179,7 +165,8 @@ fn section(
         .filter_map(|(id, verdict)| describe(id, verdict).map(|text| format!("* `{id}`: {text}\n")))
         .collect();
     if !lines.is_empty() {
-        write!(page, "\n## {title}\n\n{}", lines.concat()).expect("text takes any writing");
+        write!(page, "\n## {title}\n\n{}", lines.concat())
+            .expect("writing to a String cannot fail");
     }
 }
 
@@ -188,7 +175,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_difference_needs_a_reason_and_a_reason_a_difference() {
+    fn exactly_the_listed_cases_may_differ() {
         let differences = Differences::parse("cell\treason\na-1\tchance\n");
         let differ = Verdict::Differ("x".to_owned());
         assert!(differences.check_verdict("a-1", &differ).is_ok());

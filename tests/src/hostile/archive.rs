@@ -1,4 +1,4 @@
-//! Makes archives from real ones with changed bytes, headers and blocks.
+//! Generates fuzz inputs by mutating the bytes, headers and blocks of real tar archives.
 
 use std::io::{Read as _, Write as _};
 use std::sync::LazyLock;
@@ -10,24 +10,24 @@ use flate2::write::GzEncoder;
 use super::Sampler;
 use crate::repository::golden;
 
-const BLOCK: usize = 512;
+const BLOCK_SIZE: usize = 512;
 
 /// Uncompressed tar archives of some directories of real Kafka.
-static REAL: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
-    let cells = [
+static CORPUS: LazyLock<Vec<Vec<u8>>> = LazyLock::new(|| {
+    let cases = [
         "c-restart-static-4.4.0",
         "a-standalone-f3.9.2-s3.9.2",
         "a-static-f4.3.1-s4.4.0",
     ];
-    let unpacked = |cell: &&str| {
-        let packed = std::fs::read(golden().join(cell).join("input.tar.gz"));
-        let packed = packed.expect("the repository carries its cells");
+    let decompress = |case: &&str| {
+        let compressed = std::fs::read(golden().join(case).join("input.tar.gz"));
+        let compressed = compressed.expect("the repository carries its cells");
         let mut tar = Vec::new();
-        let read = MultiGzDecoder::new(packed.as_slice()).read_to_end(&mut tar);
-        read.expect("a recorded archive is whole");
+        let read = MultiGzDecoder::new(compressed.as_slice()).read_to_end(&mut tar);
+        read.expect("a recorded archive is valid");
         tar
     };
-    cells.iter().map(unpacked).collect()
+    cases.iter().map(decompress).collect()
 });
 
 /// Fields in the header of a member: position, length, and possible new contents.
@@ -75,35 +75,35 @@ const FIELDS: [(usize, usize, &[&[u8]]); 5] = [
 
 /// A changed archive, possibly compressed.
 pub fn archive(sampler: &mut Sampler<'_>) -> Vec<u8> {
-    let mut tar = sampler.pick(&REAL).clone();
+    let mut tar = sampler.pick(&CORPUS).clone();
     for _ in 0..sampler.below(6) {
-        change(sampler, &mut tar);
+        mutate(sampler, &mut tar);
     }
     match sampler.below(4) {
         0 => tar,
         1 => {
-            let mut packed = packed(&tar);
-            if !packed.is_empty() {
-                let at = sampler.below(packed.len());
-                packed[at] ^= 1 << sampler.below(8);
+            let mut compressed = gzip(&tar);
+            if !compressed.is_empty() {
+                let offset = sampler.below(compressed.len());
+                compressed[offset] ^= 1 << sampler.below(8);
             }
-            packed
+            compressed
         }
-        _ => packed(&tar),
+        _ => gzip(&tar),
     }
 }
 
-fn change(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
-    let blocks = tar.len() / BLOCK;
+fn mutate(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
+    let blocks = tar.len() / BLOCK_SIZE;
     if blocks == 0 {
         return;
     }
-    let at = sampler.below(blocks) * BLOCK;
+    let offset = sampler.below(blocks) * BLOCK_SIZE;
     match sampler.below(8) {
-        0 => tar.truncate(at + sampler.below(BLOCK)),
+        0 => tar.truncate(offset + sampler.below(BLOCK_SIZE)),
         1 => {
-            let block = tar[at..at + BLOCK].to_vec();
-            let to = sampler.below(blocks) * BLOCK;
+            let block = tar[offset..offset + BLOCK_SIZE].to_vec();
+            let to = sampler.below(blocks) * BLOCK_SIZE;
             tar.splice(to..to, block);
         }
         2 => {
@@ -111,22 +111,25 @@ fn change(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
             tar[byte] = sampler.below(256) as u8;
         }
         3 => {
-            let raw = sampler.raw(BLOCK);
-            tar[at..at + raw.len()].copy_from_slice(raw);
+            let raw = sampler.raw(BLOCK_SIZE);
+            tar[offset..offset + raw.len()].copy_from_slice(raw);
         }
-        _ => change_header(sampler, tar),
+        _ => mutate_header(sampler, tar),
     }
 }
 
 /// Changes one field in the header of some member. Usually the checksum is correct.
-fn change_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
-    let is_header = |at: &usize| tar.get(at + 257..at + 262) == Some(b"ustar");
-    let headers: Vec<usize> = (0..tar.len()).step_by(BLOCK).filter(is_header).collect();
+fn mutate_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
+    let is_header = |offset: &usize| tar.get(offset + 257..offset + 262) == Some(b"ustar");
+    let headers: Vec<usize> = (0..tar.len())
+        .step_by(BLOCK_SIZE)
+        .filter(is_header)
+        .collect();
     if headers.is_empty() {
         return;
     }
-    let at = *sampler.pick(&headers);
-    let Some(header) = tar.get_mut(at..at + BLOCK) else {
+    let offset = *sampler.pick(&headers);
+    let Some(header) = tar.get_mut(offset..offset + BLOCK_SIZE) else {
         return;
     };
     let (start, length, values) = sampler.pick(&FIELDS);
@@ -140,8 +143,8 @@ fn change_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     }
 }
 
-fn packed(tar: &[u8]) -> Vec<u8> {
+fn gzip(tar: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     let written = encoder.write_all(tar).and_then(|()| encoder.finish());
-    written.expect("memory takes any writing")
+    written.expect("writing to a Vec cannot fail")
 }

@@ -1,4 +1,4 @@
-//! Makes unusual inputs from real ones. The bytes of a fuzzer decide about the changes.
+//! Generates fuzz inputs by mutating real inputs. The fuzzer's bytes select the mutations.
 //!
 //! [`archive`] is for `load` and `inspect`, [`scenario`] for `run`, [`schedule`] for `drive`, and [`properties`] for
 //! `rehearse` and `info`. [`Sampler`] turns the fuzzer's bytes into choices.

@@ -1,4 +1,4 @@
-//! Makes a `server.properties` from a real one with changed keys, values and bytes.
+//! Generates fuzz inputs by mutating the keys, values and bytes of a valid `server.properties`.
 
 use super::Sampler;
 
@@ -82,7 +82,7 @@ const VALUES: [&str; 40] = [
     "${env:HOME}",
 ];
 
-/// The bytes of a configuration. Its directory is `directory`, unless a change sets another one.
+/// Generates a configuration file whose `log.dirs` is `directory`, unless a mutation overrides it.
 pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
     let mut lines = vec![
         "process.roles=controller".to_owned(),
@@ -101,20 +101,20 @@ pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
         let key = sampler.pick(&KEYS);
         let separator = sampler.pick(&["=", ":", " ", " = ", "\\\n  ="]);
         let value = sampler.pick(&VALUES);
-        let at = sampler.below(lines.len() + 1);
-        lines.insert(at, format!("{key}{separator}{value}"));
+        let index = sampler.below(lines.len() + 1);
+        lines.insert(index, format!("{key}{separator}{value}"));
     }
     if sampler.once_in(4) {
-        let at = sampler.below(lines.len());
-        lines.remove(at);
+        let index = sampler.below(lines.len());
+        lines.remove(index);
     }
     let mut bytes = lines.join("\n").into_bytes();
     for _ in 0..sampler.below(3) {
-        let at = sampler.below(bytes.len());
+        let index = sampler.below(bytes.len());
         match sampler.below(3) {
-            0 => bytes.truncate(at),
-            1 => drop(bytes.splice(at..at, sampler.raw(8).iter().copied())),
-            _ => bytes[at] = sampler.below(256) as u8,
+            0 => bytes.truncate(index),
+            1 => drop(bytes.splice(index..index, sampler.raw(8).iter().copied())),
+            _ => bytes[index] = sampler.below(256) as u8,
         }
         if bytes.is_empty() {
             break;

@@ -1,4 +1,4 @@
-//! Makes scenarios from the lines of real ones with changed words.
+//! Generates fuzz inputs by mutating the tokens of real scenario lines.
 
 use std::fmt::Write as _;
 use std::sync::LazyLock;
@@ -7,15 +7,16 @@ use super::Sampler;
 use crate::repository::{files, root};
 
 /// The lines of all scenarios in the repository without their output, and all words in them.
-static REAL: LazyLock<(Vec<String>, Vec<String>)> = LazyLock::new(|| {
+static CORPUS: LazyLock<(Vec<String>, Vec<String>)> = LazyLock::new(|| {
     let mut lines = Vec::new();
     for path in files(&root().join("simulations"), &[".scenario"]) {
         let text = std::fs::read_to_string(&path).expect("a scenario can be read");
         let commands = text.lines().map(str::trim);
         let commands = commands.filter(|line| !line.is_empty() && !line.starts_with(['#', '|']));
         // Other tests cover commands that read recordings or take a long time.
-        let short = commands.filter(|line| !line.starts_with("write ") && !line.contains("0s"));
-        lines.extend(short.map(str::to_owned));
+        let fast_commands =
+            commands.filter(|line| !line.starts_with("write ") && !line.contains("0s"));
+        lines.extend(fast_commands.map(str::to_owned));
     }
     lines.sort_unstable();
     lines.dedup();
@@ -28,7 +29,7 @@ static REAL: LazyLock<(Vec<String>, Vec<String>)> = LazyLock::new(|| {
     (lines, words)
 });
 
-const ODD_WORDS: [&str; 22] = [
+const EDGE_CASE_TOKENS: [&str; 22] = [
     "-1",
     "0",
     "99999999999999999999",
@@ -53,9 +54,9 @@ const ODD_WORDS: [&str; 22] = [
     "4294967295",
 ];
 
-/// A scenario, which usually begins with a description of the world.
+/// Generates a scenario, which usually begins with a valid cluster declaration.
 pub fn scenario(sampler: &mut Sampler<'_>) -> String {
-    let (lines, words) = &*REAL;
+    let (lines, words) = &*CORPUS;
     let mut text = String::new();
     if !sampler.once_in(16) {
         text.push_str("controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n");
@@ -65,18 +66,18 @@ pub fn scenario(sampler: &mut Sampler<'_>) -> String {
     for _ in 0..sampler.below(16) {
         let mut line: Vec<&str> = sampler.pick(lines).split(' ').collect();
         for _ in 0..sampler.below(3) {
-            let at = sampler.below(line.len());
+            let index = sampler.below(line.len());
             let word = match sampler.below(3) {
-                0 => *sampler.pick(&ODD_WORDS),
+                0 => *sampler.pick(&EDGE_CASE_TOKENS),
                 _ => sampler.pick(words).as_str(),
             };
             match sampler.below(4) {
-                0 => line.insert(at, word),
-                1 if line.len() > 1 => drop(line.remove(at)),
-                _ => line[at] = word,
+                0 => line.insert(index, word),
+                1 if line.len() > 1 => drop(line.remove(index)),
+                _ => line[index] = word,
             }
         }
-        writeln!(text, "{}", line.join(" ")).expect("text takes any writing");
+        writeln!(text, "{}", line.join(" ")).expect("writing to a String cannot fail");
     }
     text
 }

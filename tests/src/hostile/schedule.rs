@@ -1,4 +1,4 @@
-//! Makes schedules for `drive` from real lines with changed values.
+//! Generates fuzz inputs for `kraftsim drive` by mutating real schedules (lists of JSON commands).
 
 use std::sync::LazyLock;
 
@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use super::Sampler;
 use crate::repository::{files, root};
 
-static REAL: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
+/// The commands of the schedules in the repository: (`init` commands, all other commands).
+static CORPUS: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
     let mut paths = files(&root().join("oracle/schedules"), &[".jsonl"]);
     paths.extend(files(&root().join("tests/fixtures/schedules"), &[".jsonl"]));
     let texts = paths.iter().map(std::fs::read_to_string);
@@ -23,8 +24,8 @@ static REAL: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
     lines.into_iter().partition(|line| line["cmd"] == "init")
 });
 
-fn odd_value(sampler: &mut Sampler<'_>) -> Value {
-    let unusual = [
+fn edge_case_value(sampler: &mut Sampler<'_>) -> Value {
+    let values = [
         json!(null),
         json!(true),
         json!(-1),
@@ -47,13 +48,13 @@ fn odd_value(sampler: &mut Sampler<'_>) -> Value {
         json!("AAAA"),
         json!("FETCH"),
     ];
-    sampler.pick(&unusual).clone()
+    sampler.pick(&values).clone()
 }
 
 /// Replaces, adds or removes one value at a random position.
-fn change(sampler: &mut Sampler<'_>, value: &mut Value) {
+fn mutate(sampler: &mut Sampler<'_>, value: &mut Value) {
     if sampler.once_in(3) {
-        *value = odd_value(sampler);
+        *value = edge_case_value(sampler);
         return;
     }
     match value {
@@ -63,14 +64,14 @@ fn change(sampler: &mut Sampler<'_>, value: &mut Value) {
             if sampler.once_in(6) {
                 fields.remove(&name);
             } else if let Some(field) = fields.get_mut(&name) {
-                change(sampler, field);
+                mutate(sampler, field);
             }
         }
         Value::Array(items) if !items.is_empty() => {
-            let at = sampler.below(items.len());
-            change(sampler, &mut items[at]);
+            let index = sampler.below(items.len());
+            mutate(sampler, &mut items[index]);
         }
-        other => *other = odd_value(sampler),
+        other => *other = edge_case_value(sampler),
     }
 }
 
@@ -88,16 +89,16 @@ fn shorten(line: &mut Value) {
 
 /// The lines of a schedule.
 pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
-    let (inits, others) = &*REAL;
+    let (inits, others) = &*CORPUS;
     let mut lines = vec![sampler.pick(inits).clone()];
     if sampler.once_in(4) {
-        change(sampler, &mut lines[0]);
+        mutate(sampler, &mut lines[0]);
     }
     lines.push(json!({"cmd": "run", "ms": 2000, "step": 50}));
     for _ in 0..sampler.below(12) {
         let mut line = sampler.pick(others).clone();
         for _ in 0..sampler.below(3) {
-            change(sampler, &mut line);
+            mutate(sampler, &mut line);
         }
         shorten(&mut line);
         lines.push(line);
@@ -105,8 +106,8 @@ pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
     let mut lines: Vec<String> = lines.iter().map(Value::to_string).collect();
     if sampler.once_in(4) {
         let raw = String::from_utf8_lossy(sampler.raw(64)).into_owned();
-        let at = sampler.below(lines.len());
-        lines.insert(at, raw.replace(['\n', '\r'], " "));
+        let index = sampler.below(lines.len());
+        lines.insert(index, raw.replace(['\n', '\r'], " "));
     }
     lines
 }

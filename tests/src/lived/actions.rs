@@ -2,11 +2,10 @@
 
 use records::NodeId;
 
-use super::header::{Quorum, ids, quorum_settings, quoted};
+use super::header::{Quorum, ids, quorum_setting, quoted};
 use super::log::PARTITION;
-use super::player::{Player, StepResult, leader};
-use super::recording::{Item, items};
-use crate::recorded::Batch;
+use super::player::{Player, StepResult, has_active_controller, leader};
+use super::recording::{LogEffect, log_effects};
 use crate::recorded::lived::{
     Action, ConfigureNodes, FormatNodes, Nodes, Operation, RecordedAction, StartNodes, StopNodes,
     Wait, WipeNodes,
@@ -14,18 +13,14 @@ use crate::recorded::lived::{
 
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.
-    pub(super) fn act(&mut self, entry: &RecordedAction) -> StepResult<()> {
-        let mut pending = items(entry);
+    pub(super) fn replay_action(&mut self, entry: &RecordedAction) -> StepResult<()> {
+        let mut pending = log_effects(entry);
         match &entry.action.operation {
             Operation::Format(action) => self.format(action)?,
-            Operation::Start(action) => self.start(action, entry.n, &mut pending)?,
+            Operation::Start(action) => self.start(action, entry.number, &mut pending)?,
             Operation::Stop(action) => self.stop(action, &mut pending)?,
             Operation::Signal(action) => {
-                let verb = if action.name == "STOP" {
-                    "pause"
-                } else {
-                    "resume"
-                };
+                let verb = action.scenario_verb();
                 let nodes = self.nodes(&action.signal);
                 if !nodes.is_empty() {
                     self.execute(&format!("{verb} {}", ids(&nodes)))?;
@@ -37,22 +32,25 @@ impl Player<'_, '_, '_> {
             Operation::KillDuring(action) => return self.kill_during(entry, action),
             Operation::InterruptActivation(_) => return self.interrupt_activation(entry),
             Operation::Tool(tool) => {
-                self.hold_unregistered(&pending)?;
+                self.delay_pending_registrations(&pending)?;
                 self.tool(entry, tool, &mut pending)?;
             }
             Operation::Save(action) => self.save(&action.save)?,
         }
-        self.await_effect(&pending)?;
-        self.quiet(&entry.action)
+        self.await_effects(&pending)?;
+        self.await_quiet_period(&entry.action)
     }
 
     /// Delays registrations that came later in the recording.
-    pub(super) fn hold_unregistered(&mut self, pending: &[Item<'_>]) -> StepResult<()> {
+    pub(super) fn delay_pending_registrations(
+        &mut self,
+        pending: &[LogEffect<'_>],
+    ) -> StepResult<()> {
         for item in pending {
-            if let Item::Generated(batch) = item {
-                for id in batch.registered() {
+            if let LogEffect::Generated(batch) = item {
+                for id in batch.registered_controllers() {
                     if self.session.node(id).is_some() {
-                        self.hold(id)?;
+                        self.delay_registration(id)?;
                     }
                 }
             }
@@ -61,7 +59,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits, because the recorder waited until nothing was appended to the log for some time.
-    fn quiet(&mut self, action: &Action) -> StepResult<()> {
+    fn await_quiet_period(&mut self, action: &Action) -> StepResult<()> {
         if !matches!(
             action.operation,
             Operation::Tool(_) | Operation::Start(_) | Operation::Stop(_)
@@ -75,14 +73,14 @@ impl Player<'_, '_, '_> {
     /// The controllers that an action names.
     fn nodes(&self, selector: &Nodes) -> Vec<NodeId> {
         let all = self.recording.controllers();
-        let word = match selector {
+        let name = match selector {
             Nodes::Ids(ids) => {
                 let ids = ids.iter().copied().map(NodeId);
                 return ids.filter(|id| all.contains(id)).collect();
             }
-            Nodes::Named(word) => word.as_str(),
+            Nodes::Named(name) => name.as_str(),
         };
-        match word {
+        match name {
             "controllers" => self.recording.voters(),
             "all" => all,
             "leader" => self.session.leader().into_iter().collect(),
@@ -91,7 +89,7 @@ impl Player<'_, '_, '_> {
                 let running = self.running();
                 all.into_iter().filter(|id| !running.contains(id)).collect()
             }
-            // Brokers, and words that no recording contains.
+            // `brokers` selects no controller, and recordings use no other selector.
             _ => Vec::new(),
         }
     }
@@ -115,40 +113,34 @@ impl Player<'_, '_, '_> {
             .quorum
             .as_ref()
             .unwrap_or(&self.recording.spec.quorum);
-        let mut words = vec![format!("format {}", ids(nodes))];
+        let mut arguments = vec![format!("format {}", ids(nodes))];
         if let Some(version) = &action.version {
-            words.push(format!("with {version}"));
+            arguments.push(format!("with {version}"));
         }
-        if [
-            "standalone",
-            "initial-controllers",
-            "no-initial-controllers",
-        ]
-        .contains(&quorum.as_str())
-        {
-            words.push(quorum.clone());
+        if let "standalone" | "initial-controllers" | "no-initial-controllers" = quorum.as_str() {
+            arguments.push(quorum.clone());
         }
         if let Some(version) = &action.release_version {
-            words.push(format!("metadata-version {version}"));
+            arguments.push(format!("metadata-version {version}"));
         }
         let features = action.features.iter();
-        words.extend(features.map(|feature| format!("feature {feature}")));
-        let command = words.join(" ");
+        arguments.extend(features.map(|feature| format!("feature {feature}")));
+        let command = arguments.join(" ");
         for line in self.execute(&command)? {
             if !line.contains("formatted with") {
-                self.differ(line);
+                self.report_difference(line);
             }
         }
         for id in nodes {
-            self.learn_directory(*id);
+            self.register_directory_id(*id);
         }
         Ok(())
     }
 
-    /// Gives a name to the current directory id of a node.
-    pub(super) fn learn_directory(&mut self, id: NodeId) {
+    /// Assigns a placeholder, such as `<dir-1>`, to a node's current directory id.
+    pub(super) fn register_directory_id(&mut self, id: NodeId) {
         if let Some(machine) = self.session.world().machine(id) {
-            self.names.directory_of(machine);
+            self.names.add_machine(machine);
         }
     }
 
@@ -156,20 +148,23 @@ impl Player<'_, '_, '_> {
     /// could. If it kept running and never registered, the model must reproduce that without a delay.
     pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later = self.recording.actions().iter();
-        let later = later.skip_while(|entry| entry.n <= number);
+        let later = later.skip_while(|entry| entry.number <= number);
         for (index, entry) in later.enumerate() {
-            if let Some(at) = items(entry).iter().position(|item| registers(item, id)) {
+            if let Some(position) = log_effects(entry)
+                .iter()
+                .position(|item| registers(item, id))
+            {
                 // A registration at the start of an immediately following wait was not late. Delaying it would let an
                 // auto-join overtake it.
-                return (index, at) != (0, 0)
+                return (index, position) != (0, 0)
                     || !matches!(entry.action.operation, Operation::Wait(_));
             }
-            let is_gone = match &entry.action.operation {
+            let is_stopped = match &entry.action.operation {
                 Operation::Stop(stop) => stop.stopped.contains(&id.0),
                 Operation::KillDuring(kill) => kill.killed == Some(id.0),
                 _ => false,
             };
-            if is_gone {
+            if is_stopped {
                 return index < 2;
             }
         }
@@ -180,60 +175,48 @@ impl Player<'_, '_, '_> {
         &mut self,
         action: &StartNodes,
         number: u64,
-        pending: &mut Vec<Item<'_>>,
+        pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
-        let down: Vec<NodeId> = self
-            .nodes(&action.start)
-            .into_iter()
-            .filter(|id| self.session.node(*id).is_none())
-            .collect();
-        if down.is_empty() {
+        let mut stopped_nodes = self.nodes(&action.start);
+        stopped_nodes.retain(|id| self.session.node(*id).is_none());
+        if stopped_nodes.is_empty() {
             return Ok(());
         }
         let command = match &action.version {
-            Some(version) => format!("start {} on {version}", ids(&down)),
-            None => format!("start {}", ids(&down)),
+            Some(version) => format!("start {} on {version}", ids(&stopped_nodes)),
+            None => format!("start {}", ids(&stopped_nodes)),
         };
         self.execute(&command)?;
-        for id in &down {
-            self.learn_directory(*id);
+        for id in &stopped_nodes {
+            self.register_directory_id(*id);
             if !pending.iter().any(|item| registers(item, *id))
                 && self.should_delay_registration(number, *id)
             {
-                self.hold(*id)?;
+                self.delay_registration(*id)?;
             }
         }
         let batches = pending.iter().filter(
-            |item| matches!(item, Item::Generated(batch) if !batch.registered().is_empty()),
+            |item| matches!(item, LogEffect::Generated(batch) if !batch.registered_controllers().is_empty()),
         );
-        let epochs = pending
-            .iter()
-            .filter(|item| matches!(item, Item::NewLeader(..)));
+        let epochs = pending.iter().filter(|item| item.is_election());
         if batches.count() > 1 || epochs.count() > 1 {
-            // They registered one after the other, in separate batches or after another election.
-            for id in &down {
-                self.hold(*id)?;
+            // The recorded nodes registered one after the other, in separate batches or after another election.
+            for id in &stopped_nodes {
+                self.delay_registration(*id)?;
             }
         }
-        if let Some(index) = pending
-            .iter()
-            .position(|item| matches!(item, Item::NewLeader(..)))
-            && pending[..index].is_empty()
-            && let Item::NewLeader(wanted, batch) = pending[index].clone()
-        {
-            self.favour_candidate(wanted)?;
-            if self.await_leader(wanted)? {
-                self.await_activation(batch)?;
-            }
+        if let Some(&LogEffect::NewLeader(candidate, batch)) = pending.first() {
+            self.favour_candidate(candidate)?;
+            self.await_new_epoch(candidate, batch)?;
             self.heal()?;
-            pending.remove(index);
+            pending.remove(0);
         } else if leader(self.session.world()).is_none() {
             self.execute("run 10s")?;
         }
         Ok(())
     }
 
-    fn stop(&mut self, action: &StopNodes, pending: &mut Vec<Item<'_>>) -> StepResult<()> {
+    fn stop(&mut self, action: &StopNodes, pending: &mut Vec<LogEffect<'_>>) -> StepResult<()> {
         let all = self.recording.controllers();
         let stopped = action.stopped.iter().copied().map(NodeId);
         let stopped: Vec<NodeId> = stopped
@@ -243,12 +226,12 @@ impl Player<'_, '_, '_> {
             return Ok(());
         }
         let next = match pending.first() {
-            Some(Item::NewLeader(wanted, batch)) => Some((*wanted, *batch)),
+            Some(LogEffect::NewLeader(candidate, batch)) => Some((*candidate, *batch)),
             _ => None,
         };
-        // The next leader must be the same as in the recording. If there was none, there must be none here.
-        if let Some((wanted, _)) = next {
-            self.favour_candidate(wanted)?;
+        // The simulation must elect the recorded next leader, or no leader if the recording has none.
+        if let Some((candidate, _)) = next {
+            self.favour_candidate(candidate)?;
         } else if self
             .session
             .leader()
@@ -256,20 +239,14 @@ impl Player<'_, '_, '_> {
         {
             self.favour_candidate(NodeId(-1))?;
         }
-        let verb = if action.how.as_deref() == Some("term") {
-            "stop"
-        } else {
-            "crash"
-        };
+        let verb = action.scenario_verb();
         self.execute(&format!("{verb} {}", ids(&stopped)))?;
         self.last_stopped.clone_from(&stopped);
         for id in &stopped {
-            self.forget_held(*id);
+            self.cancel_registration_delay(*id);
         }
-        if let Some((wanted, batch)) = next {
-            if self.await_leader(wanted)? {
-                self.await_activation(batch)?;
-            }
+        if let Some((candidate, batch)) = next {
+            self.await_new_epoch(candidate, batch)?;
             pending.remove(0);
         }
         self.heal()
@@ -280,24 +257,22 @@ impl Player<'_, '_, '_> {
             for (key, value) in &action.config {
                 self.execute(&format!("set {id} {key} {}", quoted(value)))?;
             }
-            let Some(word) = &action.quorum else {
+            let Some(name) = &action.quorum else {
                 continue;
             };
-            let quorum = Quorum::of(word);
+            let quorum = Quorum::from_name(name);
             let other = match quorum {
                 Quorum::Static => "bootstrap.servers",
                 Quorum::Dynamic => "voters",
             };
-            for line in quorum_settings(self.recording, *id, quorum) {
-                self.execute(&line)?;
-            }
+            self.execute(&quorum_setting(self.recording, *id, quorum))?;
             self.execute(&format!("set {id} controller.quorum.{other} \"\""))?;
         }
         Ok(())
     }
 
-    fn wait(&mut self, what: &Wait) -> StepResult<()> {
-        match what {
+    fn wait(&mut self, condition: &Wait) -> StepResult<()> {
+        match condition {
             Wait::Seconds(seconds) => {
                 let millis = (seconds * 1000.0) as u64;
                 self.execute(&format!("run {millis}ms")).map(|_| ())
@@ -312,10 +287,9 @@ impl Player<'_, '_, '_> {
 
     /// Nodes clean their logs at different times. Waits until these nodes have deleted their first segments.
     pub(super) fn await_log_cleanup(&mut self, nodes: &[NodeId]) -> StepResult<()> {
-        for id in nodes {
-            let id = *id;
+        for &id in nodes {
             let first = format!("{PARTITION}/{:020}.log", 0);
-            self.until(
+            self.run_until(
                 &format!("no file {id}:__cluster_metadata-0/{:020}.log", 0),
                 150,
                 move |world| {
@@ -335,10 +309,10 @@ impl Player<'_, '_, '_> {
             let first = format!("data/__cluster_metadata-0/{:020}.log", 0);
             let has_first_segment = files.iter().any(|file| file.name == first);
             let id = NodeId(node.parse().unwrap_or(-1));
-            let ours = self.session.world().machine(id);
-            let ours =
-                ours.and_then(|machine| machine.disk().look(&format!("{PARTITION}/{:020}.log", 0)));
-            if !has_first_segment && ours.is_some() && self.session.node(id).is_some() {
+            let first_segment = self.session.world().machine(id);
+            let first_segment = first_segment
+                .and_then(|machine| machine.disk().look(&format!("{PARTITION}/{:020}.log", 0)));
+            if !has_first_segment && first_segment.is_some() && self.session.node(id).is_some() {
                 cleaned.push(id);
             }
         }
@@ -352,7 +326,7 @@ impl Player<'_, '_, '_> {
         };
         let end = leader.replica().log_end_offset();
         for id in self.running() {
-            let has_caught_up = self.until(
+            let has_caught_up = self.run_until(
                 &format!("committed at-least {end} on {id}"),
                 30,
                 move |world| {
@@ -361,25 +335,25 @@ impl Player<'_, '_, '_> {
                 },
             )?;
             if !has_caught_up {
-                self.differ(format!("node {id} does not catch up"));
+                self.report_difference(format!("node {id} does not catch up"));
             }
         }
         Ok(())
     }
 
     /// Waits for the effects of an action one after the other.
-    pub(super) fn await_effect(&mut self, pending: &[Item<'_>]) -> StepResult<()> {
+    pub(super) fn await_effects(&mut self, pending: &[LogEffect<'_>]) -> StepResult<()> {
         for item in pending {
             match item {
-                Item::NewLeader(wanted, batch) => {
-                    self.elect(*wanted)?;
-                    self.await_activation(batch)?;
+                LogEffect::NewLeader(candidate, batch) => {
+                    self.elect(*candidate)?;
+                    self.await_commit(batch.end())?;
                 }
-                Item::Injected(action, from, to) => {
+                LogEffect::Injected(action, from, to) => {
                     self.write(&format!("{action}/{from}-{to}"), "")?;
                 }
-                Item::Generated(batch) => {
-                    let nodes = batch.registered();
+                LogEffect::Generated(batch) => {
+                    let nodes = batch.registered_controllers();
                     if nodes.is_empty() {
                         self.await_commit(batch.end())?;
                     } else {
@@ -391,7 +365,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    /// Gives the recorded records to the active controller.
+    /// Injects the recorded batches at `path` through the active controller.
     pub(super) fn write(&mut self, path: &str, options: &str) -> StepResult<()> {
         let id = self.recording.id();
         // Batches that stay uncommitted are written by an isolated leader.
@@ -400,26 +374,17 @@ impl Player<'_, '_, '_> {
         } else {
             "active and no writable"
         };
-        self.until(state, 30, |world| {
-            leader(world)
-                .and_then(|id| world.machine(id)?.node())
-                .is_some_and(node::Node::is_active)
-        })?;
+        self.run_until(state, 30, has_active_controller)?;
         let command = format!("write ../../tests/lived/{id}/result.json/{path}{options}");
         for line in self.execute(&command)? {
             if line.starts_with("not written") || line.starts_with("warning") {
-                self.differ(line);
+                self.report_difference(line);
             }
         }
         Ok(())
     }
-
-    /// Waits after an election until the first batch of the leader is committed and its controller is active.
-    pub(super) fn await_activation(&mut self, batch: &Batch) -> StepResult<()> {
-        self.await_commit(batch.end()).map(drop)
-    }
 }
 
-pub(super) fn registers(item: &Item<'_>, id: NodeId) -> bool {
-    matches!(item, Item::Generated(batch) if batch.registered().contains(&id))
+pub(super) fn registers(item: &LogEffect<'_>, id: NodeId) -> bool {
+    matches!(item, LogEffect::Generated(batch) if batch.registered_controllers().contains(&id))
 }

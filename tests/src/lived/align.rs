@@ -1,35 +1,35 @@
-//! Aligns the records of two logs.
+//! Aligns the records of Kafka's recorded log (`theirs`) with those of the simulated log (`ours`), like a diff.
 
 use super::log::Entry;
 
 /// One step through two logs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Both logs have a record here. The two records may differ.
+    /// The indexes of a recorded and a simulated record that correspond. The two records may differ.
     Both(usize, usize),
     /// Only the recording has this record.
     OnlyRecorded(usize),
-    /// Only the simulated log has this record. It comes before the given record of the recording.
+    /// An extra simulated record: (index of the next recorded record, index of the simulated record).
     OnlySimulated(usize, usize),
 }
 
-/// Maximum number of additional records in one log before both logs continue together.
+/// Maximum number of records that are skipped to resynchronize the logs.
 const MAX_SKIPPED: usize = 12;
 /// Number of equal records that are required to resynchronize the logs.
 const RESYNC_MATCHES: usize = 3;
 
 /// Whether two records are equal and their epochs have the same number.
-pub(super) fn same(entry: &Entry, other: &Entry) -> bool {
+pub(super) fn entries_match(entry: &Entry, other: &Entry) -> bool {
     entry.record == other.record && entry.epoch == other.epoch
 }
 
-/// Goes through both logs. After a difference, it skips as few records as possible until both logs continue together.
+/// Aligns both logs. After a difference, skips as few records as possible until the logs match again.
 pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
     let mut steps = Vec::new();
     let (mut their_index, mut our_index) = (0, 0);
     while their_index < theirs.len() || our_index < ours.len() {
         if let (Some(entry), Some(other)) = (theirs.get(their_index), ours.get(our_index))
-            && same(entry, other)
+            && entries_match(entry, other)
         {
             steps.push(Step::Both(their_index, our_index));
             (their_index, our_index) = (their_index + 1, our_index + 1);
@@ -42,7 +42,10 @@ pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
             );
             let pairs = rest.iter().zip(other).take(RESYNC_MATCHES);
             let end_together = rest.is_empty() == other.is_empty();
-            end_together && pairs.into_iter().all(|(entry, other)| same(entry, other))
+            end_together
+                && pairs
+                    .into_iter()
+                    .all(|(entry, other)| entries_match(entry, other))
         };
         let skips = (1..=MAX_SKIPPED)
             .flat_map(|sum| (0..=sum).map(move |skipped| (skipped, sum - skipped)));
@@ -51,9 +54,9 @@ pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
         });
         match skip {
             Some((their_skip, our_skip)) => {
-                steps.extend((0..their_skip).map(|at| Step::OnlyRecorded(their_index + at)));
+                steps.extend((0..their_skip).map(|index| Step::OnlyRecorded(their_index + index)));
                 steps.extend(
-                    (0..our_skip).map(|at| Step::OnlySimulated(their_index, our_index + at)),
+                    (0..our_skip).map(|index| Step::OnlySimulated(their_index, our_index + index)),
                 );
                 (their_index, our_index) = (their_index + their_skip, our_index + our_skip);
             }
@@ -82,7 +85,7 @@ mod tests {
 
     fn log(names: &str) -> Vec<Entry> {
         let entry = |(offset, name): (usize, char)| Entry {
-            at: offset as i64,
+            raw_offset: offset as i64,
             offset: offset as i64,
             epoch: 1,
             record: json!(name.to_string()),

@@ -15,10 +15,10 @@ use serde_json::Value;
 use simulator::run::Run;
 use simulator::scenario::run::Session;
 
-use super::fold::fold;
-use super::header::{Quorum, header, ids, quorum_settings, quoted};
+use super::header::{Quorum, header, ids, quorum_setting, quoted};
 use super::player::StepResult;
 use super::recording::Recording;
+use super::replay::apply_record;
 use super::{features, tools};
 use crate::recorded::lived::{FormatNodes, Nodes, Operation, RecordedAction, Tool, Wait};
 use crate::recorded::{Batch, Record};
@@ -31,17 +31,17 @@ const STATE_TIMEOUT: Time = Time::from_secs(20);
 pub struct BrokerVerdict {
     /// Number of actions before the first difference.
     pub actions: usize,
-    /// Number of recorded records about brokers and partitions that the simulated cluster was not given.
+    /// Number of recorded broker and partition records that were not injected, and that the simulation had to generate.
     pub generated: usize,
     /// The replay ends at the first action that differs, because later states depend on it.
     pub difference: Option<String>,
 }
 
-/// Each broker, partition and feature, in words.
+/// A description of each broker, partition and feature, by name.
 type State = BTreeMap<String, String>;
 
-/// `before` tells which brokers have registered again. The epoch itself is an offset, and differs between the logs. The
-/// partitions of the `ignored` brokers are left out.
+/// Describes `image`, without the partitions of the `ignored` brokers. Broker epochs are offsets and differ between the logs, so the
+/// state only notes whether an epoch has changed since `before`.
 fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> State {
     let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
     let brokers = image.cluster().brokers().map(|broker| {
@@ -91,16 +91,16 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
 
 /// Replays a history. `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
 pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
-    let interrupts = |done: &RecordedAction| {
+    let interrupts = |entry: &RecordedAction| {
         matches!(
-            done.action.operation,
+            entry.action.operation,
             Operation::KillDuring(_) | Operation::InterruptActivation(_)
         )
     };
     if recording.spec.brokers == 0 || recording.actions().iter().any(interrupts) {
         return None;
     }
-    // The directory ids of the simulated brokers replace the recorded ones in it.
+    // A copy of the recording's JSON, in which the simulated brokers' directory ids replace the recorded ones.
     let file = RefCell::new(recording.file.clone());
     let mut load = |path: &str| {
         kraftsim::recorded::batches(&file.borrow(), path.trim_start_matches("result.json/"))
@@ -125,34 +125,30 @@ fn declarations(recording: &Recording) -> String {
     let brokers = recording.brokers();
     let mut lines = vec![header(recording), format!("brokers {}", ids(&brokers))];
     // From `BASE_CONFIG` in `oracle/kafka_oracle/livedcluster.py`.
-    lines.extend(
-        [
-            "set broker.session.timeout.ms 6000",
-            "set broker.heartbeat.interval.ms 1000",
-        ]
-        .map(str::to_owned),
-    );
+    lines.push("set broker.session.timeout.ms 6000".to_owned());
+    lines.push("set broker.heartbeat.interval.ms 1000".to_owned());
     for id in brokers {
-        lines.extend(quorum_settings(
+        lines.push(quorum_setting(
             recording,
             id,
-            Quorum::of(&recording.spec.quorum),
+            Quorum::from_name(&recording.spec.quorum),
         ));
         if let Some(dirs) = recording.spec.log_dirs.get(&id.to_string()) {
             lines.push(format!("set {id} log.dirs /{}", dirs.join(",/")));
         }
-        let own = recording
-            .spec
-            .node_config
-            .get(&id.to_string())
-            .into_iter()
-            .flatten();
-        lines.extend(own.map(|(key, value)| setting(id, key, value)));
+        if let Some(overrides) = recording.spec.node_config.get(&id.to_string()) {
+            lines.extend(overrides.iter().map(|(key, value)| setting(id, key, value)));
+        }
     }
     lines.join("\n") + "\n"
 }
 
-/// Every simulated node has its own disk, so a path needs no folder of the node.
+/// The text ` KEYWORD VALUE` for a scenario command; empty if there is no value.
+fn option_suffix(keyword: &str, value: Option<&str>) -> String {
+    value.map_or(String::new(), |value| format!(" {keyword} {value}"))
+}
+
+/// The `set` command for a property. Strips the per-node folder from paths, because every simulated node has its own disk.
 fn setting(id: NodeId, key: &str, value: &Value) -> String {
     format!(
         "set {id} {key} {}",
@@ -177,33 +173,31 @@ impl Replay<'_, '_, '_> {
         let dialect = Dialect::of(&Release::V4_4_0.rules());
         let (mut theirs, mut ours) = (MetadataImage::empty(), MetadataImage::empty());
         let mut is_paused = false;
-        for done in self.recording.actions() {
-            if let Operation::Signal(signal) = &done.action.operation {
+        for entry in self.recording.actions() {
+            if let Operation::Signal(signal) = &entry.action.operation {
                 is_paused = signal.name == "STOP";
             }
-            is_paused &= !done
-                .records
-                .iter()
-                .flat_map(|batch| &batch.records)
-                .any(is_broker_record);
+            let mut records = entry.records.iter().flat_map(|batch| &batch.records);
+            is_paused &= !records.any(is_broker_record);
             let before = theirs.clone();
-            for batch in done.records.iter().filter(|batch| !batch.control) {
+            for batch in entry.records.iter().filter(|batch| !batch.control) {
                 for record in &self.recording.outcome.volatile.batch(batch).records {
-                    fold(&mut theirs, record, &dialect).expect("real Kafka has replayed it");
+                    apply_record(&mut theirs, record, &dialect)
+                        .expect("real Kafka has replayed it");
                 }
             }
-            self.adopt_epochs(done);
-            let mut difference = self.act(done, &mut verdict.generated)?;
+            self.adopt_epochs(entry);
+            let mut difference = self.replay_action(entry, &mut verdict.generated)?;
             let expected = state(&theirs, &before, &self.reconfigured);
-            // A simulated leader would add a hanging follower to an ISR until it is fenced.
-            if difference.is_none() && done.leader.is_some() && !is_paused {
+            // Skip the comparison while a paused broker is not yet fenced: a simulated leader would still add it to an ISR.
+            if difference.is_none() && entry.leader.is_some() && !is_paused {
                 difference = self.await_state(&expected, &mut ours)?;
             }
             let violation = self.session.violations().first().map(ToString::to_string);
-            if let Some(what) = difference.or(violation) {
+            if let Some(description) = difference.or(violation) {
                 return Ok(Some(format!(
-                    "action {} ({}): {what}",
-                    done.n, done.action.words
+                    "action {} ({}): {description}",
+                    entry.number, entry.action.description
                 )));
             }
             verdict.actions += 1;
@@ -211,10 +205,10 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    /// A recorded unregistration must name the epoch that the broker has here.
-    fn adopt_epochs(&self, done: &RecordedAction) {
+    /// A recorded unregistration must name the epoch that the broker has in the simulation.
+    fn adopt_epochs(&self, entry: &RecordedAction) {
         let mut file = self.file.borrow_mut();
-        let batches = file["actions"][done.n as usize - 1]["records"]
+        let batches = file["actions"][entry.number as usize - 1]["records"]
             .as_array_mut()
             .into_iter()
             .flatten();
@@ -223,12 +217,14 @@ impl Replay<'_, '_, '_> {
             .flatten();
         for record in records.filter(|record| record["type"] == "UNREGISTER_BROKER_RECORD") {
             let id = NodeId(record["data"]["brokerId"].as_i64().unwrap_or(-1) as i32);
-            let known = self
+            let registration = self
                 .session
                 .run()
                 .active_node()
                 .and_then(|node| node.image().cluster().broker(id));
-            record["data"]["brokerEpoch"] = known.map(|known| known.broker_epoch).into();
+            record["data"]["brokerEpoch"] = registration
+                .map(|registration| registration.broker_epoch)
+                .into();
         }
     }
 
@@ -242,31 +238,32 @@ impl Replay<'_, '_, '_> {
         expected: &State,
         before: &mut MetadataImage,
     ) -> StepResult<Option<String>> {
-        let found = |run: &Run| {
+        let current_state = |run: &Run| {
             run.active_node()
                 .map(|node| state(node.image(), before, &self.reconfigured))
         };
         let mut trial = self.session.run().clone();
-        let mut seen = None;
+        let mut last_hash = None;
         let is_reached = trial.run_until(STATE_TIMEOUT, |run| {
             let hash = run.active_node().map(|node| node.image().hash());
-            std::mem::replace(&mut seen, hash) != hash && found(run).as_ref() == Some(expected)
+            std::mem::replace(&mut last_hash, hash) != hash
+                && current_state(run).as_ref() == Some(expected)
         });
         if !is_reached {
-            let found = found(&trial).unwrap_or_default();
+            let actual = current_state(&trial).unwrap_or_default();
             let name = expected
                 .keys()
-                .chain(found.keys())
-                .find(|name| expected.get(*name) != found.get(*name));
-            let words = |name| {
+                .chain(actual.keys())
+                .find(|name| expected.get(*name) != actual.get(*name));
+            let describe = |name| {
                 format!(
                     "{name} is {:?} there, {:?} here",
                     expected.get(name),
-                    found.get(name)
+                    actual.get(name)
                 )
             };
             return Ok(Some(
-                name.map_or("no controller is active".to_owned(), words),
+                name.map_or("no controller is active".to_owned(), describe),
             ));
         }
         *before = trial
@@ -294,46 +291,35 @@ impl Replay<'_, '_, '_> {
         }
     }
 
-    /// Returns a difference in the response to the action.
-    fn act(&mut self, done: &RecordedAction, generated: &mut usize) -> StepResult<Option<String>> {
-        let tool_batches = tool_batches(done);
-        let own = done
+    /// Replays one action. Returns a description if the response differs from the recorded one.
+    fn replay_action(
+        &mut self,
+        entry: &RecordedAction,
+        generated: &mut usize,
+    ) -> StepResult<Option<String>> {
+        let tool_batches = tool_batches(entry);
+        let generated_records = entry
             .records
             .iter()
             .filter(|batch| !tool_batches.contains(batch))
             .flat_map(|batch| &batch.records);
-        *generated += own
+        *generated += generated_records
             .filter(|record| is_broker_record(record) || changes_partition(record))
             .count();
-        let release_suffix = |word: &str, release: &Option<String>| {
-            release
-                .as_ref()
-                .map_or(String::new(), |release| format!(" {word} {release}"))
-        };
-        match &done.action.operation {
-            Operation::Format(action) => {
-                self.format(action, &release_suffix("with", &action.version))?;
-            }
+        match &entry.action.operation {
+            Operation::Format(action) => self.format(action)?,
             Operation::Start(action) => self.execute(&format!(
                 "start {}{}",
                 ids(&self.nodes(&action.start)),
-                release_suffix("on", &action.version)
+                option_suffix("on", action.version.as_deref())
             ))?,
             Operation::Stop(action) => {
                 self.last_stopped = action.stopped.iter().copied().map(NodeId).collect();
-                let verb = if action.how.as_deref() == Some("term") {
-                    "stop"
-                } else {
-                    "crash"
-                };
+                let verb = action.scenario_verb();
                 self.execute(&format!("{verb} {}", ids(&self.last_stopped)))?;
             }
             Operation::Signal(action) => {
-                let verb = if action.name == "STOP" {
-                    "pause"
-                } else {
-                    "resume"
-                };
+                let verb = action.scenario_verb();
                 self.execute(&format!("{verb} {}", ids(&self.nodes(&action.signal))))?;
             }
             Operation::Wipe(action) => self.execute(&format!(
@@ -357,7 +343,7 @@ impl Replay<'_, '_, '_> {
                 _ => self.execute("run 3s")?,
             },
             Operation::Tool(tool) if tool.tool == "features" => {
-                return self.update_features(done, tool);
+                return self.update_features(entry, tool);
             }
             Operation::Tool(_)
             | Operation::Save(_)
@@ -368,7 +354,7 @@ impl Replay<'_, '_, '_> {
             self.execute("run until active within 30s")?;
             self.execute(&format!(
                 "write result.json/{}/{}-{}",
-                batch.found_in_action.unwrap_or(done.n),
+                batch.found_in_action.unwrap_or(entry.number),
                 batch.offset,
                 batch.end() - 1
             ))?;
@@ -376,21 +362,17 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    fn format(&mut self, action: &FormatNodes, tool_suffix: &str) -> StepResult<()> {
+    fn format(&mut self, action: &FormatNodes) -> StepResult<()> {
         let nodes = self.nodes(&action.format);
         let quorum = action
             .quorum
             .as_ref()
             .unwrap_or(&self.recording.spec.quorum);
         let quorum = if quorum == "static" { "" } else { quorum };
-        let version = action
-            .release_version
-            .as_ref()
-            .map_or(String::new(), |version| {
-                format!("metadata-version {version}")
-            });
+        let tool_suffix = option_suffix("with", action.version.as_deref());
+        let version = option_suffix("metadata-version", action.release_version.as_deref());
         self.execute(&format!(
-            "format {}{tool_suffix} {quorum} {version}",
+            "format {}{tool_suffix} {quorum}{version}",
             ids(&nodes)
         ))?;
         for id in self.recording.brokers() {
@@ -411,14 +393,15 @@ impl Replay<'_, '_, '_> {
         Ok(())
     }
 
-    /// The controller grants or refuses a level by the registrations of the simulated brokers.
+    /// Replays a feature update, which the controller validates against the simulated brokers. Returns a description if the response
+    /// differs from the recorded one.
     fn update_features(
         &mut self,
-        done: &RecordedAction,
+        entry: &RecordedAction,
         tool: &Tool,
     ) -> StepResult<Option<String>> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
-        let is_sent = !done.said.iter().any(|line| line.starts_with("usage:"));
+        let is_sent = !entry.said.iter().any(|line| line.starts_with("usage:"));
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
@@ -427,13 +410,16 @@ impl Replay<'_, '_, '_> {
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
         }
-        let found = self
+        let actual = self
             .session
             .answers()
             .get(answer_index)
             .map_or("nothing".to_owned(), |(_, answer)| tools::code_of(answer));
-        let expected = tools::recorded_code(done);
-        Ok((found != expected).then(|| format!("the response is {expected} there, {found} here")))
+        let expected = tools::recorded_code(entry);
+        Ok(
+            (actual != expected)
+                .then(|| format!("the response is {expected} there, {actual} here")),
+        )
     }
 }
 
@@ -452,22 +438,17 @@ fn changes_partition(record: &Record) -> bool {
 }
 
 /// The batches that a tool has caused itself. Of the partition changes in an election or a reassignment, that is only the first batch.
-fn tool_batches(done: &RecordedAction) -> Vec<&Batch> {
-    let Operation::Tool(Tool { tool, .. }) = &done.action.operation else {
+fn tool_batches(entry: &RecordedAction) -> Vec<&Batch> {
+    let Operation::Tool(Tool { tool, .. }) = &entry.action.operation else {
         return Vec::new();
     };
     let mut changes_partitions = tool == "leader-election" || tool.starts_with("reassign");
-    let batches = done
+    let is_membership = |record: &Record| is_broker_record(record) || record.is_registration();
+    entry
         .records
         .iter()
-        .filter(|batch| tool != "features" && !batch.control);
-    let batches = batches.filter(|batch| {
-        !batch
-            .records
-            .iter()
-            .any(|record| is_broker_record(record) || record.is_registration())
-    });
-    batches
+        .filter(|batch| tool != "features" && !batch.control)
+        .filter(|batch| !batch.records.iter().any(is_membership))
         .filter(|batch| {
             !batch.records.iter().all(changes_partition) || std::mem::take(&mut changes_partitions)
         })

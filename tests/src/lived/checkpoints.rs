@@ -1,4 +1,4 @@
-//! Compares the checkpoints on the disks.
+//! Compares the checkpoints (snapshots) on the simulated disks with those recorded from real Kafka.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,26 +8,26 @@ use records::NodeId;
 use serde_json::{Value, json};
 use simulator::World;
 
-use super::fold;
-use super::log::{Log, PARTITION, normalize, shared, simulated_batch};
-use super::names::Names;
+use super::log::{Log, PARTITION, normalize, shared_placeholders, simulated_batch};
+use super::names::IdPlaceholders;
 use super::recording::Recording;
+use super::replay;
 use crate::recorded::Record;
-use crate::recorded::lived::Volatile;
+use crate::recorded::lived::Placeholders;
 
 /// All checkpoints that were ever on the simulated disks, by node and name.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Checkpoints {
-    seen: BTreeMap<(NodeId, String), Bytes>,
+    files: BTreeMap<(NodeId, String), Bytes>,
 }
 
 /// The result of comparing the checkpoints of both sides.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CheckpointsVerdict {
-    /// Number of recorded checkpoints that also exist here, with the same offset and the same content.
-    pub same: usize,
-    /// Number of recorded checkpoints that were made at another offset here.
-    pub elsewhere: usize,
+    /// Number of recorded checkpoints that the simulation wrote with the same offset and content.
+    pub equal_count: usize,
+    /// Number of recorded checkpoints that were due, but that the simulation did not write at the same offset.
+    pub shifted_count: usize,
     /// The equal checkpoints, by node and offset.
     pub matched: BTreeSet<(NodeId, i64)>,
     /// Descriptions of the differences.
@@ -48,8 +48,8 @@ impl Checkpoints {
                 if file.name.ends_with(".checkpoint") {
                     // A new disk may contain another checkpoint with the same name. As in the recording, the last one
                     // counts.
-                    let place = (*id, file.name.to_owned());
-                    self.seen.insert(place, file.content());
+                    let key = (*id, file.name.to_owned());
+                    self.files.insert(key, file.content());
                 }
             }
         }
@@ -59,19 +59,22 @@ impl Checkpoints {
     pub(super) fn compare(
         &self,
         recording: &Recording,
-        names: &Names,
+        names: &IdPlaceholders,
         theirs: &Log,
         ours: &Log,
     ) -> CheckpointsVerdict {
-        let (expected, found) = (recorded(recording, theirs), self.found(names, ours));
+        let (expected, actual) = (
+            recorded_checkpoints(recording, theirs),
+            self.simulated_records(names, ours),
+        );
         let mut verdict = CheckpointsVerdict::default();
-        let mut before: BTreeMap<NodeId, i64> = BTreeMap::new();
+        let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
         for (key, records) in &expected {
             let (node, offset, _) = key;
-            let since = before.insert(*node, *offset).unwrap_or(0);
-            match found.get(key) {
+            let since = previous_offsets.insert(*node, *offset).unwrap_or(0);
+            match actual.get(key) {
                 Some(ours) if ours == records => {
-                    verdict.same += 1;
+                    verdict.equal_count += 1;
                     verdict.matched.insert((*node, *offset));
                 }
                 Some(ours) => verdict.differences.push(format!(
@@ -80,17 +83,19 @@ impl Checkpoints {
                 )),
                 // Offsets can differ: Kafka counts bytes from its first publication, and publishes several batches at
                 // once.
-                None if fold::is_due(recording, since, *offset) => verdict.elsewhere += 1,
+                None if replay::is_snapshot_due(recording, since, *offset) => {
+                    verdict.shifted_count += 1
+                }
                 None => verdict.differences.push(format!(
                     "node {node}: a checkpoint of offset {offset} there, which was not due"
                 )),
             }
         }
-        let mut before: BTreeMap<NodeId, i64> = BTreeMap::new();
-        for key in found.keys() {
+        let mut previous_offsets: BTreeMap<NodeId, i64> = BTreeMap::new();
+        for key in actual.keys() {
             let (node, offset, _) = key;
-            let since = before.insert(*node, *offset).unwrap_or(0);
-            if !expected.contains_key(key) && !fold::is_due(recording, since, *offset) {
+            let since = previous_offsets.insert(*node, *offset).unwrap_or(0);
+            if !expected.contains_key(key) && !replay::is_snapshot_due(recording, since, *offset) {
                 verdict.differences.push(format!(
                     "node {node}: a checkpoint of offset {offset} here, which was not due"
                 ));
@@ -100,38 +105,39 @@ impl Checkpoints {
         verdict
     }
 
-    fn found(&self, names: &Names, ours: &Log) -> CheckpointRecords {
-        let checkpoints = self.seen.iter().filter_map(|((node, name), bytes)| {
-            let (offset, epoch) = id_of(name)?;
-            let rank = ours.rank(epoch).unwrap_or(0);
+    fn simulated_records(&self, names: &IdPlaceholders, ours: &Log) -> CheckpointRecords {
+        let checkpoints = self.files.iter().filter_map(|((node, name), bytes)| {
+            let (offset, epoch) = parse_snapshot_id(name)?;
+            let epoch_rank = ours.epoch_rank(epoch).unwrap_or(0);
             let offset = ours.normalized_offset(offset);
             let batches = read_batches(name, bytes, 0).map_while(Result::ok);
-            let found = batches.flat_map(|batch| simulated_batch(names, &batch).records);
-            Some(((*node, offset, rank), records(found)))
+            let batch_records = batches.flat_map(|batch| simulated_batch(names, &batch).records);
+            Some(((*node, offset, epoch_rank), records(batch_records)))
         });
         checkpoints.collect()
     }
 }
 
-/// Checks the content of the recorded checkpoints, whatever their offsets are. It must be the same as in our image of
-/// the recorded log up to this offset.
+/// Checks that each recorded checkpoint equals the image that results from replaying the recorded log up to its offset.
 fn content_differences(recording: &Recording) -> Vec<String> {
     let mut differences = Vec::new();
-    let mut known: BTreeMap<i64, Option<Vec<Value>>> = BTreeMap::new();
-    for seen in &recording.outcome.checkpoints_seen {
-        let name = &seen.name;
-        let Some((offset, _)) = id_of(name).filter(|(offset, _)| *offset > 0) else {
+    let mut replayed_by_offset: BTreeMap<i64, Option<Vec<Value>>> = BTreeMap::new();
+    for checkpoint in &recording.outcome.checkpoints_seen {
+        let name = &checkpoint.name;
+        let Some((offset, _)) = parse_snapshot_id(name).filter(|(offset, _)| *offset > 0) else {
             continue;
         };
-        let theirs = decoded(recording, &seen.decoded, &recording.outcome.volatile);
-        let ours = known
-            .entry(offset)
-            .or_insert_with(|| Some(records(fold::checkpoint_of(recording, offset)?.into_iter())));
+        let theirs = decoded_records(recording, &checkpoint.decoded, &recording.outcome.volatile);
+        let ours = replayed_by_offset.entry(offset).or_insert_with(|| {
+            Some(records(
+                replay::checkpoint_of(recording, offset)?.into_iter(),
+            ))
+        });
         match ours {
             Some(ours) if *ours == theirs => {}
             Some(ours) => differences.push(format!(
                 "{name} of node {} does not hold the log up to there: {}",
-                seen.node,
+                checkpoint.node,
                 first_mismatch(&theirs, ours)
             )),
             None => differences.push(format!("{name}: the log up to there cannot be folded")),
@@ -141,34 +147,38 @@ fn content_differences(recording: &Recording) -> Vec<String> {
 }
 
 /// The records of a decoded checkpoint.
-fn decoded(recording: &Recording, label: &str, volatile: &Volatile) -> Vec<Value> {
+fn decoded_records(recording: &Recording, label: &str, volatile: &Placeholders) -> Vec<Value> {
     let decoded = recording.outcome.checkpoints.get(label).into_iter();
     let batches = decoded.flat_map(|decoded| &decoded.batches);
     records(batches.flat_map(|batch| volatile.batch(batch).records))
 }
 
-fn first_mismatch(expected: &[Value], found: &[Value]) -> String {
-    let pairs = expected.iter().zip(found);
-    match pairs
-        .into_iter()
-        .find(|(recorded, other)| recorded != other)
-    {
-        Some((expected, found)) => format!("{expected} there, {found} here"),
-        None => format!("{} records there, {} here", expected.len(), found.len()),
+fn first_mismatch(expected: &[Value], actual: &[Value]) -> String {
+    let mut pairs = expected.iter().zip(actual);
+    match pairs.find(|(expected, actual)| expected != actual) {
+        Some((expected, actual)) => format!("{expected} there, {actual} here"),
+        None => format!("{} records there, {} here", expected.len(), actual.len()),
     }
 }
 
-fn recorded(recording: &Recording, theirs: &Log) -> CheckpointRecords {
-    let shared = shared(recording);
+fn recorded_checkpoints(recording: &Recording, theirs: &Log) -> CheckpointRecords {
+    let placeholders = shared_placeholders(recording);
     let checkpoints = recording
         .outcome
         .checkpoints_seen
         .iter()
-        .filter_map(|seen| {
-            let (offset, epoch) = id_of(&seen.name)?;
-            let rank = theirs.rank(epoch).unwrap_or(0);
-            let key = (seen.node(), theirs.normalized_offset(offset), rank);
-            Some((key, decoded(recording, &seen.decoded, &shared)))
+        .filter_map(|checkpoint| {
+            let (offset, epoch) = parse_snapshot_id(&checkpoint.name)?;
+            let epoch_rank = theirs.epoch_rank(epoch).unwrap_or(0);
+            let key = (
+                NodeId(checkpoint.node),
+                theirs.normalized_offset(offset),
+                epoch_rank,
+            );
+            Some((
+                key,
+                decoded_records(recording, &checkpoint.decoded, &placeholders),
+            ))
         });
     checkpoints.collect()
 }
@@ -184,18 +194,16 @@ fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
     });
     let is_control =
         |record: &Record| record.kind.starts_with("Snapshot") || record.kind.starts_with("KRaft");
-    let (kept, metadata): (Vec<Record>, Vec<Record>) = records.partition(is_control);
-    let comparable =
-        |records: Vec<Record>| records.into_iter().map(|record| normalize(&json!(record)));
-    let mut kept: Vec<Value> = comparable(kept).collect();
-    let mut metadata: Vec<Value> = comparable(metadata).collect();
-    metadata.sort_by_key(Value::to_string);
-    kept.extend(metadata);
-    kept
+    let mut records: Vec<_> = records
+        .map(|record| (is_control(&record), normalize(&json!(record))))
+        .collect();
+    // The sort is stable, so the control records come first, in their original order.
+    records.sort_by_cached_key(|(is_control, record)| (!is_control).then(|| record.to_string()));
+    records.into_iter().map(|(_, record)| record).collect()
 }
 
 /// Offset and epoch in the name of a checkpoint.
-pub(super) fn id_of(name: &str) -> Option<(i64, i64)> {
+pub(super) fn parse_snapshot_id(name: &str) -> Option<(i64, i64)> {
     let (offset, epoch) = name.strip_suffix(".checkpoint")?.split_once('-')?;
     Some((offset.parse().ok()?, epoch.parse().ok()?))
 }

@@ -1,4 +1,4 @@
-//! Compares the directories of controllers.
+//! Compares the log directories of the simulated controllers with those recorded from real Kafka.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,7 +6,7 @@ use records::NodeId;
 use serde_json::Value;
 use simulator::SimDisk;
 
-use super::checkpoints::id_of;
+use super::checkpoints::parse_snapshot_id;
 use super::log::Log;
 use super::player::Player;
 use super::recording::Recording;
@@ -16,7 +16,7 @@ use crate::recorded::lived::SavedFile;
 #[derive(Debug, Default)]
 struct Files {
     /// The contents of small files by name.
-    small: BTreeMap<String, String>,
+    small_files: BTreeMap<String, String>,
     /// The base offsets of the segments.
     segments: BTreeSet<i64>,
     /// The offsets and epochs of the checkpoints.
@@ -32,12 +32,8 @@ impl Files {
     fn truncate_before(&mut self, start: i64) {
         self.segments.retain(|base| *base > start || start == 0);
         self.checkpoints.retain(|(offset, _)| *offset >= start);
-        let removed = self
-            .epochs
-            .iter()
-            .skip(1)
-            .take_while(|(_, from)| *from <= start);
-        let removed = removed.count();
+        let later_epochs = self.epochs.iter().skip(1);
+        let removed = later_epochs.take_while(|(_, from)| *from <= start).count();
         self.epochs.drain(..removed);
         if let Some((_, from)) = self.epochs.first_mut() {
             *from = (*from).max(start);
@@ -46,7 +42,7 @@ impl Files {
 
     /// All parts as text, by name.
     fn describe(&self) -> BTreeMap<String, String> {
-        let mut parts = self.small.clone();
+        let mut parts = self.small_files.clone();
         for base in &self.segments {
             parts.insert(format!("segment from {base}"), String::new());
         }
@@ -68,20 +64,20 @@ impl Files {
 
 /// The simulated directories at a certain moment of the recording.
 #[derive(Debug, Default)]
-pub(super) struct Saved {
+pub(super) struct SavedDirectories {
     label: String,
     nodes: BTreeMap<NodeId, Files>,
 }
 
 impl Player<'_, '_, '_> {
     /// Reads the current content of the disks, for a comparison at the end.
-    pub(super) fn saved(&self, label: &str) -> Saved {
+    pub(super) fn capture_directories(&self, label: &str) -> SavedDirectories {
         let controllers = self.recording.controllers().into_iter();
         let nodes = controllers.filter_map(|id| {
             let machine = self.session.world().machine(id)?;
-            Some((id, self.simulated(machine.disk())))
+            Some((id, self.simulated_files(machine.disk())))
         });
-        Saved {
+        SavedDirectories {
             label: label.to_owned(),
             nodes: nodes.collect(),
         }
@@ -92,7 +88,7 @@ impl Player<'_, '_, '_> {
     pub(super) fn compare_directories(
         &self,
         recording: &Recording,
-        mut saved: Saved,
+        mut saved: SavedDirectories,
         matched: &BTreeSet<(NodeId, i64)>,
     ) -> Vec<String> {
         let label = &saved.label;
@@ -103,37 +99,34 @@ impl Player<'_, '_, '_> {
             let Some(ours) = saved.nodes.get_mut(&id) else {
                 continue;
             };
-            let mut theirs = recorded(files, &self.theirs);
+            let mut theirs = recorded_files(files, &self.theirs);
             // Each node cleans its log at its own time, so only the common part is compared.
             let start = theirs.start.max(ours.start);
-            let known = |start: i64| start == 0 || matched.contains(&(id, start));
-            let comparable = known(theirs.start) && known(ours.start);
+            let is_common_start = |start: i64| start == 0 || matched.contains(&(id, start));
+            let comparable = is_common_start(theirs.start) && is_common_start(ours.start);
             for files in [&mut theirs, ours] {
                 files.truncate_before(start);
                 files
                     .checkpoints
                     .retain(|(offset, _)| matched.contains(&(id, *offset)));
                 if !comparable {
-                    // After a fetched checkpoint, a new segment begins. This checkpoint has another offset here.
+                    // After a fetched checkpoint, a new segment begins. This checkpoint has another offset in the simulation.
                     files.segments.clear();
                 }
             }
-            let mismatches = mismatches(&theirs.describe(), &ours.describe());
-            differences.extend(
-                mismatches
-                    .into_iter()
-                    .map(|what| format!("{label}, node {node}: {what}")),
-            );
+            for mismatch in mismatches(&theirs.describe(), &ours.describe()) {
+                differences.push(format!("{label}, node {node}: {mismatch}"));
+            }
         }
         differences
     }
 
-    fn simulated(&self, disk: &SimDisk) -> Files {
+    fn simulated_files(&self, disk: &SimDisk) -> Files {
         let mut files = Files::default();
         for file in disk.files_in("/data") {
             let text = String::from_utf8_lossy(&file.content()).into_owned();
+            let text = self.names.replace_in_text(&text);
             let lines: Vec<String> = text.lines().map(str::to_owned).collect();
-            let lines: Vec<String> = lines.iter().map(|line| self.names.in_text(line)).collect();
             add_file(&mut files, file.name, &lines, &self.ours);
         }
         files
@@ -143,33 +136,26 @@ impl Player<'_, '_, '_> {
 /// The differences between two directories, including missing parts.
 fn mismatches(theirs: &BTreeMap<String, String>, ours: &BTreeMap<String, String>) -> Vec<String> {
     let names: BTreeSet<&String> = theirs.keys().chain(ours.keys()).collect();
-    let differences =
-        names
-            .into_iter()
-            .filter_map(|name| match (theirs.get(name), ours.get(name)) {
-                (Some(theirs), Some(ours)) if theirs == ours => None,
-                // It is random whether there was an election that nobody won.
-                (Some(theirs), Some(ours))
-                    if [theirs, ours].iter().any(|text| text.contains(NO_LEADER)) =>
-                {
-                    None
-                }
-                (Some(theirs), Some(ours)) => {
-                    Some(format!("{name} says {theirs} there, {ours} here"))
-                }
-                (Some(_), None) => Some(format!("no {name} here")),
-                (None, _) => Some(format!("{name} only here")),
-            });
-    differences.collect()
+    let mismatch = |name: &String| match (theirs.get(name), ours.get(name)) {
+        (Some(theirs), Some(ours)) if theirs == ours => None,
+        // Whether there was an election without a winner depends on timing.
+        (Some(theirs), Some(ours)) if theirs.contains(NO_LEADER) || ours.contains(NO_LEADER) => {
+            None
+        }
+        (Some(theirs), Some(ours)) => Some(format!("{name} says {theirs} there, {ours} here")),
+        (Some(_), None) => Some(format!("no {name} here")),
+        (None, _) => Some(format!("{name} only here")),
+    };
+    names.into_iter().filter_map(mismatch).collect()
 }
 
-fn recorded(files: &[SavedFile], log: &Log) -> Files {
-    let mut kept = Files::default();
+fn recorded_files(files: &[SavedFile], log: &Log) -> Files {
+    let mut directory = Files::default();
     for file in files {
         let name = file.name.strip_prefix("data/").unwrap_or(&file.name);
-        add_file(&mut kept, name, &file.text, log);
+        add_file(&mut directory, name, &file.text, log);
     }
-    kept
+    directory
 }
 
 const NO_LEADER: &str = "an epoch without a leader";
@@ -191,7 +177,7 @@ fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
         _ => {
             if let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) {
                 files.segments.insert(log.normalized_offset(base));
-            } else if let Some((offset, epoch)) = id_of(file) {
+            } else if let Some((offset, epoch)) = parse_snapshot_id(file) {
                 let epoch = epoch_label(log, epoch);
                 files
                     .checkpoints
@@ -200,13 +186,13 @@ fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
             return;
         }
     };
-    files.small.insert(file.to_owned(), content);
+    files.small_files.insert(file.to_owned(), content);
 }
 
 /// The number of an epoch among the epochs that began in the log.
 fn epoch_label(log: &Log, epoch: i64) -> String {
-    match log.rank(epoch) {
-        Some(rank) => format!("epoch no. {rank}"),
+    match log.epoch_rank(epoch) {
+        Some(epoch_rank) => format!("epoch no. {epoch_rank}"),
         None if epoch == 0 => "epoch 0".to_owned(),
         None => NO_LEADER.to_owned(),
     }
@@ -219,7 +205,7 @@ fn quorum_state(lines: &[String], log: &Log) -> String {
     };
     let epoch = state["leaderEpoch"].as_i64().unwrap_or(-1);
     state["leaderEpoch"] = epoch_label(log, epoch).into();
-    if log.rank(epoch).is_none() {
+    if log.epoch_rank(epoch).is_none() {
         state["leaderId"] = "-".into();
     }
     for vote in ["votedId", "votedDirectoryId"] {

@@ -1,8 +1,8 @@
-//! `kafka-features`: repeats the changes of an administrator, and compares the described levels.
+//! Replays recorded `kafka-features` calls, and compares the finalized feature levels.
 
 use super::player::{Player, StepResult};
-use super::recording::Item;
-use super::tools::{after, field};
+use super::recording::LogEffect;
+use super::tools::{field, flag_value};
 use crate::recorded::lived::RecordedAction;
 
 impl Player<'_, '_, '_> {
@@ -11,24 +11,24 @@ impl Player<'_, '_, '_> {
         &mut self,
         entry: &RecordedAction,
         args: &[&str],
-        pending: &mut Vec<Item<'_>>,
+        pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         if entry.said.iter().any(|line| line.starts_with("usage:")) {
             // The tool refused its arguments, and sent nothing.
             return Ok(());
         }
         let Some(command) = command(args) else {
-            self.differ("this change of features is not translated");
+            self.report_difference("this change of features is not translated");
             return Ok(());
         };
-        self.ask(entry, &command, pending)
+        self.send_request(entry, &command, pending)
     }
 
     /// Compares the finalized levels.
-    pub(super) fn features(&mut self, entry: &RecordedAction) {
+    pub(super) fn compare_features(&mut self, entry: &RecordedAction) {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             if entry.ok {
-                self.differ("features were described there, and nobody leads here");
+                self.report_difference("features were described there, and nobody leads here");
             }
             return;
         };
@@ -39,20 +39,22 @@ impl Player<'_, '_, '_> {
                 continue;
             };
             let finalized = field(line, "FinalizedVersionLevel:").unwrap_or_default();
-            let ours = match name {
+            let simulated_level = match name {
                 "metadata.version" => match features.metadata_version() {
                     Some(version) => version_name(version.0),
                     None => finalized.to_owned(),
                 },
-                // In 3.9 and 4.0, a record can claim a level without any effect. The tool still shows it.
+                // In 3.9 and 4.0, a feature record can set kraft.version without affecting raft. The tool still shows that level.
                 "kraft.version" => {
                     let level = node.replica().log_kraft_version();
                     level.max(features.level(name)).to_string()
                 }
                 name => features.level(name).to_string(),
             };
-            if ours != finalized {
-                differences.push(format!("{name} is {finalized} there, {ours} here"));
+            if simulated_level != finalized {
+                differences.push(format!(
+                    "{name} is {finalized} there, {simulated_level} here"
+                ));
             }
         }
         self.differences.extend(differences);
@@ -61,7 +63,7 @@ impl Player<'_, '_, '_> {
 
 /// The command of a scenario for these arguments of the tool.
 pub(super) fn command(args: &[&str]) -> Option<String> {
-    let value_of = |flag| after(args, flag);
+    let value_of = |flag| flag_value(args, flag);
     let feature = value_of("--feature");
     let (name, level) = match (value_of("--release-version"), value_of("--metadata")) {
         (Some(release), _) => ("release-version", release),
@@ -85,8 +87,8 @@ pub(super) fn command(args: &[&str]) -> Option<String> {
 
 fn version_name(level: i16) -> String {
     use records::feature::{FeatureTable, Line, MetadataVersion};
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
-    let info = Line::ALL.iter().rev().find_map(known);
+    let lookup = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
+    let info = Line::ALL.iter().rev().find_map(lookup);
     info.map_or_else(|| level.to_string(), |info| info.name.to_owned())
 }
 

@@ -1,4 +1,4 @@
-//! Makes the first lines of a scenario from a recording. They describe the world.
+//! Generates the scenario header, which declares the cluster of a recording.
 
 use std::fmt::Write as _;
 
@@ -6,6 +6,7 @@ use records::NodeId;
 use serde_json::Value;
 
 use super::recording::Recording;
+use crate::recorded::unquoted;
 
 /// How a cluster learns its voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -17,9 +18,9 @@ pub(crate) enum Quorum {
 }
 
 impl Quorum {
-    /// Reads the recorder's word for the kind of quorum.
-    pub(crate) fn of(word: &str) -> Self {
-        if word == "static" {
+    /// Parses the `quorum` field of a recording.
+    pub(crate) fn from_name(name: &str) -> Self {
+        if name == "static" {
             Quorum::Static
         } else {
             Quorum::Dynamic
@@ -37,15 +38,16 @@ pub(crate) fn header(recording: &Recording) -> String {
         recording.id()
     );
     let _ = writeln!(text, "controllers {}", ids(&recording.voters()));
-    if !recording.extra().is_empty() {
-        let _ = writeln!(text, "observers {}", ids(&recording.extra()));
+    let observers = recording.extra_controllers();
+    if !observers.is_empty() {
+        let _ = writeln!(text, "observers {}", ids(&observers));
     }
-    let quorum = Quorum::of(&recording.spec.quorum);
-    let word = match quorum {
+    let quorum = Quorum::from_name(&recording.spec.quorum);
+    let name = match quorum {
         Quorum::Static => "static",
         Quorum::Dynamic => "dynamic",
     };
-    let _ = writeln!(text, "quorum {word}\nrelease {}", recording.version());
+    let _ = writeln!(text, "quorum {name}\nrelease {}", recording.version());
     let _ = writeln!(text, "set metadata.max.idle.interval.ms 0");
     for settings in [&recording.spec.config, &recording.spec.controller_config] {
         for (key, value) in settings {
@@ -71,14 +73,9 @@ pub(crate) fn header(recording: &Recording) -> String {
             let _ = writeln!(text, "set {id} listeners CONTROLLER://127.0.0.1:{port}");
         }
     }
-    for id in recording.voters() {
-        for line in quorum_settings(recording, id, quorum) {
-            let _ = writeln!(text, "{line}");
-        }
-    }
-    for id in recording.extra() {
-        for line in quorum_settings(recording, id, Quorum::Dynamic) {
-            let _ = writeln!(text, "{line}");
+    for (nodes, quorum) in [(recording.voters(), quorum), (observers, Quorum::Dynamic)] {
+        for id in nodes {
+            let _ = writeln!(text, "{}", quorum_setting(recording, id, quorum));
         }
     }
     text
@@ -100,38 +97,34 @@ fn port_of(recording: &Recording, id: NodeId) -> Option<u16> {
     proxy.or_else(|| recording.port(&format!("<port-{id}>")))
 }
 
-/// The configuration lines with which a node learns the voters in this way.
-pub(crate) fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum) -> Vec<String> {
+/// The `set` command that configures a node for this kind of quorum.
+pub(crate) fn quorum_setting(recording: &Recording, id: NodeId, quorum: Quorum) -> String {
     let address = |id: &NodeId| format!("127.0.0.1:{}", port_of(recording, *id).unwrap_or(0));
     let voters = recording.voters();
     match quorum {
         Quorum::Static => {
             let addresses = voters.iter().map(|id| format!("{id}@{}", address(id)));
             let addresses = addresses.collect::<Vec<_>>().join(",");
-            vec![format!("set {id} controller.quorum.voters {addresses}")]
+            format!("set {id} controller.quorum.voters {addresses}")
         }
         Quorum::Dynamic => {
             let addresses = voters.iter().map(address).collect::<Vec<_>>().join(",");
-            vec![format!(
-                "set {id} controller.quorum.bootstrap.servers {addresses}"
-            )]
+            format!("set {id} controller.quorum.bootstrap.servers {addresses}")
         }
     }
 }
 
-/// Node numbers in the form of a scenario.
+/// Formats node ids as a space-separated list.
 pub(crate) fn ids(nodes: &[NodeId]) -> String {
     let ids = nodes.iter().map(ToString::to_string);
     ids.collect::<Vec<_>>().join(" ")
 }
 
-/// A value as one word of a scenario.
+/// Formats a value as one scenario token, quoted if necessary.
 pub(crate) fn quoted(value: &Value) -> String {
-    let text = value
-        .as_str()
-        .map_or_else(|| value.to_string(), str::to_owned);
-    let plain = |c: char| c.is_ascii_alphanumeric() || "._:/@,-".contains(c);
-    if !text.is_empty() && text.chars().all(plain) {
+    let text = unquoted(value);
+    let is_unquoted_char = |c: char| c.is_ascii_alphanumeric() || "._:/@,-".contains(c);
+    if !text.is_empty() && text.chars().all(is_unquoted_char) {
         text
     } else {
         format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))

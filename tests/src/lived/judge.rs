@@ -1,19 +1,20 @@
+//! Replays a recorded cluster history, and compares the simulation (`ours`) with real Kafka (`theirs`).
+
 use std::collections::BTreeSet;
 
-use bytes::Bytes;
 use engine::{expecting, migrated};
 use kraftsim::recorded;
 use simulator::scenario::run::{Files, Options, Session, run};
 use simulator::scenario::{VERSION, parse};
 
-use super::align::{Step, align, same};
+use super::align::{Step, align, entries_match};
 use super::brokers::{BrokerVerdict, judge_brokers};
 use super::header::header;
 use super::log::{Entry, Log};
 use super::player::Player;
 use super::processes;
 use super::recording::{Recording, is_injected, updates_features};
-use crate::agree::Exits;
+use crate::agree::ExitCounts;
 use crate::recorded::Record;
 use crate::recorded::lived::Operation;
 
@@ -27,21 +28,21 @@ pub struct ActionVerdict {
 }
 
 /// The result for one cluster history.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LivedVerdict {
     pub title: String,
     pub actions: Vec<ActionVerdict>,
-    /// Differences that belong to no single action: checkpoints, directories, and the ends of processes.
+    /// Differences that belong to no single action: checkpoints, directories, and process exits.
     pub global_differences: Vec<String>,
-    /// Number of records from the recording that were given to the simulated cluster.
-    pub given: usize,
+    /// Number of records from the recording that were injected into the simulated cluster.
+    pub injected: usize,
     /// Number of records that the simulated cluster made itself, including registrations.
     pub generated: usize,
-    /// Number of recorded checkpoints that were also made here, with the same offset and content; and number of those
+    /// Number of recorded checkpoints that were also written by the simulation, with the same offset and content; and number of those
     /// at another offset.
     pub checkpoints: (usize, usize),
-    pub exits: Exits,
-    /// The second replay, with simulated brokers. Its difference is also in `whole`.
+    pub exits: ExitCounts,
+    /// The second replay, with simulated brokers. Its difference is also in `global_differences`.
     pub brokers: Option<BrokerVerdict>,
     /// The scenario with its output.
     pub scenario: String,
@@ -50,18 +51,15 @@ pub struct LivedVerdict {
 impl LivedVerdict {
     /// Number of actions without differences.
     pub fn agreeing(&self) -> usize {
-        let agree = self
-            .actions
-            .iter()
-            .filter(|action| action.differences.is_empty());
-        agree.count()
+        let agrees = |action: &&ActionVerdict| action.differences.is_empty();
+        self.actions.iter().filter(agrees).count()
     }
 
     /// All differences.
     pub fn differences(&self) -> Vec<String> {
         let actions = self.actions.iter().flat_map(|action| {
             let differences = action.differences.iter();
-            differences.map(|what| format!("action {}: {what}", action.number))
+            differences.map(|difference| format!("action {}: {difference}", action.number))
         });
         actions
             .chain(self.global_differences.iter().cloned())
@@ -77,8 +75,8 @@ impl LivedVerdict {
 /// Repeats a recorded history, and compares the results.
 pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
-    let mut load = |path: &str| given(recording, path);
-    // The recorded releases have known bugs that only the strict properties show.
+    let mut load = |path: &str| load_batches(recording, path);
+    // Migrate the scenario to the current format, whose stricter checks expose known Kafka bugs, and expect those violations.
     let current = migrated(&verdict.scenario, VERSION, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
@@ -93,42 +91,45 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
             .push(format!("its scenario does not run: {problem}")),
     }
     verdict.brokers = judge_brokers(recording);
-    let difference = verdict
-        .brokers
-        .as_ref()
-        .and_then(|brokers| brokers.difference.as_ref());
-    verdict
-        .global_differences
-        .extend(difference.map(|what| format!("with simulated brokers, {what}")));
+    if let Some(brokers) = &verdict.brokers
+        && let Some(difference) = &brokers.difference
+    {
+        let message = format!("with simulated brokers, {difference}");
+        verdict.global_differences.push(message);
+    }
     verdict
 }
 
 /// Repeats a recorded history, and compares the results with another recording of the same actions.
 pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
-    let mut load = |path: &str| given(recording, path);
-    let begun = Session::begin(&header(recording), &mut load);
-    let session = match begun {
+    let mut load = |path: &str| load_batches(recording, path);
+    let session = match Session::begin(&header(recording), &mut load) {
         Ok(session) => session,
-        Err(problem) => return failed(problem.to_string()),
+        Err(problem) => {
+            return LivedVerdict {
+                global_differences: vec![problem.to_string()],
+                ..LivedVerdict::default()
+            };
+        }
     };
     let mut player = Player::new(recording, session);
     let mut verdicts = Vec::new();
     let mut global_differences = Vec::new();
-    let mut ends = Vec::new();
+    let mut action_ends = Vec::new();
     let mut saved = Vec::new();
     for (entry, recorded) in recording.actions().iter().zip(other.actions()) {
-        let number = entry.n;
-        let words = &entry.action.words;
-        player.session.remark(&format!("{number}. {words}"));
-        if let Err(problem) = player.act(entry) {
-            player.differ(format!("cannot be said: {problem}"));
+        let number = entry.number;
+        let description = &entry.action.description;
+        player.session.remark(&format!("{number}. {description}"));
+        if let Err(problem) = player.replay_action(entry) {
+            player.report_difference(format!("cannot be said: {problem}"));
         }
-        player.follow(&recorded.records);
+        player.collect_committed(&recorded.records);
         player.compare_voters();
         if let Operation::Save(save) = &entry.action.operation {
-            saved.push(player.saved(&save.save));
+            saved.push(player.capture_directories(&save.save));
         }
-        ends.push(player.theirs.entries.len());
+        action_ends.push(player.theirs.entries.len());
         verdicts.push(ActionVerdict {
             number,
             differences: std::mem::take(&mut player.differences),
@@ -136,13 +137,12 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     }
     global_differences.extend(expect_violations(&mut player));
     compare_logs(
-        &mut player.theirs,
-        &mut player.ours,
-        &ends,
+        &mut player,
+        &action_ends,
         &mut verdicts,
         &mut global_differences,
     );
-    saved.push(player.saved("final"));
+    saved.push(player.capture_directories("final"));
     let checkpoints =
         player
             .checkpoints
@@ -155,38 +155,24 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         &processes::recorded(other),
         &processes::simulated(player.session.journal()),
     ));
-    let given = recording.actions().iter().flat_map(|entry| {
+    let injected = recording.actions().iter().flat_map(|entry| {
         let updates = updates_features(entry);
         let batches = entry.records.iter();
-        let given = batches.filter(move |batch| is_injected(batch, updates));
-        given.flat_map(|batch| &batch.records)
+        let injected = batches.filter(move |batch| is_injected(batch, updates));
+        injected.flat_map(|batch| &batch.records)
     });
-    let given = given.filter(|record| !record.is_registration()).count();
+    let injected = injected.filter(|record| !record.is_registration()).count();
     let registrations: usize = player.ours.registrations.values().map(Vec::len).sum();
     LivedVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
         exits: player.exceptions.compare(other, &mut global_differences),
         global_differences,
-        given,
-        generated: (player.ours.entries.len() + registrations).saturating_sub(given),
-        checkpoints: (checkpoints.same, checkpoints.elsewhere),
+        injected,
+        generated: (player.ours.entries.len() + registrations).saturating_sub(injected),
+        checkpoints: (checkpoints.equal_count, checkpoints.shifted_count),
         brokers: None,
         scenario: player.session.text().to_owned(),
-    }
-}
-
-fn failed(why: String) -> LivedVerdict {
-    LivedVerdict {
-        title: String::new(),
-        actions: Vec::new(),
-        global_differences: vec![why],
-        given: 0,
-        generated: 0,
-        checkpoints: (0, 0),
-        exits: Exits::default(),
-        brokers: None,
-        scenario: String::new(),
     }
 }
 
@@ -198,9 +184,10 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     if ids.is_empty() {
         return Vec::new();
     }
-    let interrupted = player.recording.actions().iter();
-    let shows_bug = interrupted
-        .into_iter()
+    let shows_bug = player
+        .recording
+        .actions()
+        .iter()
         .any(|entry| matches!(entry.action.operation, Operation::InterruptActivation(_)));
     let mut differences = Vec::new();
     player.session.remark("What this breaks, there as here.");
@@ -216,75 +203,70 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
 }
 
 /// The batches for a path of the scenario, taken from the recording.
-fn given(recording: &Recording, path: &str) -> Result<Files, String> {
-    let (_, within) = path
+fn load_batches(recording: &Recording, path: &str) -> Result<Files, String> {
+    let (_, batch_path) = path
         .split_once("result.json/")
         .ok_or_else(|| format!("`{path}` is not within the recording"))?;
-    let files: Vec<(String, Bytes)> = recorded::batches(&recording.file, within)?;
-    Ok(files)
+    recorded::batches(&recording.file, batch_path)
 }
 
 /// Compares the whole logs. Each difference counts for the action that wrote the recorded record.
 fn compare_logs(
-    theirs: &mut Log,
-    ours: &mut Log,
-    ends: &[usize],
+    player: &mut Player<'_, '_, '_>,
+    action_ends: &[usize],
     verdicts: &mut [ActionVerdict],
     global_differences: &mut Vec<String>,
 ) {
-    let mut report = |index: usize, what: String| {
-        let action = ends.iter().position(|end| index < *end);
+    let Player { theirs, ours, .. } = player;
+    let mut report = |index: usize, difference: String| {
+        let action = action_ends.iter().position(|end| index < *end);
         match action.and_then(|action| verdicts.get_mut(action)) {
-            Some(verdict) => verdict.differences.push(what),
-            None => global_differences.push(what),
+            Some(verdict) => verdict.differences.push(difference),
+            None => global_differences.push(difference),
         }
     };
     // The difference of the offsets, and the part of it that additional records of one side explain.
-    let (mut reported_drift, mut explained) = (0, 0);
+    let (mut reported_drift, mut explained_drift) = (0, 0);
     let (mut only_theirs, mut only_ours) = (Vec::new(), Vec::new());
     for step in align(&theirs.entries, &ours.entries) {
         match step {
-            Step::Both(index, found) => {
-                let (expected, found) = (&theirs.entries[index], &ours.entries[found]);
-                if !same(expected, found) {
+            Step::Both(index, actual) => {
+                let (expected, actual) = (&theirs.entries[index], &ours.entries[actual]);
+                if !entries_match(expected, actual) {
                     report(
                         index,
-                        format!("{} there, {} here", describe(expected), describe(found)),
+                        format!("{} there, {} here", describe(expected), describe(actual)),
                     );
                 }
-                let drift = found.offset - expected.offset - explained;
+                let drift = actual.offset - expected.offset - explained_drift;
                 if drift != reported_drift {
                     report(index, format!("offsets differ by {drift} from here on"));
                     reported_drift = drift;
                 }
             }
             Step::OnlyRecorded(index) => {
-                explained -= 1;
-                only_theirs.push(theirs.entries[index].at);
-                report(
-                    index,
-                    format!("only there: {}", describe(&theirs.entries[index])),
-                );
+                explained_drift -= 1;
+                let entry = &theirs.entries[index];
+                only_theirs.push(entry.raw_offset);
+                report(index, format!("only there: {}", describe(entry)));
             }
-            Step::OnlySimulated(index, found) => {
-                explained += 1;
-                only_ours.push(ours.entries[found].at);
-                report(
-                    index,
-                    format!("only here: {}", describe(&ours.entries[found])),
-                );
+            Step::OnlySimulated(index, actual) => {
+                explained_drift += 1;
+                let entry = &ours.entries[actual];
+                only_ours.push(entry.raw_offset);
+                report(index, format!("only here: {}", describe(entry)));
             }
         }
     }
     // A record that only one side has is reported once. It must cause no other difference.
-    for at in only_theirs {
-        theirs.leave_out(at);
+    for offset in only_theirs {
+        theirs.exclude_offset(offset);
     }
-    for at in only_ours {
-        ours.leave_out(at);
+    for offset in only_ours {
+        ours.exclude_offset(offset);
     }
     compare_registrations(theirs, ours, global_differences);
-    if reported_drift == 0 && explained == 0 {
+    if reported_drift == 0 && explained_drift == 0 {
         compare_sizes(theirs, ours, global_differences);
     }
 }
@@ -295,26 +277,22 @@ fn describe(entry: &Entry) -> String {
 
 /// Checks that the processes of each controller registered equally often, with the same endpoints and features.
 fn compare_registrations(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
-    let empty = Vec::new();
     let names = theirs.registrations.keys().chain(ours.registrations.keys());
-    let names: std::collections::BTreeSet<&String> = names.collect();
+    let names: BTreeSet<&String> = names.collect();
     for name in names {
         let records_of = |log: &Log| -> Vec<Record> {
-            let registrations = log.registrations.get(name).unwrap_or(&empty);
-            registrations
-                .iter()
-                .map(|(_, registration)| registration.clone())
-                .collect()
+            let registrations = log.registrations.get(name).into_iter().flatten();
+            registrations.map(|(_, record)| record.clone()).collect()
         };
-        let (expected, found) = (records_of(theirs), records_of(ours));
-        if expected.len() != found.len() {
+        let (expected, actual) = (records_of(theirs), records_of(ours));
+        if expected.len() != actual.len() {
             global_differences.push(format!(
                 "controller {name} registers {} times there, {} here",
                 expected.len(),
-                found.len()
+                actual.len()
             ));
-        } else if expected != found {
-            let mut pairs = expected.iter().zip(&found);
+        } else if expected != actual {
+            let mut pairs = expected.iter().zip(&actual);
             let mismatch = pairs.find(|(recorded, other)| recorded != other);
             global_differences.push(format!(
                 "controller {name} registers otherwise: {mismatch:?}"
@@ -327,9 +305,9 @@ fn compare_registrations(theirs: &Log, ours: &Log, global_differences: &mut Vec<
 fn compare_sizes(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
     for (offset, size) in &theirs.sizes {
         match ours.sizes.get(offset) {
-            Some(found) if found != size => {
+            Some(actual) if actual != size => {
                 global_differences.push(format!(
-                    "the batch of offset {offset} has {size} bytes there, {found} here"
+                    "the batch of offset {offset} has {size} bytes there, {actual} here"
                 ));
             }
             Some(_) => {}

@@ -1,15 +1,15 @@
-//! A committed log in a comparable form: record by record, without random values.
+//! Normalizes a committed log for a record-by-record comparison, by removing values that vary between runs.
 
 use std::collections::BTreeMap;
 
 use kraftsim::json::{self, Secrets};
 use raft_log::batch::{Batch, read_batches};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 use simulator::SimDisk;
 
-use super::names::Names;
+use super::names::IdPlaceholders;
 use super::recording::Recording;
-use crate::recorded::lived::Volatile;
+use crate::recorded::lived::Placeholders;
 use crate::recorded::same::{RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::{Batch as RecordedBatch, Record};
 
@@ -20,12 +20,12 @@ pub(crate) const PARTITION: &str = "/data/__cluster_metadata-0";
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Entry {
     /// The actual offset.
-    pub at: i64,
+    pub raw_offset: i64,
     /// The offset without repeated registrations.
     pub offset: i64,
     /// The number of the epoch among the epochs that begin in this log.
     pub epoch: usize,
-    /// Type, version and fields, with names instead of ids.
+    /// Type, version and fields, with placeholders instead of ids.
     pub record: Value,
 }
 
@@ -41,19 +41,19 @@ pub(crate) struct Log {
     /// The epochs that begin in this log.
     pub epochs: Vec<i64>,
     incarnations: BTreeMap<String, Vec<Value>>,
-    /// The offsets of repeated registrations.
-    repeated: Vec<i64>,
+    /// The offsets that normalized offsets skip: repeated registrations, and records that the other log lacks.
+    excluded_offsets: Vec<i64>,
 }
 
 impl Log {
-    /// Adds a batch, in which names have already replaced the ids.
+    /// Adds a batch, in which placeholders have already replaced the ids.
     pub(crate) fn push(&mut self, batch: &RecordedBatch) {
         let records = &batch.records;
-        let leads = records.first().is_some_and(Record::is_leader_change);
-        if leads {
+        let starts_epoch = records.first().is_some_and(Record::is_leader_change);
+        if starts_epoch {
             self.epochs.push(batch.epoch);
         }
-        if !leads && !records.iter().any(Record::is_registration) {
+        if !starts_epoch && !records.iter().any(Record::is_registration) {
             self.sizes
                 .insert(self.normalized_offset(batch.offset), batch.size);
         }
@@ -63,7 +63,7 @@ impl Log {
                 continue;
             }
             self.entries.push(Entry {
-                at: offset,
+                raw_offset: offset,
                 offset: self.normalized_offset(offset),
                 epoch: self.epochs.len(),
                 record: normalize(&json!(record)),
@@ -71,15 +71,15 @@ impl Log {
         }
     }
 
-    /// Adds a registration. Each process of a controller draws its own id, so only the change of the id counts. If
-    /// the leader ends before it responds, a process registers again. This is random, so such a record does not
+    /// Adds a registration. Each process of a controller generates a random incarnation id, so only the change of the id counts. If
+    /// the leader fails before it responds, a process registers again. This is random, so such a record does not
     /// count.
     fn register(&mut self, offset: i64, record: &Record) {
         let controller = record.field("controllerId").to_string();
         let known = self.incarnations.entry(controller.clone()).or_default();
         let (incarnation, features) = (record.field("incarnationId"), record.field("features"));
         if known.contains(incarnation) && self.has_same_features(&controller, features) {
-            self.repeated.push(offset);
+            self.excluded_offsets.push(offset);
             return;
         }
         let known = self.incarnations.entry(controller.clone()).or_default();
@@ -107,17 +107,20 @@ impl Log {
 
     /// The offset without repeated registrations.
     pub(crate) fn normalized_offset(&self, offset: i64) -> i64 {
-        let before = self.repeated.iter().filter(|at| **at < offset);
+        let before = self
+            .excluded_offsets
+            .iter()
+            .filter(|excluded| **excluded < offset);
         offset - before.count() as i64
     }
 
     /// Excludes a record that only this log has from all calculated offsets.
-    pub(crate) fn leave_out(&mut self, offset: i64) {
-        self.repeated.push(offset);
+    pub(crate) fn exclude_offset(&mut self, offset: i64) {
+        self.excluded_offsets.push(offset);
     }
 
     /// The number of an epoch among the epochs that begin in this log, counted from 1.
-    pub(crate) fn rank(&self, epoch: i64) -> Option<usize> {
+    pub(crate) fn epoch_rank(&self, epoch: i64) -> Option<usize> {
         let index = self.epochs.iter().position(|known| *known == epoch);
         index.map(|index| index + 1)
     }
@@ -128,16 +131,14 @@ impl Log {
 pub(crate) fn normalize(value: &Value) -> Value {
     match value {
         Value::Object(fields) => {
-            let kept = fields
+            let retained_fields = fields
                 .iter()
                 .filter(|(name, _)| {
                     !RANDOM_FIELDS.contains(&name.as_str()) && *name != "grantingVoters"
                 })
                 .map(|(name, value)| (name.clone(), normalize(value)))
                 .filter(|(_, value)| !is_default(value));
-            let mut kept: Vec<(String, Value)> = kept.collect();
-            kept.sort_by(|field, other| field.0.cmp(&other.0));
-            kept.into_iter().collect::<Map<_, _>>().into()
+            Value::from_iter(retained_fields.collect::<BTreeMap<_, _>>())
         }
         Value::Array(items) => {
             let mut items: Vec<Value> = items.iter().map(normalize).collect();
@@ -163,23 +164,17 @@ fn is_default(value: &Value) -> bool {
     is_empty(value) || *value == 0 || *value == false
 }
 
-/// The ids and ports of the recording that the simulated cluster also uses: all except those that controllers draw.
-pub(crate) fn shared(recording: &Recording) -> Volatile {
-    let Volatile { ids, ports } = &recording.outcome.volatile;
-    let own: Vec<String> = recording
-        .controllers()
-        .into_iter()
-        .flat_map(|id| ["dir", "incarnation"].map(|kind| format!("<{kind}-{id}")))
-        .collect();
-    let is_own = |name: &str| {
-        own.iter().any(|own| {
-            let rest = name.strip_prefix(own.as_str());
-            rest.is_some_and(|rest| rest.starts_with(['>', '.']))
-        })
+/// The ids and ports of the recording that the simulated cluster also uses: all except those that controllers generate.
+pub(crate) fn shared_placeholders(recording: &Recording) -> Placeholders {
+    let Placeholders { ids, ports } = &recording.outcome.volatile;
+    let is_controller_id = |name: &str| {
+        let stem = name.split_once(['>', '.']).map_or("", |(stem, _)| stem);
+        let mut controllers = recording.controllers().into_iter();
+        controllers.any(|id| stem == format!("<dir-{id}") || stem == format!("<incarnation-{id}"))
     };
     let mut ids = ids.clone();
-    ids.retain(|name, _| !is_own(name));
-    Volatile {
+    ids.retain(|name, _| !is_controller_id(name));
+    Placeholders {
         ids,
         ports: ports.clone(),
     }
@@ -187,20 +182,17 @@ pub(crate) fn shared(recording: &Recording) -> Volatile {
 
 /// The batches of the metadata log on a disk.
 pub fn batches_on(disk: &SimDisk) -> Vec<Batch> {
-    let segments = disk
-        .files_in(PARTITION)
-        .filter(|file| file.name.strip_suffix(".log").is_some());
-    segments
-        .flat_map(|file| {
-            let batches = read_batches("", &file.content(), 0);
-            let batches: Vec<Batch> = batches.map_while(Result::ok).collect();
-            batches
-        })
-        .collect()
+    let mut batches = Vec::new();
+    for file in disk.files_in(PARTITION) {
+        if file.name.strip_suffix(".log").is_some() {
+            batches.extend(read_batches("", &file.content(), 0).map_while(Result::ok));
+        }
+    }
+    batches
 }
 
-/// A batch of a simulated log or checkpoint in the format of the recorder, with names instead of ids.
-pub(crate) fn simulated_batch(names: &Names, batch: &Batch) -> RecordedBatch {
-    let as_json = names.in_value(&json::batch(batch, Secrets::Shown));
+/// A batch of a simulated log or checkpoint in the format of the recorder, with placeholders instead of ids.
+pub(crate) fn simulated_batch(names: &IdPlaceholders, batch: &Batch) -> RecordedBatch {
+    let as_json = names.replace_in_value(&json::batch(batch, Secrets::Shown));
     serde_json::from_value(as_json).expect("kraftsim writes batches in the recorder's form")
 }

@@ -1,14 +1,14 @@
 //! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/lived`), which a simulated cluster repeats.
 //!
-//! The actions of a cell are translated one after the other into commands of a scenario, and given to a running
-//! [`simulator::scenario::run::Session`]. Its text is the scenario in `simulations/lived`. Some results depend on
-//! timing in real clusters, so they are controlled here: which node leads, and when a controller registers. The
+//! The actions of a case are translated one after the other into commands of a scenario, and given to a running
+//! [`simulator::scenario::run::Session`]. The session's transcript is the scenario in `simulations/lived`. Some results depend on
+//! timing in real clusters, so the replay forces them: which node leads, and when a controller registers. The
 //! records that brokers and tools of administrators caused are taken from the recording. The simulated cluster makes
 //! all other records itself, and these are compared.
 //!
-//! Reading order: `recording` (a cell, and the parts of an action), `header` (the description of its world), `player`
+//! Reading order: `recording` (a case, and the parts of an action), `header` (the cluster declaration), `player`
 //! (the simulated cluster and the recording), `actions`, `failures`, `tools` and `features` (the actions as commands),
-//! `log`, `align`, `checkpoints`, `fold`, `directories` and `processes` (the comparisons), `names` (the names for
+//! `log`, `align`, `checkpoints`, `replay`, `directories` and `processes` (the comparisons), `names` (placeholders for
 //! ids), `judge` (the verdict), `table` (the page). `brokers` is a second replay, with simulated brokers.
 
 mod actions;
@@ -18,7 +18,6 @@ mod checkpoints;
 mod directories;
 mod failures;
 mod features;
-mod fold;
 pub(crate) mod header;
 mod judge;
 pub(crate) mod log;
@@ -26,6 +25,7 @@ pub(crate) mod names;
 mod player;
 mod processes;
 mod recording;
+mod replay;
 mod table;
 pub(crate) mod tools;
 

@@ -1,3 +1,5 @@
+//! Drives a simulated cluster so that its elections and registrations follow a recording of real Kafka.
+
 use std::collections::BTreeSet;
 
 use determinism::Time;
@@ -9,8 +11,8 @@ use simulator::{Machine, World};
 
 use super::checkpoints::Checkpoints;
 use super::header::ids;
-use super::log::{Log, batches_on, shared, simulated_batch};
-use super::names::Names;
+use super::log::{Log, batches_on, shared_placeholders, simulated_batch};
+use super::names::IdPlaceholders;
 use super::processes::Exceptions;
 use super::recording::Recording;
 use crate::recorded::Batch;
@@ -21,17 +23,16 @@ pub(super) struct Player<'r, 'l, 's> {
     pub recording: &'r Recording,
     pub(super) session: Session<'l, 's>,
     /// The names for the ids of the simulated cluster.
-    pub names: Names,
+    pub names: IdPlaceholders,
     /// The records that real Kafka has committed so far.
     pub theirs: Log,
     /// The records that the simulated cluster has committed so far.
     pub ours: Log,
-    /// The end offsets of both logs.
-    pub(super) ends: Ends,
+    pub(super) ends: EndOffsets,
     /// The checkpoints that were on the simulated disks.
     pub checkpoints: Checkpoints,
     /// Controllers whose registrations are delayed, because they came later in the recording.
-    held: BTreeSet<NodeId>,
+    delayed_nodes: BTreeSet<NodeId>,
     /// The nodes that the last `stop` stopped.
     pub(super) last_stopped: Vec<NodeId>,
     /// The exceptions of the simulated processes that exited.
@@ -42,7 +43,7 @@ pub(super) struct Player<'r, 'l, 's> {
 
 /// The end offsets of two logs.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Ends {
+pub(super) struct EndOffsets {
     /// End offset of the recorded log.
     pub theirs: i64,
     pub ours: i64,
@@ -56,12 +57,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Player {
             recording,
             session,
-            names: Names::default(),
+            names: IdPlaceholders::default(),
             theirs: Log::default(),
             ours: Log::default(),
-            ends: Ends::default(),
+            ends: EndOffsets::default(),
             checkpoints: Checkpoints::default(),
-            held: BTreeSet::new(),
+            delayed_nodes: BTreeSet::new(),
             last_stopped: Vec::new(),
             exceptions: Exceptions::default(),
             differences: Vec::new(),
@@ -77,13 +78,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(printed)
     }
 
-    /// Records a difference.
-    pub(super) fn differ(&mut self, what: impl Into<String>) {
-        self.differences.push(what.into());
+    pub(super) fn report_difference(&mut self, difference: impl Into<String>) {
+        self.differences.push(difference.into());
     }
 
     /// Runs until a condition holds, and returns whether it did in time. If not, the run advances by only two seconds.
-    pub(super) fn until(
+    pub(super) fn run_until(
         &mut self,
         condition: &str,
         seconds: u64,
@@ -106,12 +106,10 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             .collect()
     }
 
-    // ── Elections ───────────────────────────────────────────────────────────────────────────────────────────────
-
-    /// From now on, only the vote requests of this node arrive.
-    pub(super) fn favour_candidate(&mut self, wanted: NodeId) -> StepResult<()> {
+    /// Drops the vote requests of all other nodes, so that only this node can win an election.
+    pub(super) fn favour_candidate(&mut self, candidate: NodeId) -> StepResult<()> {
         let running = self.running();
-        for from in running.iter().filter(|id| **id != wanted) {
+        for from in running.iter().filter(|id| **id != candidate) {
             for to in running.iter().filter(|id| *id != from) {
                 self.execute(&format!("drop vote-request {from} to {to}"))?;
             }
@@ -120,44 +118,52 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Waits until the node leads. If it already leads, waits until it leads in a new epoch.
-    pub(super) fn await_leader(&mut self, wanted: NodeId) -> StepResult<bool> {
-        if self.session.leader() == Some(wanted) {
-            self.until(&format!("no leader {wanted}"), 60, |world| {
-                leader(world) != Some(wanted)
-            })?;
+    pub(super) fn await_leader(&mut self, candidate: NodeId) -> StepResult<bool> {
+        if self.session.leader() == Some(candidate) {
+            self.await_resignation(candidate)?;
         }
-        let is_elected = self.until(&format!("leader {wanted}"), 120, |world| {
-            leader(world) == Some(wanted)
+        let is_elected = self.run_until(&format!("leader {candidate}"), 120, |world| {
+            leader(world) == Some(candidate)
         })?;
         if !is_elected {
-            self.differ(format!("node {wanted} does not come to lead"));
+            self.report_difference(format!("node {candidate} does not come to lead"));
         }
         Ok(is_elected)
     }
 
+    /// Waits until the node leads and has committed the first batch of its epoch.
+    pub(super) fn await_new_epoch(&mut self, candidate: NodeId, batch: &Batch) -> StepResult<()> {
+        if self.await_leader(candidate)? {
+            self.await_commit(batch.end())?;
+        }
+        Ok(())
+    }
+
+    /// Waits until the node is no longer the leader.
+    pub(super) fn await_resignation(&mut self, id: NodeId) -> StepResult<bool> {
+        let has_resigned = |world: &World| leader(world) != Some(id);
+        self.run_until(&format!("no leader {id}"), 60, has_resigned)
+    }
+
     /// Causes another election, which this node wins.
-    pub(super) fn elect(&mut self, wanted: NodeId) -> StepResult<()> {
-        self.favour_candidate(wanted)?;
+    pub(super) fn elect(&mut self, candidate: NodeId) -> StepResult<()> {
+        self.favour_candidate(candidate)?;
         if let Some(current_leader) = self.session.leader() {
             self.execute(&format!("isolate {current_leader}"))?;
-            if current_leader == wanted {
-                // The other nodes wait without success. Then the node resigns and wins again.
-                self.until(&format!("no leader {current_leader}"), 60, |world| {
-                    leader(world) != Some(current_leader)
-                })?;
+            if current_leader == candidate {
+                // No other node can win, so the isolated leader resigns and is then re-elected.
+                self.await_resignation(current_leader)?;
                 self.heal()?;
-                self.favour_candidate(wanted)?;
+                self.favour_candidate(candidate)?;
             }
         }
-        self.await_leader(wanted)?;
+        self.await_leader(candidate)?;
         self.heal()
     }
 
-    // ── Registrations ───────────────────────────────────────────────────────────────────────────────────────────
-
     /// Delays the registration of a controller.
-    pub(super) fn hold(&mut self, id: NodeId) -> StepResult<()> {
-        self.held.insert(id);
+    pub(super) fn delay_registration(&mut self, id: NodeId) -> StepResult<()> {
+        self.delayed_nodes.insert(id);
         self.drop_registrations(id)
     }
 
@@ -172,38 +178,35 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// Allows registrations, and waits until the log contains them.
     pub(super) fn allow_registration(&mut self, nodes: &[NodeId]) -> StepResult<()> {
-        if nodes.iter().any(|id| self.held.contains(id)) {
-            self.held.retain(|id| !nodes.contains(id));
+        if nodes.iter().any(|id| self.delayed_nodes.contains(id)) {
+            self.delayed_nodes.retain(|id| !nodes.contains(id));
             self.heal()?;
         }
-        let running: Vec<NodeId> = nodes
-            .iter()
-            .copied()
-            .filter(|id| self.session.node(*id).is_some())
-            .collect();
+        let mut running = nodes.to_vec();
+        running.retain(|id| self.session.node(*id).is_some());
         if running.is_empty() {
             return Ok(());
         }
-        let waited = running.clone();
-        let done = self.until(&format!("registered {}", ids(&running)), 30, move |world| {
-            waited.iter().all(|id| is_registered(world, *id))
-        })?;
-        if !done {
-            self.differ(format!("controllers {} do not register", ids(nodes)));
+        let all_registered =
+            self.run_until(&format!("registered {}", ids(&running)), 30, |world| {
+                running.iter().all(|id| is_registered(world, *id))
+            })?;
+        if !all_registered {
+            self.report_difference(format!("controllers {} do not register", ids(nodes)));
         }
         Ok(())
     }
 
-    /// Removes a process that has ended, because it cannot register any more.
-    pub(super) fn forget_held(&mut self, id: NodeId) {
-        self.held.remove(&id);
+    /// Stops delaying the registration of a node whose process has stopped.
+    pub(super) fn cancel_registration_delay(&mut self, id: NodeId) {
+        self.delayed_nodes.remove(&id);
     }
 
     /// Heals the network, but continues to delay registrations.
     pub(super) fn heal(&mut self) -> StepResult<()> {
         self.execute("heal")?;
         let running = self.running();
-        for id in self.held.clone() {
+        for id in self.delayed_nodes.clone() {
             if running.contains(&id) {
                 self.drop_registrations(id)?;
             }
@@ -211,35 +214,33 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         Ok(())
     }
 
-    // ── Logs ────────────────────────────────────────────────────────────────────────────────────────────────────
-
     /// Waits until our committed log contains as many records as the recorded log up to `their_end`.
     pub(super) fn await_commit(&mut self, their_end: i64) -> StepResult<bool> {
         let end = their_end - self.ends.theirs + self.ends.ours;
-        self.until(&format!("committed at-least {end}"), 40, move |world| {
+        self.run_until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())
                 >= Some(end)
         })
     }
 
     /// Adds the newly committed records.
-    pub(super) fn follow(&mut self, recorded: &[Batch]) {
-        let shared = shared(self.recording);
+    pub(super) fn collect_committed(&mut self, recorded: &[Batch]) {
+        let placeholders = shared_placeholders(self.recording);
         for batch in recorded {
             if batch.offset < self.ends.theirs {
                 continue;
             }
             self.ends.theirs = batch.end();
-            self.theirs.push(&shared.batch(batch));
+            self.theirs.push(&placeholders.batch(batch));
         }
         let Some((machine, end)) = self.committed_log() else {
             return;
         };
-        let new: Vec<_> = batches_on(machine.disk())
+        let new_batches: Vec<_> = batches_on(machine.disk())
             .into_iter()
             .filter(|batch| batch.base_offset() >= self.ends.ours && batch.next_offset() <= end)
             .collect();
-        for batch in new {
+        for batch in new_batches {
             self.ends.ours = batch.next_offset();
             self.ours.push(&simulated_batch(&self.names, &batch));
         }
@@ -250,15 +251,11 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return;
         };
-        let last = |log: &Log| {
-            let mut voters = log.entries.iter().rev();
-            let voters = voters.find(|entry| entry.record["type"] == "KRaftVoters");
-            voters.map(|entry| entry.record["data"]["voters"].clone())
-        };
-        let Some(theirs) = last(&self.theirs) else {
+        let mut entries = self.theirs.entries.iter();
+        let Some(entry) = entries.rfind(|entry| entry.record["type"] == "KRaftVoters") else {
             return;
         };
-        let mut theirs: Vec<String> = theirs
+        let mut theirs: Vec<String> = entry.record["data"]["voters"]
             .as_array()
             .into_iter()
             .flatten()
@@ -273,13 +270,13 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             .voter_keys()
             .map(|key| {
                 let directory = key.directory_id_or_zero().to_string();
-                format!("{}@{}", key.id, self.names.in_text(&directory))
+                format!("{}@{}", key.id, self.names.replace_in_text(&directory))
             })
             .collect();
         theirs.sort();
         ours.sort();
         if theirs != ours {
-            self.differ(format!("voters {theirs:?} there, {ours:?} here"));
+            self.report_difference(format!("voters {theirs:?} there, {ours:?} here"));
         }
     }
 
@@ -306,6 +303,11 @@ pub(super) fn leader(world: &World) -> Option<NodeId> {
     let nodes = world.machines().filter_map(Machine::node);
     let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
     leading.max_by_key(|node| node.epoch()).map(node::Node::id)
+}
+
+pub(super) fn has_active_controller(world: &World) -> bool {
+    let node = leader(world).and_then(|id| world.machine(id)?.node());
+    node.is_some_and(node::Node::is_active)
 }
 
 fn is_registered(world: &World, id: NodeId) -> bool {

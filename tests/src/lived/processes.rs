@@ -1,4 +1,4 @@
-//! Compares how processes ended, and from which source they took their bootstrap records.
+//! Compares the exits and bootstrap sources of simulated and recorded processes.
 
 use std::collections::BTreeMap;
 
@@ -7,12 +7,12 @@ use simulator::World;
 use simulator::observer::{JournalEntry, JournalEvent};
 
 use super::recording::Recording;
-use crate::agree::{Exits, bootstrap_records, source_kind};
+use crate::agree::{ExitCounts, bootstrap_records, source_kind};
 
 /// The results of one process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Process {
-    /// The reason for its end, if it exited.
+    /// The exit reason, if the process exited on its own.
     pub fault: Option<String>,
     /// The activations that wrote bootstrap records, with the number of these records and their source.
     pub bootstraps: Vec<(u64, String)>,
@@ -51,21 +51,21 @@ pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
     let mut processes = Processes::new();
     for entry in journal {
         let Some(node) = entry.node else { continue };
-        let own = processes.entry(node).or_default();
+        let node_processes = processes.entry(node).or_default();
         match &entry.what {
-            JournalEvent::Started(_) => own.push(Process::default()),
-            JournalEvent::Refused(reason) => own.push(Process {
+            JournalEvent::Started(_) => node_processes.push(Process::default()),
+            JournalEvent::Refused(reason) => node_processes.push(Process {
                 fault: Some(reason.clone()),
                 ..Process::default()
             }),
             JournalEvent::Ended(reason) if reason != "killed" && reason != "stopped" => {
-                if let Some(process) = own.last_mut() {
+                if let Some(process) = node_processes.last_mut() {
                     process.fault = Some(reason.clone());
                 }
             }
             JournalEvent::Active(_, text) => {
-                if let Some(process) = own.last_mut() {
-                    process.bootstraps.extend(bootstrap(text));
+                if let Some(process) = node_processes.last_mut() {
+                    process.bootstraps.extend(parse_bootstrap(text));
                 }
             }
             _ => {}
@@ -79,7 +79,7 @@ pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
 pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
 
 impl Exceptions {
-    /// A machine only knows the exception of its last process, so this is called after each command.
+    /// Records the exceptions of exited processes. Call this after each command: a machine keeps only its last exception.
     pub(super) fn observe(&mut self, world: &World, journal: &[JournalEntry]) {
         for machine in world.machines() {
             if machine.down().is_some_and(simulator::Down::by_itself) {
@@ -90,17 +90,21 @@ impl Exceptions {
         }
     }
 
-    /// Compares them with those of the recorded processes that also exited.
-    pub(super) fn compare(&self, recording: &Recording, differences: &mut Vec<String>) -> Exits {
-        let mut exits = Exits::default();
+    /// Compares the exceptions with those of the recorded processes that also exited.
+    pub(super) fn compare(
+        &self,
+        recording: &Recording,
+        differences: &mut Vec<String>,
+    ) -> ExitCounts {
+        let mut exits = ExitCounts::default();
         for (&(id, number), &ours) in &self.0 {
             let servers = recording.outcome.servers.iter();
-            let mut own = (1..).zip(servers.filter(|server| server.node == id.0));
-            if let Some((_, server)) = own.find(|(at, _)| *at == number)
+            let mut numbered_servers = (1..).zip(servers.filter(|server| server.node == id.0));
+            if let Some((_, server)) = numbered_servers.find(|(position, _)| *position == number)
                 && server.ended_by == "itself"
-                && let Err(what) = exits.compare(ours, &server.fatal)
+                && let Err(difference) = exits.compare(ours, &server.fatal)
             {
-                differences.push(format!("process {number} of node {id}: {what}"));
+                differences.push(format!("process {number} of node {id}: {difference}"));
             }
         }
         exits
@@ -108,7 +112,7 @@ impl Exceptions {
 }
 
 /// Reads a text such as `…, 6 bootstrap records from the zero checkpoint, …`.
-fn bootstrap(text: &str) -> Option<(u64, String)> {
+fn parse_bootstrap(text: &str) -> Option<(u64, String)> {
     let part = text
         .split(", ")
         .find(|part| part.contains(" bootstrap record"))?;
@@ -127,30 +131,30 @@ fn bootstrap(text: &str) -> Option<(u64, String)> {
 pub(super) fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
     let mut differences = Vec::new();
     for (id, expected) in theirs {
-        let none = Vec::new();
-        let found = ours.get(id).unwrap_or(&none);
-        if expected.len() != found.len() {
+        let empty = Vec::new();
+        let actual = ours.get(id).unwrap_or(&empty);
+        if expected.len() != actual.len() {
             differences.push(format!(
                 "node {id}: {} processes there, {} here",
                 expected.len(),
-                found.len()
+                actual.len()
             ));
         }
-        for (number, (expected, found)) in (1..).zip(expected.iter().zip(found)) {
-            let ended = |process: &Process| match &process.fault {
-                Some(why) => format!("ended by itself ({why})"),
+        for (number, (expected, actual)) in (1..).zip(expected.iter().zip(actual)) {
+            let describe_exit = |process: &Process| match &process.fault {
+                Some(reason) => format!("ended by itself ({reason})"),
                 None => "did not end by itself".to_owned(),
             };
-            if expected.fault.is_some() != found.fault.is_some() {
-                let (recorded, simulated) = (ended(expected), ended(found));
+            if expected.fault.is_some() != actual.fault.is_some() {
+                let (recorded, simulated) = (describe_exit(expected), describe_exit(actual));
                 differences.push(format!(
                     "process {number} of node {id}: {recorded} there, {simulated} here"
                 ));
             }
-            if expected.bootstraps != found.bootstraps {
+            if expected.bootstraps != actual.bootstraps {
                 differences.push(format!(
                     "process {number} of node {id}: bootstrap records {:?} there, {:?} here",
-                    expected.bootstraps, found.bootstraps
+                    expected.bootstraps, actual.bootstraps
                 ));
             }
         }
@@ -165,8 +169,11 @@ mod tests {
     #[test]
     fn bootstrap_records_are_read_from_scenario_output() {
         let text = "log empty, 6 bootstrap records from the zero checkpoint, in a transaction";
-        assert_eq!(bootstrap(text), Some((6, "zero-checkpoint".to_owned())));
-        assert_eq!(bootstrap("log not empty, nothing to write"), None);
+        assert_eq!(
+            parse_bootstrap(text),
+            Some((6, "zero-checkpoint".to_owned()))
+        );
+        assert_eq!(parse_bootstrap("log not empty, nothing to write"), None);
     }
 
     #[test]

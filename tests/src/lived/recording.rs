@@ -1,3 +1,5 @@
+//! Reads a recorded cluster history, and classifies the batches that each action wrote.
+
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -20,9 +22,9 @@ pub struct Recording {
     pub file: Value,
 }
 
-/// A part of the records of an action.
+/// An effect of an action on the metadata log.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) enum Item<'a> {
+pub(super) enum LogEffect<'a> {
     /// A leader begins its epoch.
     NewLeader(NodeId, &'a Batch),
     /// Another batch that raft or the controllers write themselves.
@@ -31,8 +33,14 @@ pub(super) enum Item<'a> {
     Injected(u64, i64, i64),
 }
 
+impl LogEffect<'_> {
+    pub(super) fn is_election(&self) -> bool {
+        matches!(self, LogEffect::NewLeader(..))
+    }
+}
+
 impl Recording {
-    /// Reads the folder of a cell.
+    /// Reads the folder of a case.
     pub fn read(folder: &Path) -> Result<Self, ReadError> {
         let path = folder.join("result.json");
         let file: Value = recorded::read(&path)?;
@@ -62,15 +70,13 @@ impl Recording {
     }
 
     /// The controllers that are not initial voters.
-    pub fn extra(&self) -> Vec<NodeId> {
+    pub fn extra_controllers(&self) -> Vec<NodeId> {
         let ids = self.spec.extra_controllers.iter();
         ids.copied().map(NodeId).collect()
     }
 
     pub fn controllers(&self) -> Vec<NodeId> {
-        let mut all = self.voters();
-        all.extend(self.extra());
-        all
+        [self.voters(), self.extra_controllers()].concat()
     }
 
     pub fn brokers(&self) -> Vec<NodeId> {
@@ -92,27 +98,30 @@ impl Recording {
 /// when there is a new leader. This function moves them to the action in which the leader was lost.
 fn reassign_late_batches(outcome: &mut Outcome) {
     let actions = &mut outcome.actions;
-    for at in 1..actions.len() {
-        let starts = matches!(actions[at].action.operation, Operation::Start(_));
-        if !starts || actions[at - 1].leader.is_some() {
+    for index in 1..actions.len() {
+        let is_start = matches!(actions[index].action.operation, Operation::Start(_));
+        if !is_start || actions[index - 1].leader.is_some() {
             continue;
         }
-        let last_with_leader = (0..at).rev().find(|at| actions[*at].leader.is_some());
-        let Some(lost) = last_with_leader.map(|last_with_leader| last_with_leader + 1) else {
+        let last_with_leader = (0..index)
+            .rev()
+            .find(|index| actions[*index].leader.is_some());
+        let Some(leader_loss_index) = last_with_leader.map(|last_with_leader| last_with_leader + 1)
+        else {
             continue;
         };
-        let known = newest_epoch(&outcome.directories, &actions[lost..at]);
-        let records = &actions[at].records;
+        let saved_epoch = newest_epoch(&outcome.directories, &actions[leader_loss_index..index]);
+        let records = &actions[index].records;
         let late = records
             .iter()
-            .take_while(|batch| !batch.control || batch.epoch <= known)
+            .take_while(|batch| !batch.control || batch.epoch <= saved_epoch)
             .count();
         if late == records.len() {
             continue;
         }
-        let number = actions[at].n;
-        let late: Vec<Batch> = actions[at].records.drain(..late).collect();
-        actions[lost]
+        let number = actions[index].number;
+        let late: Vec<Batch> = actions[index].records.drain(..late).collect();
+        actions[leader_loss_index]
             .records
             .extend(late.into_iter().map(|batch| Batch {
                 found_in_action: Some(number),
@@ -121,14 +130,14 @@ fn reassign_late_batches(outcome: &mut Outcome) {
     }
 }
 
-/// The newest epoch in directories that were saved in the meantime.
+/// The newest epoch in the directories that `actions` saved; -1 if there is none.
 fn newest_epoch(
     directories: &BTreeMap<String, BTreeMap<String, Vec<SavedFile>>>,
     actions: &[RecordedAction],
 ) -> i64 {
     let saves = actions
         .iter()
-        .filter_map(|done| match &done.action.operation {
+        .filter_map(|entry| match &entry.action.operation {
             Operation::Save(save) => directories.get(&save.save),
             _ => None,
         });
@@ -139,34 +148,34 @@ fn newest_epoch(
     epochs.max().unwrap_or(-1)
 }
 
-/// The parts of an action's records.
-pub(super) fn items(entry: &RecordedAction) -> Vec<Item<'_>> {
-    let mut items: Vec<Item<'_>> = Vec::new();
-    let updates = updates_features(entry);
+/// Groups the batches of an action into effects, in log order.
+pub(super) fn log_effects(entry: &RecordedAction) -> Vec<LogEffect<'_>> {
+    let mut effects: Vec<LogEffect<'_>> = Vec::new();
+    let is_feature_update = updates_features(entry);
     for batch in &entry.records {
         let last = batch.end() - 1;
         match batch.leader() {
-            Some(leader) => items.push(Item::NewLeader(leader, batch)),
-            None if batch.control => items.push(Item::Generated(batch)),
+            Some(leader) => effects.push(LogEffect::NewLeader(leader, batch)),
+            None if batch.control => effects.push(LogEffect::Generated(batch)),
             None => {
-                let number = batch.found_in_action.unwrap_or(entry.n);
-                if let Some(Item::Injected(_, _, to)) = items.last_mut()
-                    && is_injected(batch, updates)
+                let number = batch.found_in_action.unwrap_or(entry.number);
+                if let Some(LogEffect::Injected(_, _, to)) = effects.last_mut()
+                    && is_injected(batch, is_feature_update)
                 {
                     *to = last;
-                } else if is_injected(batch, updates) {
-                    items.push(Item::Injected(number, batch.offset, last));
+                } else if is_injected(batch, is_feature_update) {
+                    effects.push(LogEffect::Injected(number, batch.offset, last));
                 } else {
-                    items.push(Item::Generated(batch));
+                    effects.push(LogEffect::Generated(batch));
                     continue;
                 }
-                if !batch.registered().is_empty() {
-                    items.push(Item::Generated(batch));
+                if !batch.registered_controllers().is_empty() {
+                    effects.push(LogEffect::Generated(batch));
                 }
             }
         }
     }
-    items
+    effects
 }
 
 /// Whether an action calls the tool that changes features.
@@ -210,7 +219,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_action_is_split_into_items() {
+    fn an_action_is_split_into_effects() {
         let record = |kind: &str| json!({"type": kind, "data": {"controllerId": 2, "leaderId": 3}});
         let batch = |offset: i64, control: bool, kinds: &[&str]| {
             let records: Vec<Value> = kinds.iter().map(|kind| record(kind)).collect();
@@ -228,14 +237,14 @@ mod tests {
         let action: RecordedAction = serde_json::from_value(action).unwrap();
         let batches = &action.records;
         let expected = [
-            Item::NewLeader(NodeId(3), &batches[0]),
-            Item::Generated(&batches[1]),
-            Item::Generated(&batches[2]),
-            Item::Injected(4, 4, 6),
-            Item::Generated(&batches[4]),
-            Item::Injected(4, 7, 7),
+            LogEffect::NewLeader(NodeId(3), &batches[0]),
+            LogEffect::Generated(&batches[1]),
+            LogEffect::Generated(&batches[2]),
+            LogEffect::Injected(4, 4, 6),
+            LogEffect::Generated(&batches[4]),
+            LogEffect::Injected(4, 7, 7),
         ];
-        assert_eq!(items(&action), expected);
-        assert_eq!(batches[4].registered(), [NodeId(2)]);
+        assert_eq!(log_effects(&action), expected);
+        assert_eq!(batches[4].registered_controllers(), [NodeId(2)]);
     }
 }

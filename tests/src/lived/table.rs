@@ -1,7 +1,10 @@
+//! Generates `docs/generated/agreement-lived.md` from the verdicts of the replayed cluster histories.
+
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use super::judge::LivedVerdict;
+use crate::recorded::parse_reasons;
 
 /// The accepted differences from real Kafka, with their reasons.
 #[derive(Clone, Debug, Default)]
@@ -10,16 +13,10 @@ pub struct KnownDifferences {
 }
 
 impl KnownDifferences {
-    /// Reads tab-separated lines `cell, reason`, after a header line.
+    /// Reads tab-separated lines `case, reason`, after a header line.
     pub fn parse(text: &str) -> Self {
-        let lines = text
-            .lines()
-            .skip(1)
-            .filter_map(|line| line.split_once('\t'));
-        let reasons = lines.map(|(id, reason)| (id.to_owned(), reason.to_owned()));
-        KnownDifferences {
-            reasons: reasons.collect(),
-        }
+        let reasons = parse_reasons(text);
+        Self { reasons }
     }
 
     /// The accepted differences in this repository.
@@ -27,12 +24,12 @@ impl KnownDifferences {
         Self::parse(include_str!("../../lived-differences.tsv"))
     }
 
-    /// The reason for the difference of a cell.
+    /// The reason for the difference of a case.
     pub fn reason(&self, id: &str) -> Option<&str> {
         self.reasons.get(id).map(String::as_str)
     }
 
-    /// Whether a verdict is accepted: the cell agrees, or its difference has a known reason.
+    /// Whether a verdict is accepted: the case agrees, or its difference has a known reason.
     pub fn check_verdict(&self, id: &str, verdict: &LivedVerdict) -> Result<(), String> {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
@@ -46,43 +43,44 @@ impl KnownDifferences {
 
 /// Makes the page `docs/generated/agreement-lived.md` from the verdicts.
 pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> String {
-    let mut text = String::from(OPENING);
+    let mut text = String::from(INTRODUCTION);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
     text.push_str("|---|---|--:|--:|--:|--:|--:|--:|\n");
-    let mut sum = Totals::default();
     for (id, verdict) in verdicts {
-        let (same, elsewhere) = verdict.checkpoints;
+        let (equal_count, shifted_count) = verdict.checkpoints;
         let differences = verdict.differences().len();
         let _ = writeln!(
             text,
-            "| {id} | {} | {} | {} | {} | {} | {same} / {elsewhere} | {differences} |",
+            "| {id} | {} | {} | {} | {} | {} | {equal_count} / {shifted_count} | {differences} |",
             verdict.title,
             verdict.actions.len(),
             verdict.agreeing(),
             verdict.generated,
-            verdict.given,
+            verdict.injected,
         );
-        sum.add(verdict);
     }
+    let total = |count: fn(&LivedVerdict) -> usize| -> usize {
+        verdicts.iter().map(|(_, verdict)| count(verdict)).sum()
+    };
     let _ = writeln!(
         text,
         "| all {} | {} agree completely | {} | {} | {} | {} | {} / {} | {} |",
         verdicts.len(),
-        sum.agreeing_cases,
-        sum.actions,
-        sum.agreeing,
-        sum.generated,
-        sum.given,
-        sum.checkpoints.0,
-        sum.checkpoints.1,
-        sum.differences
+        total(|verdict| usize::from(verdict.agrees())),
+        total(|verdict| verdict.actions.len()),
+        total(LivedVerdict::agreeing),
+        total(|verdict| verdict.generated),
+        total(|verdict| verdict.injected),
+        total(|verdict| verdict.checkpoints.0),
+        total(|verdict| verdict.checkpoints.1),
+        total(|verdict| verdict.differences().len())
     );
-    brokers(&mut text, verdicts);
-    differences(&mut text, verdicts, known);
+    write_brokers(&mut text, verdicts);
+    write_differences(&mut text, verdicts, known);
     text
 }
 
-fn brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
+fn write_brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
     text.push_str("\n## With simulated brokers\n\n| case | actions | agree | records of brokers and partitions that are not injected |\n|---|--:|--:|--:|\n");
     for (id, verdict) in verdicts {
         if let Some(brokers) = &verdict.brokers {
@@ -97,31 +95,11 @@ fn brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
     }
 }
 
-#[derive(Default)]
-struct Totals {
-    agreeing_cases: usize,
-    actions: usize,
-    agreeing: usize,
-    generated: usize,
-    given: usize,
-    checkpoints: (usize, usize),
-    differences: usize,
-}
-
-impl Totals {
-    fn add(&mut self, verdict: &LivedVerdict) {
-        self.agreeing_cases += usize::from(verdict.agrees());
-        self.actions += verdict.actions.len();
-        self.agreeing += verdict.agreeing();
-        self.generated += verdict.generated;
-        self.given += verdict.given;
-        self.checkpoints.0 += verdict.checkpoints.0;
-        self.checkpoints.1 += verdict.checkpoints.1;
-        self.differences += verdict.differences().len();
-    }
-}
-
-fn differences(text: &mut String, verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) {
+fn write_differences(
+    text: &mut String,
+    verdicts: &[(String, LivedVerdict)],
+    known: &KnownDifferences,
+) {
     let differing: Vec<_> = verdicts
         .iter()
         .filter(|(_, verdict)| !verdict.agrees())
@@ -133,13 +111,13 @@ fn differences(text: &mut String, verdicts: &[(String, LivedVerdict)], known: &K
     for (id, verdict) in differing {
         let reason = known.reason(id).unwrap_or("No reason known.");
         let _ = writeln!(text, "\n**{id}**: {reason}\n");
-        for what in verdict.differences() {
-            let _ = writeln!(text, "* `{}`", what.replace('`', "'"));
+        for difference in verdict.differences() {
+            let _ = writeln!(text, "* `{}`", difference.replace('`', "'"));
         }
     }
 }
 
-const OPENING: &str = "\
+const INTRODUCTION: &str = "\
 # Agreement: cluster histories
 
 Each case in `tests/lived` is the recorded history of a real Kafka cluster. kraftsim replays it, and is compared after every action.

@@ -7,8 +7,8 @@ use serde::Deserialize;
 use simulator::AdminResponse;
 
 use super::player::{Player, StepResult};
-use super::recording::Item;
-use crate::recorded::lived::{RecordedAction, Tool, Volatile};
+use super::recording::LogEffect;
+use crate::recorded::lived::{Placeholders, RecordedAction, Tool};
 
 /// A replica in the description of the quorum: id, name of its directory, and other values.
 type Row = (i32, String, Vec<String>);
@@ -16,7 +16,7 @@ type Row = (i32, String, Vec<String>);
 /// A voter or observer in the status of the quorum.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-struct Listed {
+struct ReplicaDescription {
     id: i32,
     directory_id: Option<String>,
     endpoints: Vec<String>,
@@ -28,7 +28,7 @@ impl Player<'_, '_, '_> {
         &mut self,
         entry: &RecordedAction,
         tool: &Tool,
-        pending: &mut Vec<Item<'_>>,
+        pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let has_arg = |word: &str| args.contains(&word);
@@ -39,29 +39,29 @@ impl Player<'_, '_, '_> {
             }
             "metadata-quorum" if has_arg("add-controller") => {
                 let Some(id) = node_of_config(&args) else {
-                    self.differ("it is not known which controller is added");
+                    self.report_difference("it is not known which controller is added");
                     return Ok(());
                 };
-                self.ask(entry, &format!("add-voter {id}"), pending)
+                self.send_request(entry, &format!("add-voter {id}"), pending)
             }
             "metadata-quorum" if has_arg("remove-controller") => {
                 let Some(command) = self.removal_command(&args) else {
-                    self.differ("it is not known which controller is removed");
+                    self.report_difference("it is not known which controller is removed");
                     return Ok(());
                 };
-                self.ask(entry, &command, pending)
+                self.send_request(entry, &command, pending)
             }
             "features" if has_arg("describe") => {
                 self.await_described_effects(entry, pending)?;
-                self.features(entry);
+                self.compare_features(entry);
                 Ok(())
             }
             "features" if has_arg("upgrade") || has_arg("downgrade") || has_arg("disable") => {
                 self.update_features(entry, &args, pending)
             }
             "cluster" if has_arg("unregister-controller") => {
-                let id = after(&args, "--id").unwrap_or_default();
-                self.ask(entry, &format!("unregister-controller {id}"), pending)
+                let id = flag_value(&args, "--id").unwrap_or_default();
+                self.send_request(entry, &format!("unregister-controller {id}"), pending)
             }
             _ => Ok(()),
         }
@@ -72,40 +72,39 @@ impl Player<'_, '_, '_> {
     fn await_described_effects(
         &mut self,
         entry: &RecordedAction,
-        pending: &mut Vec<Item<'_>>,
+        pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
         let later = pending.iter().position(|item| match item {
-            Item::NewLeader(_, batch) | Item::Generated(batch) => batch.end() > end,
-            Item::Injected(_, _, to) => *to >= end,
+            LogEffect::NewLeader(_, batch) | LogEffect::Generated(batch) => batch.end() > end,
+            LogEffect::Injected(_, _, to) => *to >= end,
         });
         let rest = pending.split_off(later.unwrap_or(pending.len()));
         let before = std::mem::replace(pending, rest);
-        self.await_effect(&before)?;
+        self.await_effects(&before)?;
         if !pending.is_empty() {
             return Ok(());
         }
         // The description may be older than the end of the action. It shows the state at the time of the request.
-        self.follow(&entry.records);
+        self.collect_committed(&entry.records);
         Ok(())
     }
 
-    /// The options `--controller-id` and `--controller-directory-id`, with the recorder's names for the leader and
-    /// for directories.
+    /// Translates `--controller-id` and `--controller-directory-id`, which may hold placeholders, into a `remove-voter` command.
     fn removal_command(&self, args: &[&str]) -> Option<String> {
-        let id = after(args, "--controller-id")?;
+        let id = flag_value(args, "--controller-id")?;
         let id = match id {
             "@LEADER@" => self.session.leader()?.to_string(),
             id => id.to_owned(),
         };
-        let directory = after(args, "--controller-directory-id")?;
+        let directory = flag_value(args, "--controller-directory-id")?;
         if directory == "@LEADER-DIR@" {
             return Some(format!("remove-voter {id}"));
         }
-        let named = directory
+        let suffix = directory
             .strip_prefix("@DIR-")
             .and_then(|rest| rest.strip_suffix('@'));
-        let directory = match named.and_then(|named| named.split_once('.')) {
+        let directory = match suffix.and_then(|suffix| suffix.split_once('.')) {
             Some((node, "1")) => format!("\"<dir {node}>\""),
             Some((node, count)) => format!("\"<dir {node}, {count}>\""),
             None => directory.to_owned(),
@@ -114,65 +113,59 @@ impl Player<'_, '_, '_> {
     }
 
     /// Sends a request, controls the election that it causes, and compares whether it was successful.
-    pub(super) fn ask(
+    pub(super) fn send_request(
         &mut self,
         entry: &RecordedAction,
         command: &str,
-        pending: &mut Vec<Item<'_>>,
+        pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
-        let index = pending
+        let next = pending
             .iter()
-            .position(|item| matches!(item, Item::NewLeader(..)));
-        let next = index.and_then(|index| match pending[index] {
-            Item::NewLeader(wanted, batch) => Some((index, wanted, batch)),
-            _ => None,
-        });
-        if let Some((_, wanted, _)) = next {
-            self.favour_candidate(wanted)?;
+            .enumerate()
+            .find_map(|(index, item)| match *item {
+                LogEffect::NewLeader(candidate, batch) => Some((index, candidate, batch)),
+                _ => None,
+            });
+        if let Some((_, candidate, _)) = next {
+            self.favour_candidate(candidate)?;
         }
-        let answer_index = self.session.answers().len();
+        let response_index = self.session.answers().len();
         self.execute(command)?;
-        self.until("answered", 40, |world| world.unanswered() == 0)?;
-        let code = match self.session.answers().get(answer_index) {
-            Some((_, answer)) => code_of(answer),
+        self.run_until("answered", 40, |world| world.unanswered() == 0)?;
+        let code = match self.session.answers().get(response_index) {
+            Some((_, admin_response)) => code_of(admin_response),
             None => "no answer".to_owned(),
         };
-        self.compare_code(entry, &code);
-        if let Some((index, wanted, batch)) = next {
-            if self.await_leader(wanted)? {
-                self.await_commit(batch.end())?;
-            }
+        let expected = recorded_code(entry);
+        if expected != code {
+            self.report_difference(format!("the answer was {expected} there, {code} here"));
+        }
+        if let Some((index, candidate, batch)) = next {
+            self.await_new_epoch(candidate, batch)?;
             self.heal()?;
             pending.remove(index);
         }
         Ok(())
     }
 
-    fn compare_code(&mut self, entry: &RecordedAction, code: &str) {
-        let expected = recorded_code(entry);
-        if expected != code {
-            self.differ(format!("the answer was {expected} there, {code} here"));
-        }
-    }
-
     fn describe(&mut self, entry: &RecordedAction, replication: bool) -> StepResult<()> {
         if self.session.leader().is_none() {
             if entry.ok {
-                self.differ("the quorum was described there, and nobody leads here");
+                self.report_difference("the quorum was described there, and nobody leads here");
             }
             return Ok(());
         }
-        let answer_index = self.session.answers().len();
+        let response_index = self.session.answers().len();
         self.execute("describe-quorum")?;
-        if self.session.answers().len() == answer_index {
-            self.until("answered", 40, |world| world.unanswered() == 0)?;
+        if self.session.answers().len() == response_index {
+            self.run_until("answered", 40, |world| world.unanswered() == 0)?;
         }
-        let answer = self
+        let admin_response = self
             .session
             .answers()
-            .get(answer_index)
-            .map(|(_, answer)| answer.clone());
-        match answer {
+            .get(response_index)
+            .map(|(_, admin_response)| admin_response.clone());
+        match admin_response {
             Some(AdminResponse::Raft(Response::DescribeQuorum(quorum))) if entry.ok => {
                 if replication {
                     self.compare_replication(entry, &quorum);
@@ -180,8 +173,8 @@ impl Player<'_, '_, '_> {
                     self.compare_status(entry, &quorum);
                 }
             }
-            _ if entry.ok => self.differ("the quorum is not described"),
-            Some(_) => self.differ("the quorum is described, and was not there"),
+            _ if entry.ok => self.report_difference("the quorum is not described"),
+            Some(_) => self.report_difference("the quorum is described, and was not there"),
             // The request was refused before it was sent, because the metadata contains no controllers.
             None => {}
         }
@@ -208,11 +201,7 @@ impl Player<'_, '_, '_> {
         let shift = self.ends.theirs - self.ends.ours;
         // If the leader has never heard from a voter, the voter's offset is −1. Its lag is then the leader's end
         // offset plus one.
-        let lag = if min_end == Some(-1) {
-            lag + shift
-        } else {
-            lag
-        };
+        let lag = lag + if min_end == Some(-1) { shift } else { 0 };
         for (name, ours) in [
             ("LeaderId:", ours.leader_id.to_string()),
             ("HighWatermark:", (ours.high_watermark + shift).to_string()),
@@ -220,13 +209,13 @@ impl Player<'_, '_, '_> {
         ] {
             let theirs = printed(name);
             if theirs != ours {
-                self.differ(format!("{name} {theirs} there, {ours} here"));
+                self.report_difference(format!("{name} {theirs} there, {ours} here"));
             }
         }
         let controllers = self.recording.controllers();
-        let listed = |text: &str| -> Vec<Row> {
-            let listed: Vec<Listed> = serde_json::from_str(text).unwrap_or_default();
-            let known = listed
+        let parse_rows = |text: &str| -> Vec<Row> {
+            let replicas: Vec<ReplicaDescription> = serde_json::from_str(text).unwrap_or_default();
+            let known = replicas
                 .into_iter()
                 .filter(|replica| controllers.contains(&NodeId(replica.id)));
             sorted(known.map(|replica| {
@@ -241,29 +230,21 @@ impl Player<'_, '_, '_> {
             let row = |state: &ReplicaStateInfo| {
                 let id = state.replica.id;
                 let node = quorum.nodes.iter().find(|node| node.node_id == id);
-                let at = node.into_iter().flat_map(|node| node.listeners.iter());
-                let at = at.map(|(name, at)| format!("{}://{at}", name.as_str()));
-                (id.0, self.directory(state), at.collect())
+                let endpoints = node.into_iter().flat_map(|node| node.listeners.iter());
+                let endpoints =
+                    endpoints.map(|(name, address)| format!("{}://{address}", name.as_str()));
+                (id.0, self.directory(state), endpoints.collect())
             };
             sorted(states.iter().map(row))
         };
-        let shared = super::log::shared(self.recording);
-        let theirs = |name: &str| listed(&with_ports(&printed(name), &shared));
-        let pairs = [
-            (
-                "voters",
-                theirs("CurrentVoters:"),
-                rows(&ours.current_voters),
-            ),
-            (
-                "observers",
-                theirs("CurrentObservers:"),
-                rows(&ours.observers),
-            ),
-        ];
-        for (what, theirs, ours) in pairs {
+        let placeholders = super::log::shared_placeholders(self.recording);
+        for (role, label, ours) in [
+            ("voters", "CurrentVoters:", rows(&ours.current_voters)),
+            ("observers", "CurrentObservers:", rows(&ours.observers)),
+        ] {
+            let theirs = parse_rows(&with_ports(&printed(label), &placeholders));
             if theirs != ours {
-                self.differ(format!("{what} {theirs:?} there, {ours:?} here"));
+                self.report_difference(format!("{role} {theirs:?} there, {ours:?} here"));
             }
         }
     }
@@ -300,25 +281,28 @@ impl Player<'_, '_, '_> {
             .iter()
             .map(|state| row(state, "Follower"));
         let observers = ours.observers.iter().map(|state| row(state, "Observer"));
-        let found = sorted(voters.chain(observers));
+        let actual = sorted(voters.chain(observers));
         let rows = entry.said.iter().skip(1).filter_map(|line| {
-            let cells: Vec<&str> = line.split('\t').map(str::trim).collect();
-            let id = cells.first()?.parse().ok()?;
-            let directory = directory_text(cells.get(1)?);
-            let columns = [2, 3, 6].map(|at| cells.get(at).copied().unwrap_or_default().to_owned());
+            let fields: Vec<&str> = line.split('\t').map(str::trim).collect();
+            let id = fields.first()?.parse().ok()?;
+            let directory = directory_text(fields.get(1)?);
+            let columns =
+                [2, 3, 6].map(|index| fields.get(index).copied().unwrap_or_default().to_owned());
             controllers
                 .contains(&NodeId(id))
                 .then_some((id, directory, columns.to_vec()))
         });
         let expected = sorted(rows);
-        if expected != found {
-            self.differ(format!("replicas {expected:?} there, {found:?} here"));
+        if expected != actual {
+            self.report_difference(format!("replicas {expected:?} there, {actual:?} here"));
         }
     }
 
     fn directory(&self, state: &ReplicaStateInfo) -> String {
         let id = state.replica.directory_id.filter(|id| !id.is_reserved());
-        id.map_or_else(String::new, |id| self.names.in_text(&id.to_string()))
+        id.map_or_else(String::new, |id| {
+            self.names.replace_in_text(&id.to_string())
+        })
     }
 }
 
@@ -346,34 +330,34 @@ fn sorted(rows: impl Iterator<Item = Row>) -> Vec<Row> {
     rows
 }
 
-fn with_ports(text: &str, shared: &Volatile) -> String {
-    let ports = shared.ports.iter();
+fn with_ports(text: &str, placeholders: &Placeholders) -> String {
+    let ports = placeholders.ports.iter();
     ports.fold(text.to_owned(), |text, (name, port)| {
         text.replace(name, &port.to_string())
     })
 }
 
 /// The argument that follows a flag.
-pub(crate) fn after<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
+pub(crate) fn flag_value<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
     let index = args.iter().position(|arg| *arg == flag)?;
     args.get(index + 1).copied()
 }
 
 /// The node whose `server.properties` was given to a tool.
 fn node_of_config(args: &[&str]) -> Option<i32> {
-    let path = after(args, "--command-config")?;
+    let path = flag_value(args, "--command-config")?;
     let (_, rest) = path.split_once("/node-")?;
     rest.split('/').next()?.parse().ok()
 }
 
-/// The text between a label and the next blank.
+/// The text between a label and the next whitespace.
 pub(crate) fn field<'a>(line: &'a str, label: &str) -> Option<&'a str> {
     let (_, rest) = line.split_once(label)?;
     rest.split_whitespace().next()
 }
 
-pub(super) fn code_of(answer: &AdminResponse) -> String {
-    let code = match answer {
+pub(super) fn code_of(admin_response: &AdminResponse) -> String {
+    let code = match admin_response {
         AdminResponse::Raft(response) => match response {
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed) => {
                 changed.error_code
@@ -381,8 +365,8 @@ pub(super) fn code_of(answer: &AdminResponse) -> String {
             other => other.top_level_error(),
         },
         AdminResponse::Features(Ok(ControllerResponse::Features(results))) => {
-            let mut refused = results.values().filter_map(|result| result.as_ref().err());
-            refused.next().map_or(Errors::NONE, node::error_code)
+            let mut failures = results.values().filter_map(|result| result.as_ref().err());
+            failures.next().map_or(Errors::NONE, node::error_code)
         }
         AdminResponse::Features(Ok(_))
         | AdminResponse::Controller(Ok(_))
@@ -401,9 +385,9 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
         return "NONE".to_owned();
     }
     for line in &entry.said {
-        let named = line.split("org.apache.kafka.common.errors.").nth(1);
-        let named = named.and_then(|rest| rest.split("Exception").next());
-        if let Some(name) = named {
+        let suffix = line.split("org.apache.kafka.common.errors.").nth(1);
+        let suffix = suffix.and_then(|rest| rest.split("Exception").next());
+        if let Some(name) = suffix {
             return upper_snake_case(name);
         }
     }
@@ -413,8 +397,8 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
         "Invalid metadata.version",
         "Unsupported metadata.version",
     ];
-    let refused = |line: &String| refusals.iter().any(|words| line.contains(words));
-    if entry.said.iter().any(refused) {
+    let is_refusal = |line: &String| refusals.iter().any(|message| line.contains(message));
+    if entry.said.iter().any(is_refusal) {
         return "INVALID_UPDATE_VERSION".to_owned();
     }
     format!("an error: {}", entry.said.join(" "))
@@ -423,8 +407,8 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
 /// Converts `DuplicateVoter` to `DUPLICATE_VOTER`.
 fn upper_snake_case(name: &str) -> String {
     let mut upper_snake_case = String::new();
-    for (at, letter) in name.char_indices() {
-        if at > 0 && letter.is_ascii_uppercase() {
+    for (index, letter) in name.char_indices() {
+        if index > 0 && letter.is_ascii_uppercase() {
             upper_snake_case.push('_');
         }
         upper_snake_case.push(letter.to_ascii_uppercase());

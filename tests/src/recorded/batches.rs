@@ -28,7 +28,7 @@ pub struct Batch {
     pub found_in_action: Option<u64>,
 }
 
-/// A record with Kafka's names.
+/// A record, with Kafka's type and field names.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Record {
@@ -48,22 +48,27 @@ impl Batch {
         self.offset + self.records.len() as i64
     }
 
+    /// Returns a copy of the batch with `change` applied to each field of each record.
+    pub(crate) fn map_fields(&self, change: impl Fn(&Value) -> Value) -> Batch {
+        let mut batch = self.clone();
+        let records = batch.records.iter_mut();
+        for value in records.flat_map(|record| record.data.values_mut()) {
+            *value = change(value);
+        }
+        batch
+    }
+
     /// The leader whose epoch begins with this batch.
     pub fn leader(&self) -> Option<NodeId> {
-        let first = self
-            .records
-            .first()
-            .filter(|first| first.is_leader_change())?;
-        first.id("leaderId")
+        let first = self.records.first()?;
+        first.id("leaderId").filter(|_| first.is_leader_change())
     }
 
     /// The controllers whose registrations are in this batch.
-    pub fn registered(&self) -> Vec<NodeId> {
-        let registrations = self
-            .records
+    pub fn registered_controllers(&self) -> Vec<NodeId> {
+        self.records
             .iter()
-            .filter(|record| record.is_registration());
-        registrations
+            .filter(|record| record.is_registration())
             .filter_map(|record| record.id("controllerId"))
             .collect()
     }
@@ -88,18 +93,5 @@ impl Record {
     pub fn id(&self, name: &str) -> Option<NodeId> {
         let id = i32::try_from(self.field(name).as_i64()?).ok()?;
         Some(NodeId(id))
-    }
-
-    /// The record after a change of all its fields.
-    #[must_use]
-    pub fn map(&self, mut change: impl FnMut(&Value) -> Value) -> Record {
-        let data = self.data.iter();
-        Record {
-            kind: self.kind.clone(),
-            version: self.version,
-            data: data
-                .map(|(name, value)| (name.clone(), change(value)))
-                .collect(),
-        }
     }
 }

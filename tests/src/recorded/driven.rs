@@ -1,17 +1,17 @@
-//! The answers of `kraftsim drive` and of the driver of real Kafka classes, with the fields that the generator of
+//! The responses of `kraftsim drive` and of the driver of real Kafka classes, with the fields that the generator of
 //! schedules needs.
 
 use serde::Deserialize;
 use serde_json::Value;
 
-/// The answer to a command.
+/// The response to a command.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Answer {
+pub struct DriverResponse {
     /// Whether the command was successful.
     #[serde(default)]
     pub ok: bool,
     pub error: Option<String>,
-    /// The release, in the answer to `init`.
+    /// The release, in the response to `init`.
     pub kafka: Option<String>,
     /// The number of the new operation.
     pub op: Option<u64>,
@@ -19,10 +19,10 @@ pub struct Answer {
     #[serde(default)]
     pub changed: Vec<NodeState>,
     /// The steps of a run, such as `deliver 12`.
+    #[serde(default, rename = "did")]
+    pub steps: Vec<String>,
     #[serde(default)]
-    pub did: Vec<String>,
-    #[serde(default)]
-    pub sent: Vec<Sent>,
+    pub sent: Vec<SentMessage>,
 }
 
 /// The state of a node.
@@ -50,7 +50,7 @@ pub struct NodeState {
     pub last_epoch: Option<i32>,
     /// The newest checkpoint, as `offset-epoch`.
     pub snapshot: Option<String>,
-    /// The ids of the voters, separated by blanks.
+    /// The ids of the voters, separated by spaces.
     #[serde(default)]
     pub voters: String,
     /// How long the next poll would wait for a message, in ms.
@@ -64,22 +64,22 @@ pub struct NodeState {
     pub inbox: Vec<u64>,
     /// The state of the controller, if there is one.
     pub controller: Option<ControllerState>,
-    /// The results of operations since the last answer.
+    /// The results of operations since the last response.
     #[serde(default)]
-    pub ops: Vec<Finished>,
+    pub ops: Vec<OperationResult>,
 }
 
 /// The state of a controller.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct ControllerState {
     pub active: bool,
-    /// Whether its thread is stopped.
+    /// Whether the controller's event thread is paused.
     pub held: bool,
 }
 
 /// The result of an operation.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Finished {
+pub struct OperationResult {
     pub op: u64,
     /// The response, if there is no error.
     #[serde(default)]
@@ -88,7 +88,7 @@ pub struct Finished {
 
 /// A message that was sent.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Sent {
+pub struct SentMessage {
     pub id: u64,
     pub kind: MessageKind,
     /// `FETCH` and so on.
@@ -110,22 +110,14 @@ pub enum MessageKind {
     Response,
 }
 
-/// A step of a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step {
-    /// A message was delivered or lost, so it is not in flight any more.
-    DeliveredOrDropped(u64),
-    Other,
-}
-
-impl Answer {
-    /// The steps of a run.
-    pub fn steps(&self) -> impl Iterator<Item = Step> {
-        self.did.iter().map(|step| match step.split_once(' ') {
-            Some(("deliver" | "drop", id)) => {
-                id.parse().map_or(Step::Other, Step::DeliveredOrDropped)
-            }
-            _ => Step::Other,
-        })
+impl DriverResponse {
+    /// The ids of the messages that a `run` command delivered or dropped.
+    pub fn consumed_messages(&self) -> impl Iterator<Item = u64> {
+        self.steps
+            .iter()
+            .filter_map(|step| match step.split_once(' ') {
+                Some(("deliver" | "drop", id)) => id.parse().ok(),
+                _ => None,
+            })
     }
 }

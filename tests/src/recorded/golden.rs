@@ -1,4 +1,4 @@
-//! The cells of `tests/golden`: the steps that changed directories, and the results of servers and tools.
+//! The cases of `tests/golden`: the steps that changed directories, and the results of servers and tools.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::Batch;
 #[derive(Clone, Debug, Deserialize)]
 pub struct Spec {
     /// Number of controllers.
-    #[serde(default = "one")]
+    #[serde(default = "default_node_count")]
     pub nodes: usize,
     /// The steps before any server starts.
     #[serde(default)]
@@ -19,11 +19,13 @@ pub struct Spec {
     /// The phases in which servers run.
     #[serde(default)]
     pub phases: Vec<SpecPhase>,
-    /// What was done before the last phase, so that the cluster has a leader again, in the words of `kraftsim diagnose`.
+    /// The recovery procedure that was applied before the last phase, as `kraftsim diagnose` describes it.
+    #[serde(rename = "way_out")]
+    #[deprecated = "RENAME recovery_procedure"]
     pub way_out: Option<String>,
 }
 
-fn one() -> usize {
+fn default_node_count() -> usize {
     1
 }
 
@@ -43,7 +45,7 @@ pub struct Step {
 /// The options for formatting a directory.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Format {
-    /// A cluster id that differs from the cell's.
+    /// A cluster id that differs from the case's.
     pub cluster_id: Option<String>,
 }
 
@@ -67,7 +69,7 @@ pub enum Releases {
 
 impl Releases {
     /// The release of a node.
-    pub fn of(&self, node: &str) -> Option<&str> {
+    pub fn for_node(&self, node: &str) -> Option<&str> {
         match self {
             Releases::All(version) => Some(version),
             Releases::Each(versions) => versions.get(node).map(String::as_str),
@@ -89,11 +91,12 @@ pub struct Outcome {
     #[serde(default)]
     pub log: BTreeMap<String, Vec<Segment>>,
     /// The values of the placeholders.
-    pub volatile: Volatile,
+    pub volatile: Placeholders,
 }
 
 /// One call of the storage tool.
 #[derive(Clone, Debug, Deserialize)]
+#[deprecated = "RENAME FormatInvocation"]
 pub struct Formatted {
     pub node: i32,
     /// Release of the tool.
@@ -127,10 +130,10 @@ pub struct Server {
     /// The release, if the nodes run different releases.
     pub version: Option<String>,
     pub exited: bool,
-    pub fatal: Option<Fatal>,
+    pub fatal: Option<LoggedError>,
     /// The errors in its log.
     #[serde(default)]
-    pub errors: Vec<Fatal>,
+    pub errors: Vec<LoggedError>,
     /// The source of its bootstrap records, as its log describes it.
     pub bootstrap_source: Option<String>,
     /// The lines of its log about activations.
@@ -138,17 +141,17 @@ pub struct Server {
     pub activation: Vec<String>,
 }
 
-/// The first error of a server that ended.
+/// An error that a server logged.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Fatal {
+pub struct LoggedError {
     pub message: String,
     /// The exceptions that caused it, outermost first.
     #[serde(default)]
     pub exceptions: Vec<String>,
 }
 
-impl Fatal {
-    /// Whether the process ends because of this error.
+impl LoggedError {
+    /// Whether the process exits because of this error.
     pub fn ends_process(&self) -> bool {
         ["Encountered fatal fault", "Exiting Kafka"]
             .iter()
@@ -164,7 +167,7 @@ pub struct Segment {
 
 /// The values of the placeholders in the recorded run.
 #[derive(Clone, Debug, Default, Deserialize)]
-pub struct Volatile {
+pub struct Placeholders {
     /// The ports of the controllers, by node.
     #[serde(default)]
     pub ports: BTreeMap<String, u16>,

@@ -1,13 +1,12 @@
-//! Cluster histories (`tests/lived`): the request, the actions and the results.
+//! The format of cluster histories (`tests/lived`): the cluster specification, the actions and their recorded results.
 
 use std::collections::BTreeMap;
 
-use records::NodeId;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value};
 
-use super::Batch;
-use super::golden::Fatal;
+use super::golden::LoggedError;
+use super::{Batch, unquoted};
 
 /// `spec.json`: the requested cluster.
 #[derive(Clone, Debug, Deserialize)]
@@ -16,13 +15,13 @@ pub struct Spec {
     #[serde(default)]
     pub title: String,
     /// The default release.
-    #[serde(default = "latest")]
+    #[serde(default = "default_release")]
     pub version: String,
     /// How controllers learn the voters: `static`, or an option of the storage tool.
     #[serde(default)]
     pub quorum: String,
     /// Initial number of controllers.
-    #[serde(default = "one")]
+    #[serde(default = "default_controller_count")]
     pub controllers: i32,
     /// Number of brokers. Their ids begin at 11.
     #[serde(default)]
@@ -44,11 +43,11 @@ pub struct Spec {
     pub node_config: BTreeMap<String, Map<String, Value>>,
 }
 
-fn latest() -> String {
+fn default_release() -> String {
     "4.4.0".to_owned()
 }
 
-fn one() -> i32 {
+fn default_controller_count() -> i32 {
     1
 }
 
@@ -62,26 +61,28 @@ pub struct Outcome {
     pub checkpoints_seen: Vec<SeenCheckpoint>,
     /// The contents of checkpoint files, by label.
     #[serde(default)]
-    pub checkpoints: BTreeMap<String, Decoded>,
-    /// The files of every controller, by the label of the moment and by node.
+    pub checkpoints: BTreeMap<String, DecodedCheckpoint>,
+    /// The files of every controller, by the label of the `save` action and by node.
     #[serde(default)]
     pub directories: BTreeMap<String, BTreeMap<String, Vec<SavedFile>>>,
     #[serde(default)]
     pub servers: Vec<Process>,
     /// The values of the placeholders.
-    pub volatile: Volatile,
+    pub volatile: Placeholders,
 }
 
 /// An action with its results.
 #[derive(Clone, Debug, Deserialize)]
 pub struct RecordedAction {
     /// Number of the action, counted from 1.
-    pub n: u64,
+    #[serde(rename = "n")]
+    pub number: u64,
     pub action: Action,
     /// Whether the tool was successful.
     pub ok: bool,
     /// The output of the tool.
-    #[serde(default)]
+    #[serde(default, rename = "said")]
+    #[deprecated = "RENAME output"]
     pub said: Vec<String>,
     /// The leader after the action.
     pub leader: Option<i32>,
@@ -101,7 +102,7 @@ pub struct Action {
     /// How many seconds without any append the recorder waited for afterwards.
     pub quiet: Option<f64>,
     /// Description of the action on one line.
-    pub words: String,
+    pub description: String,
 }
 
 /// The kind of an action.
@@ -152,7 +153,7 @@ operations! {
         format: Nodes,
         /// Release of the tool.
         version: Option<String>,
-        /// An option that differs from the cluster's.
+        /// Overrides the cluster's quorum option.
         quorum: Option<String>,
         /// `--release-version`.
         release_version: Option<String>,
@@ -166,7 +167,7 @@ operations! {
         start: Nodes,
         /// Release of the servers.
         version: Option<String>,
-        /// Whether a server is allowed to end.
+        /// Whether a server is allowed to exit.
         #[serde(default)] may_fail: bool,
         /// How many seconds a leader was waited for.
         timeout: Option<u64>,
@@ -190,7 +191,7 @@ operations! {
     /// `{"wipe": NODES, …}`
     WipeNodes {
         wipe: Nodes,
-        /// `metadata`, or everything.
+        /// `metadata` deletes only the metadata partition; the default is all files.
         what: Option<String>,
     }
     /// `{"configure": NODES, …}`
@@ -198,7 +199,7 @@ operations! {
         configure: Nodes,
         /// The changed properties.
         #[serde(default)] config: Map<String, Value>,
-        /// Another way to learn the voters.
+        /// The new quorum kind, as in [`Spec::quorum`].
         quorum: Option<String>,
     }
     /// `{"wait": …}`
@@ -240,6 +241,20 @@ operations! {
     }
 }
 
+impl StopNodes {
+    pub(crate) fn scenario_verb(&self) -> &'static str {
+        let is_graceful = self.how.as_deref() == Some("term");
+        if is_graceful { "stop" } else { "crash" }
+    }
+}
+
+impl SignalNodes {
+    pub(crate) fn scenario_verb(&self) -> &'static str {
+        let is_sigstop = self.name == "STOP";
+        if is_sigstop { "pause" } else { "resume" }
+    }
+}
+
 /// The condition for which the recorder waited.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
@@ -266,30 +281,25 @@ impl<'de> Deserialize<'de> for Action {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         use serde::de::Error;
         let mut fields = Map::deserialize(deserializer)?;
-        let words = words(&fields);
+        let description = describe(&fields);
         fields.remove("note");
         let quiet = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
         let kind = Operation::deserialize(Value::Object(fields))
-            .map_err(|error| D::Error::custom(format!("{words}: {error}")))?;
+            .map_err(|error| D::Error::custom(format!("{description}: {error}")))?;
         Ok(Action {
             operation: kind,
             quiet,
-            words,
+            description,
         })
     }
 }
 
 /// Describes an action on one line.
-fn words(action: &Map<String, Value>) -> String {
-    let text = |value: &Value| {
-        value
-            .as_str()
-            .map_or_else(|| value.to_string(), str::to_owned)
-    };
+fn describe(action: &Map<String, Value>) -> String {
     let fields = action.iter().map(|(key, value)| {
         let value = match value {
-            Value::Array(items) => items.iter().map(text).collect::<Vec<_>>().join(" "),
-            other => text(other),
+            Value::Array(items) => items.iter().map(unquoted).collect::<Vec<_>>().join(" "),
+            other => unquoted(other),
         };
         match key.as_str() {
             "args" => value,
@@ -304,13 +314,13 @@ fn words(action: &Map<String, Value>) -> String {
 pub struct SeenCheckpoint {
     pub node: i32,
     pub name: String,
-    /// The label of its content.
+    /// The key of the content in [`Outcome::checkpoints`].
     pub decoded: String,
 }
 
 /// The content of a checkpoint file.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Decoded {
+pub struct DecodedCheckpoint {
     pub batches: Vec<Batch>,
 }
 
@@ -324,14 +334,14 @@ pub struct SavedFile {
     pub text: Vec<String>,
 }
 
-/// The state of a server after an action.
+/// One server process.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Process {
     pub node: i32,
-    /// `itself`, or a signal.
+    /// `itself` if the process exited on its own, or else the signal that stopped it.
     pub ended_by: String,
     /// The reason, if it exited.
-    pub fatal: Option<Fatal>,
+    pub fatal: Option<LoggedError>,
     /// The lines of its log about activations.
     #[serde(default)]
     pub activation: Vec<String>,
@@ -339,36 +349,17 @@ pub struct Process {
 
 /// The values of the placeholders in the recorded run.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Volatile {
+pub struct Placeholders {
     /// Ids and other random values.
     pub ids: BTreeMap<String, String>,
     pub ports: BTreeMap<String, u16>,
 }
 
-impl Volatile {
-    /// Replaces the placeholders in a value by ids and ports.
-    pub fn filled_in(&self, value: &Value) -> Value {
-        let known = serde_json::json!(self);
-        kraftsim::recorded::filled_in(value, &known)
-    }
-
+impl Placeholders {
     /// Replaces the placeholders in a batch by ids and ports.
     pub fn batch(&self, batch: &Batch) -> Batch {
-        let known = serde_json::json!(self);
-        let filled = |value: &Value| kraftsim::recorded::filled_in(value, &known);
-        Batch {
-            records: batch
-                .records
-                .iter()
-                .map(|record| record.map(filled))
-                .collect(),
-            ..batch.clone()
-        }
-    }
-}
-
-impl SeenCheckpoint {
-    pub fn node(&self) -> NodeId {
-        NodeId(self.node)
+        let placeholders = serde_json::json!(self);
+        let resolve = |value: &Value| kraftsim::recorded::filled_in(value, &placeholders);
+        batch.map_fields(resolve)
     }
 }

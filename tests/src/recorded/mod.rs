@@ -1,8 +1,8 @@
-//! Typed recordings of real Kafka: `result.json` and `spec.json` of cells and of cluster histories, and answers of the driver. Output
+//! Typed recordings of real Kafka: `result.json` and `spec.json` of cases and of cluster histories, and responses of the driver. Output
 //! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
-//! (`tests/golden`), [`lived`] (`tests/lived`), [`driven`] (answers of `kafka-oracle drive` and `kraftsim drive`),
+//! (`tests/golden`), [`lived`] (`tests/lived`), [`driven`] (responses of `kafka-oracle drive` and `kraftsim drive`),
 //! [`same`] (compares two values).
 
 pub mod batches;
@@ -11,29 +11,52 @@ pub mod golden;
 pub mod lived;
 pub mod same;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 pub use batches::{Batch, Record};
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 /// Why a recording cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
     /// A file or a folder of recordings cannot be read or unpacked.
     #[error("{path}: {error}", path = path.display())]
-    Io {
-        path: PathBuf,
-        /// The error of the system.
-        error: io::Error,
-    },
+    Io { path: PathBuf, error: io::Error },
     /// The JSON of a file does not have the recorder's format.
     #[error("{path}: {error}", path = path.display())]
     Json {
         path: PathBuf,
-        /// The position and the reason.
         error: serde_json::Error,
     },
+}
+
+/// The content of a JSON string, or the JSON text of any other value.
+pub(crate) fn unquoted(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+/// Copies a JSON value, replacing each string for which `lookup` returns a value.
+pub(crate) fn replace_strings(value: &Value, lookup: &dyn Fn(&str) -> Option<Value>) -> Value {
+    let replace = |value: &Value| replace_strings(value, lookup);
+    match value {
+        Value::String(text) => lookup(text).unwrap_or_else(|| value.clone()),
+        Value::Array(items) => items.iter().map(replace).collect(),
+        Value::Object(fields) => fields.iter().map(|(k, v)| (k, replace(v))).collect(),
+        other => other.clone(),
+    }
+}
+
+/// Parses tab-separated lines `case, reason`, after a header line.
+pub(crate) fn parse_reasons(text: &str) -> BTreeMap<String, String> {
+    let rows = text.lines().skip(1).filter_map(|row| row.split_once('\t'));
+    rows.map(|(id, reason)| (id.into(), reason.into()))
+        .collect()
 }
 
 /// Reads a JSON file.

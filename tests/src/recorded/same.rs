@@ -1,4 +1,4 @@
-//! Compares two JSON values. A [`Equivalence`] defines which values count as equal.
+//! Compares two JSON values. An [`Equivalence`] defines which values count as equal.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 /// Defines which values count as equal.
 pub trait Equivalence {
     /// Whether two values are equal, if this is known without comparing their parts.
-    fn compare_whole(&self, path: &str, expected: &Value, got: &Value) -> Option<bool>;
+    fn compare_whole(&self, path: &str, expected: &Value, actual: &Value) -> Option<bool>;
 
     /// Whether a field of an object is compared.
     fn is_compared(&self, path: &str, expected: &Map<String, Value>, field: &str) -> bool;
@@ -19,7 +19,7 @@ pub trait Equivalence {
     fn may_be_missing(&self, expected: &Value) -> bool;
 
     /// Whether an additional field with this value is allowed.
-    fn may_be_added(&self, got: &Value) -> bool;
+    fn may_be_added(&self, actual: &Value) -> bool;
 }
 
 /// The first difference between two values.
@@ -29,18 +29,17 @@ pub struct Mismatch {
     pub path: String,
     /// The expected value; null if there is none.
     pub expected: Value,
-    /// The found value; null if there is none.
-    pub got: Value,
+    /// The actual value; null if there is none.
+    pub actual: Value,
 }
 
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Mismatch {
-            path,
-            expected,
-            got,
-        } = self;
-        write!(f, "{path}: expected {expected}, got {got}")
+        write!(
+            f,
+            "{}: expected {}, got {}",
+            self.path, self.expected, self.actual
+        )
     }
 }
 
@@ -54,21 +53,21 @@ pub fn first_mismatch(
     let mismatch = || Mismatch {
         path: path.to_owned(),
         expected: expected.clone(),
-        got: actual.clone(),
+        actual: actual.clone(),
     };
     if let Some(same) = equivalence.compare_whole(path, expected, actual) {
         return (!same).then(mismatch);
     }
     match (expected, actual) {
-        (Value::Object(fields), Value::Object(found)) => {
-            field_mismatch(equivalence, path, fields, found)
+        (Value::Object(fields), Value::Object(actual_value)) => {
+            field_mismatch(equivalence, path, fields, actual_value)
         }
-        (Value::Array(items), Value::Array(found)) if items.len() == found.len() => {
+        (Value::Array(items), Value::Array(actual_value)) if items.len() == actual_value.len() => {
             let order = equivalence.sort_keys(path, items);
-            let (items, found) = (ordered(items, order), ordered(found, order));
-            let mut pairs = items.into_iter().zip(found).enumerate();
-            pairs.find_map(|(at, (expected, actual))| {
-                first_mismatch(equivalence, &format!("{path}[{at}]"), expected, actual)
+            let (items, actual_value) = (ordered(items, order), ordered(actual_value, order));
+            let mut pairs = items.into_iter().zip(actual_value).enumerate();
+            pairs.find_map(|(index, (expected, actual))| {
+                first_mismatch(equivalence, &format!("{path}[{index}]"), expected, actual)
             })
         }
         _ => (expected != actual).then(mismatch),
@@ -81,28 +80,29 @@ fn field_mismatch(
     expected: &Map<String, Value>,
     actual: &Map<String, Value>,
 ) -> Option<Mismatch> {
-    let within = |field: &str| format!("{path}.{field}");
+    let field_path = |field: &str| format!("{path}.{field}");
     let mut fields = expected
         .iter()
         .filter(|(field, _)| equivalence.is_compared(path, expected, field));
     let mismatch = fields.find_map(|(field, value)| match actual.get(field) {
-        Some(found) => first_mismatch(equivalence, &within(field), value, found),
+        Some(actual_value) => first_mismatch(equivalence, &field_path(field), value, actual_value),
         None if equivalence.may_be_missing(value) => None,
         None => Some(Mismatch {
-            path: within(field),
+            path: field_path(field),
             expected: value.clone(),
-            got: Value::Null,
+            actual: Value::Null,
         }),
     });
     mismatch.or_else(|| {
         let mut added = actual.iter().filter(|(field, _)| {
             !expected.contains_key(*field) && equivalence.is_compared(path, expected, field)
         });
-        let (field, found) = added.find(|(_, found)| !equivalence.may_be_added(found))?;
+        let (field, actual_value) =
+            added.find(|(_, actual_value)| !equivalence.may_be_added(actual_value))?;
         Some(Mismatch {
-            path: within(field),
+            path: field_path(field),
             expected: Value::Null,
-            got: found.clone(),
+            actual: actual_value.clone(),
         })
     })
 }
@@ -115,7 +115,7 @@ fn ordered(items: &[Value], order: Option<fn(&Value) -> String>) -> Vec<&Value> 
     items
 }
 
-/// Fields of records that depend on time or on random numbers, so a recording cannot fix them.
+/// Fields of records that depend on time or on random numbers, so a recording cannot predict them.
 pub const RANDOM_FIELDS: [&str; 1] = ["lastContainedLogTimestamp"];
 
 /// Whether the items are the features or voters of a record. These are sets, so their order does not matter.

@@ -1,4 +1,4 @@
-//! Random requests about topics, configs, ACLs, credentials and quotas, valid and invalid.
+//! Generates valid and invalid admin requests for topics, configs, ACLs, credentials and quotas.
 
 use serde_json::{Value, json};
 
@@ -43,7 +43,7 @@ const BROKER_KEYS: [Key; 10] = [
     ("listener.name.a.ssl.key.password", &["example"], &[""]),
 ];
 
-/// Hosts of ACLs, most of them with a slash. None makes Kafka ask a name server.
+/// ACL hosts, mostly valid or malformed CIDR ranges. None of them triggers a DNS lookup.
 const HOSTS: [&str; 14] = [
     "",
     "10.0.0.0/8",
@@ -63,13 +63,13 @@ const HOSTS: [&str; 14] = [
 
 impl Generator {
     /// Sends a few requests, usually to the active controller.
-    pub(super) fn administer(&mut self) {
+    pub(super) fn send_admin_requests(&mut self) {
         if self.view.active().is_empty() && !self.rng.chance(1, 5) {
             return self.execute(
                 json!({ "cmd": "run", "ms": 4000, "step": 100, "until": { "active": true } }),
             );
         }
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return self.start_stopped_node();
         };
         self.keep_brokers_alive(node);
@@ -101,13 +101,13 @@ impl Generator {
                     json!({ "entries": self.list_of(3, Self::quota_entry) }),
                 ),
                 _ => {
-                    // Partitions of one topic then differ in their number of replicas.
+                    // A reassignment gives the partitions of one topic different replication factors.
                     let command = self.reassignment();
                     self.send_to_controller(node, command);
                     continue;
                 }
             };
-            // Both drivers ignore these fields in requests that lack them.
+            // Request types without these fields ignore them.
             request["timeoutMs"] = 1000.into();
             request["validateOnly"] = self.rng.chance(1, 10).into();
             self.send_to_controller(node, json!({ "op": op, "request": request }));
@@ -138,7 +138,8 @@ impl Generator {
         (0..count).map(|_| item(self)).collect()
     }
 
-    fn usually<T: Copy>(&mut self, usual: &[T], unusual: &[T]) -> T {
+    /// Picks from `usual`, or from `unusual` one time in eight.
+    fn pick_biased<T: Copy>(&mut self, usual: &[T], unusual: &[T]) -> T {
         let items = if self.rng.chance(1, 8) {
             unusual
         } else {
@@ -147,17 +148,17 @@ impl Generator {
         self.one_of(items)
     }
 
-    /// Usually a topic that exists.
+    /// Picks a topic name, usually of an existing topic.
     fn known_topic(&mut self) -> String {
-        let known: Vec<String> = self.view.topics.keys().cloned().collect();
-        match self.rng.pick(&known).cloned() {
+        let topic_names: Vec<String> = self.view.topics.keys().cloned().collect();
+        match self.rng.pick(&topic_names).cloned() {
             Some(name) if self.rng.chance(7, 8) => name,
             _ => self.one_of(&["a", "", "no such name"]).to_owned(),
         }
     }
 
-    /// Usually `factor` different brokers.
-    fn assigned(&mut self, factor: usize) -> Vec<i32> {
+    /// Picks a replica assignment, usually of `factor` distinct brokers.
+    fn replica_assignment(&mut self, factor: usize) -> Vec<i32> {
         match self.rng.below(30) {
             0 => self.replicas(),
             1 => self.one_of(&[&[][..], &[99], &[11, 11]]).to_vec(),
@@ -171,7 +172,7 @@ impl Generator {
 
     fn config(&mut self, keys: &[Key]) -> Value {
         let (name, usual, unusual) = self.one_of(keys);
-        let value = self.usually(usual, unusual);
+        let value = self.pick_biased(usual, unusual);
         match self.rng.below(60) {
             0 => json!({ "name": name, "value": null }),
             1 => json!({ "name": "no.such.config", "value": value }),
@@ -189,19 +190,19 @@ impl Generator {
             .map(|_| self.config(&TOPIC_KEYS))
             .collect();
         let (mut partitions, mut factor) = (
-            self.usually(&[1, 2, 3, 5, -1], &[0, -2, 10_001]),
-            self.usually(&[1, 2, 2, -1], &[0, 3, 5]),
+            self.pick_biased(&[1, 2, 3, 5, -1], &[0, -2, 10_001]),
+            self.pick_biased(&[1, 2, 2, -1], &[0, 3, 5]),
         );
         let mut assignments = Vec::new();
         if self.rng.chance(1, 2) {
             let replicas = self.one_of(&[1, 2, 2, 3]);
             for index in 0..=self.rng.below(3) as i32 {
-                let index = self.usually(&[index], &[index, 0, -1, 7]);
+                let index = self.pick_biased(&[index], &[index, 0, -1, 7]);
                 assignments
-                    .push(json!({ "partitionIndex": index, "brokerIds": self.assigned(replicas) }));
+                    .push(json!({ "partitionIndex": index, "brokerIds": self.replica_assignment(replicas) }));
             }
             self.rng.shuffle(&mut assignments);
-            (partitions, factor) = self.usually(&[(-1, -1)], &[(partitions, -1), (-1, factor)]);
+            (partitions, factor) = self.pick_biased(&[(-1, -1)], &[(partitions, -1), (-1, factor)]);
         }
         json!({
             "name": name, "numPartitions": partitions, "replicationFactor": factor,
@@ -210,12 +211,12 @@ impl Generator {
     }
 
     fn new_partitions(&mut self) -> Value {
-        let count = self.usually(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
+        let count = self.pick_biased(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
         let assignments = if self.rng.chance(1, 2) {
             let replicas = self.one_of(&[1, 2, 2]);
             self.list_of(
                 2,
-                |generator| json!({ "brokerIds": generator.assigned(replicas) }),
+                |generator| json!({ "brokerIds": generator.replica_assignment(replicas) }),
             )
         } else {
             Value::Null
@@ -228,7 +229,7 @@ impl Generator {
             0 => (self.one_of(&[0, 8]), "11".to_owned(), &BROKER_KEYS[..]),
             1..12 => (
                 4,
-                self.usually(&["", "", "11", "1"], &["99", "-1", "x"])
+                self.pick_biased(&["", "", "11", "1"], &["99", "-1", "x"])
                     .to_owned(),
                 &BROKER_KEYS[..],
             ),
@@ -238,9 +239,9 @@ impl Generator {
             let operation = generator.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
             // APPEND (2) and SUBTRACT (3) need list-valued keys, which come first in both tables. Resource type 2 is a
             // topic.
-            let lists = if kind == 2 { 3 } else { 6 };
+            let list_key_count = if kind == 2 { 3 } else { 6 };
             let keys = if operation >= 2 {
-                generator.usually(&[&keys[..lists]], &[keys])
+                generator.pick_biased(&[&keys[..list_key_count]], &[keys])
             } else {
                 keys
             };
@@ -251,7 +252,7 @@ impl Generator {
         json!({ "resourceType": kind, "resourceName": name, "configs": configs })
     }
 
-    /// Usually one of the valid codes.
+    /// Picks an enum code, usually one of `valid`.
     fn code(&mut self, valid: &[i8]) -> i8 {
         if self.rng.chance(1, 50) {
             self.one_of(&[0, 0, 1, 2, 99, -1])
@@ -268,9 +269,9 @@ impl Generator {
         };
         json!({
             "resourceType": self.code(&[2, 2, 2, 3, 4, 7]),
-            "resourceName": self.usually(&["a", "ab", "b", "*"], &["", "kafka-cluster"]),
+            "resourceName": self.pick_biased(&["a", "ab", "b", "*"], &["", "kafka-cluster"]),
             "resourcePatternType": self.code(&[3, 3, 4]),
-            "principal": self.usually(&["User:alice", "User:bob"], &["alice", "", ":", "User:*"]),
+            "principal": self.pick_biased(&["User:alice", "User:bob"], &["alice", "", ":", "User:*"]),
             "host": host,
             "operation": self.code(&[2, 3, 3, 3, 4, 14, 15]),
             "permissionType": self.code(&[3, 3, 3, 2]),
@@ -283,7 +284,7 @@ impl Generator {
             "resourceNameFilter": self.one_of(&[None, None, Some("a"), Some("abc"), Some("*")]),
             "patternTypeFilter": self.code(&[1, 1, 2, 2, 3, 4]),
             "principalFilter": self.one_of(&[None, None, Some("User:alice")]),
-            "hostFilter": self.usually(&[None], &[Some("*"), Some("10.0.0.1")]),
+            "hostFilter": self.pick_biased(&[None], &[Some("*"), Some("10.0.0.1")]),
             "operation": self.code(&[1, 1, 1, 1, 3, 2, 15]),
             "permissionType": self.code(&[1, 1, 1, 3, 2]),
         })
@@ -291,8 +292,8 @@ impl Generator {
 
     fn credential(&mut self) -> Value {
         json!({
-            "name": self.usually(&["alice", "bob", "carol", "dave", "erin"], &["", "zoë", "Aa", "BB"]),
-            "mechanism": self.usually(&[1, 2], &[0, 3, 1]),
+            "name": self.pick_biased(&["alice", "bob", "carol", "dave", "erin"], &["", "zoë", "Aa", "BB"]),
+            "mechanism": self.pick_biased(&[1, 2], &[0, 3, 1]),
         })
     }
 
@@ -301,11 +302,13 @@ impl Generator {
         let upsertions = self.list_of(3, |generator| {
             let mut upsertion = generator.credential();
             upsertion["iterations"] = generator
-                .usually(&[4096, 8192, 16_384], &[4095, 16_385, -1])
+                .pick_biased(&[4096, 8192, 16_384], &[4095, 16_385, -1])
                 .into();
-            upsertion["salt"] = generator.usually(&["c2FsdA==", "cGVwcGVy"], &[""]).into();
+            upsertion["salt"] = generator
+                .pick_biased(&["c2FsdA==", "cGVwcGVy"], &[""])
+                .into();
             upsertion["saltedPassword"] = generator
-                .usually(&["ZXhhbXBsZQ==", "b3RoZXI="], &[""])
+                .pick_biased(&["ZXhhbXBsZQ==", "b3RoZXI="], &[""])
                 .into();
             upsertion
         });
@@ -313,7 +316,7 @@ impl Generator {
     }
 
     fn quota_entry(&mut self) -> Value {
-        let kinds = self.usually::<&[&str]>(
+        let kinds = self.pick_biased::<&[&str]>(
             &[
                 &["user"],
                 &["client-id"],
@@ -325,12 +328,12 @@ impl Generator {
         );
         let entity = kinds.iter().map(|kind| {
             let name = match *kind {
-                // Java refuses this literal without asking a name server.
-                "ip" => self.usually(
+                // Java rejects `1::2::3` without a DNS lookup.
+                "ip" => self.pick_biased(
                     &[None, Some("10.0.0.1"), Some("::1")],
                     &[Some("1::2::3"), Some("")],
                 ),
-                _ => self.usually(
+                _ => self.pick_biased(
                     &[None, Some("alice"), Some("alice")],
                     &[Some(""), Some("bob")],
                 ),
@@ -352,8 +355,8 @@ impl Generator {
         };
         let ops = self.list_of(max_len, |generator| {
             json!({
-                "key": generator.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
-                "value": generator.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),
+                "key": generator.pick_biased(usual, &[usual[0], unusual[0], "no_such_quota"]),
+                "value": generator.pick_biased(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),
                 "remove": generator.rng.chance(1, 3),
             })
         });

@@ -1,4 +1,4 @@
-//! Commands that append or delete data: records, large batches, records that cannot be written, and checkpoints.
+//! Generates commands that append or delete data: records, large batches, oversized records, and snapshots.
 
 use serde_json::{Value, json};
 
@@ -9,9 +9,8 @@ const TOO_LONG: usize = 32_768;
 
 impl Generator {
     pub(super) fn append(&mut self) {
-        let leaders = self.view.leaders();
-        if let Some(node) = self.pick(&leaders) {
-            // A controller rarely receives records that it has not written itself.
+        if let Some(node) = self.pick(&self.view.leaders()) {
+            // With controllers, prefer a controller request to a direct append.
             if self.profile.has_controllers && !self.rng.chance(1, 6) {
                 return self.send_controller_request();
             }
@@ -28,8 +27,7 @@ impl Generator {
         if self.profile.has_controllers && self.rng.chance(2, 3) {
             return self.write_many_records();
         }
-        let leaders = self.view.leaders();
-        let Some(node) = self.pick(&leaders) else {
+        let Some(node) = self.pick(&self.view.leaders()) else {
             return;
         };
         let epoch = self.view.state(node).epoch;
@@ -43,14 +41,14 @@ impl Generator {
         }
         let (count, length) = self.one_of(&[(1, 30_000), (3, 32_000), (40, 30_000), (300, 30_000)]);
         let records: Vec<Value> = (0..count)
-            .map(|at| config_record("topic", &"v".repeat(length), at))
+            .map(|index| config_record("topic", &"v".repeat(length), index))
             .collect();
         self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
     /// Writes many records through a controller.
     fn write_many_records(&mut self) {
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return;
         };
         let name = self.one_of(&["a", "b", "c.d", "e"]);
@@ -77,7 +75,7 @@ impl Generator {
     /// whose timestamps show the batch to which they belong.
     pub(super) fn append_unwritable(&mut self) {
         if self.profile.has_controllers && self.rng.chance(4, 5) {
-            let Some(node) = self.active_or_another() else {
+            let Some(node) = self.pick_controller() else {
                 return;
             };
             let value = "z".repeat(TOO_LONG + self.rng.below(2) as usize - 1);
@@ -95,16 +93,16 @@ impl Generator {
             };
             self.send_to_controller(node, command);
         } else {
-            let leaders = self.view.leaders();
-            let Some(node) = self.pick(&leaders) else {
+            let Some(node) = self.pick(&self.view.leaders()) else {
                 return;
             };
             let epoch = self.view.state(node).epoch;
-            let valid = self.rng.below(4) as usize;
-            let mut records: Vec<Value> =
-                (0..valid).map(|at| config_record("n", "v", at)).collect();
-            let at = self.rng.below(records.len() as u64 + 1) as usize;
-            records.insert(at, config_record("n", &"z".repeat(TOO_LONG), 9));
+            let valid_count = self.rng.below(4) as usize;
+            let mut records: Vec<Value> = (0..valid_count)
+                .map(|index| config_record("n", "v", index))
+                .collect();
+            let index = self.rng.below(records.len() as u64 + 1) as usize;
+            records.insert(index, config_record("n", &"z".repeat(TOO_LONG), 9));
             if self.profile.has_controllers {
                 records.retain(|record| record["data"]["value"] != "v");
             }
@@ -119,10 +117,9 @@ impl Generator {
         self.append();
     }
 
-    /// Creates a checkpoint like a server; sometimes with another offset.
+    /// Creates a snapshot at the default offset, or sometimes at a random offset.
     pub(super) fn snapshot(&mut self) {
-        let known = self.view.with_high_watermark();
-        if let Some(node) = self.pick(&known) {
+        if let Some(node) = self.pick(&self.view.with_high_watermark()) {
             let epoch = self.view.last_epoch(node);
             let mut command =
                 json!({ "cmd": "snapshot", "node": node, "epoch": epoch, "noops": 2 });
@@ -140,16 +137,14 @@ impl Generator {
             0..5 => self.snapshot_of_any_offset(),
             5..7 => self.move_clock(60_000),
             7..9 => {
-                let all = self.view.up();
-                if let Some(node) = self.pick(&all) {
+                if let Some(node) = self.pick(&self.view.up()) {
                     let end = self.view.state(node).log_end.max(0) as u64;
                     let keep = self.rng.below(end + 2);
                     self.execute(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
                 }
             }
             _ => {
-                let all = self.view.up();
-                if let Some(node) = self.pick(&all) {
+                if let Some(node) = self.pick(&self.view.up()) {
                     self.execute(json!({ "cmd": "restart", "node": node, "wipe": true }));
                 }
             }
@@ -157,8 +152,7 @@ impl Generator {
     }
 
     fn snapshot_of_any_offset(&mut self) {
-        let up = self.view.up();
-        let Some(node) = self.pick(&up) else {
+        let Some(node) = self.pick(&self.view.up()) else {
             return;
         };
         let state = self.view.state(node);
@@ -189,9 +183,9 @@ impl Generator {
     }
 }
 
-fn config_record(name: &str, value: &str, at: usize) -> Value {
+fn config_record(name: &str, value: &str, index: usize) -> Value {
     json!({
         "type": "CONFIG_RECORD", "version": 0,
-        "data": { "resourceType": 2, "resourceName": format!("{name}-{at}"), "name": "k", "value": value },
+        "data": { "resourceType": 2, "resourceName": format!("{name}-{index}"), "name": "k", "value": value },
     })
 }

@@ -1,4 +1,4 @@
-//! Random requests of brokers and administrators to a controller.
+//! Generates random broker and admin requests to a controller.
 
 use serde_json::{Value, json};
 
@@ -13,21 +13,21 @@ impl Generator {
         if self.view.active().is_empty() && !self.rng.chance(1, 20) {
             return;
         }
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return;
         };
         let command = match self.rng.below(100) {
             0..12 => self.registration(),
             12..53 => self.heartbeat(),
             53..63 => self.new_topic(),
-            63..71 => self.configuration(),
+            63..71 => self.config_change(),
             71..74 => json!({ "op": "unregisterBroker", "id": self.broker() }),
             74..76 => self.features(),
             76..78 => self.producer_ids(),
             78..83 => self.election(),
             83..89 => self.alter_partition(),
             89..95 => self.reassignment(),
-            95..98 => self.assignment(),
+            95..98 => self.directory_assignment(),
             _ => {
                 let all = self.profile.all();
                 json!({ "op": "registerController", "id": self.pick(&all) })
@@ -37,7 +37,7 @@ impl Generator {
     }
 
     fn broker(&mut self) -> i32 {
-        self.pick(&BROKERS).unwrap_or(11)
+        self.one_of(&BROKERS)
     }
 
     fn registration(&mut self) -> Value {
@@ -81,7 +81,7 @@ impl Generator {
     }
 
     pub(super) fn topic(&mut self) -> &'static str {
-        self.pick(&TOPICS).unwrap_or("a")
+        self.one_of(&TOPICS)
     }
 
     fn new_topic(&mut self) -> Value {
@@ -95,51 +95,45 @@ impl Generator {
         json!({ "op": "createTopic", "name": name, "partitions": partitions, "replicas": replicas })
     }
 
-    fn configuration(&mut self) -> Value {
+    fn config_change(&mut self) -> Value {
         if self.rng.chance(1, 2) {
-            let (key, value) = self
-                .pick(&[
-                    ("retention.ms", "1000"),
-                    ("retention.ms", "1000"),
-                    ("retention.ms", "soon"),
-                    ("min.insync.replicas", "1"),
-                    ("min.insync.replicas", "2"),
-                    ("min.insync.replicas", "0"),
-                    ("unclean.leader.election.enable", "true"),
-                    ("unclean.leader.election.enable", "false"),
-                    ("cleanup.policy", "compact,delete"),
-                    ("cleanup.policy", "keep"),
-                    ("segment.bytes", "1000"),
-                    ("no.such.thing", "1"),
-                ])
-                .unwrap_or(("retention.ms", "1"));
+            let (key, value) = self.one_of(&[
+                ("retention.ms", "1000"),
+                ("retention.ms", "1000"),
+                ("retention.ms", "soon"),
+                ("min.insync.replicas", "1"),
+                ("min.insync.replicas", "2"),
+                ("min.insync.replicas", "0"),
+                ("unclean.leader.election.enable", "true"),
+                ("unclean.leader.election.enable", "false"),
+                ("cleanup.policy", "compact,delete"),
+                ("cleanup.policy", "keep"),
+                ("segment.bytes", "1000"),
+                ("no.such.thing", "1"),
+            ]);
             return json!({ "op": "setConfig", "name": self.topic(), "set": { key: value } });
         }
         let name = self.pick(&["", "", "11", "12", "1", "2", "99", "-1", "x"]);
-        let (key, value) = self
-            .pick(&[
-                ("log.cleaner.threads", "2"),
-                ("min.insync.replicas", "2"),
-                ("min.insync.replicas", "1"),
-                ("unclean.leader.election.enable", "true"),
-                ("unclean.leader.election.enable", "false"),
-                ("log.retention.hours", "3"),
-            ])
-            .unwrap_or(("log.cleaner.threads", "2"));
+        let (key, value) = self.one_of(&[
+            ("log.cleaner.threads", "2"),
+            ("min.insync.replicas", "2"),
+            ("min.insync.replicas", "1"),
+            ("unclean.leader.election.enable", "true"),
+            ("unclean.leader.election.enable", "false"),
+            ("log.retention.hours", "3"),
+        ]);
         json!({ "op": "setConfig", "resource": "BROKER", "name": name, "set": { key: value } })
     }
 
     fn features(&mut self) -> Value {
-        let (feature, level) = self
-            .pick(&[
-                ("eligible.leader.replicas.version", 1),
-                ("eligible.leader.replicas.version", 0),
-                ("group.version", 0),
-                ("transaction.version", 1),
-                ("metadata.version", 21),
-                ("metadata.version", 25),
-            ])
-            .unwrap_or(("group.version", 0));
+        let (feature, level) = self.one_of(&[
+            ("eligible.leader.replicas.version", 1),
+            ("eligible.leader.replicas.version", 0),
+            ("group.version", 0),
+            ("transaction.version", 1),
+            ("metadata.version", 21),
+            ("metadata.version", 25),
+        ]);
         let kind = self.pick(&[1, 1, 2, 3]);
         json!({ "op": "updateFeatures", "levels": { feature: level }, "type": kind })
     }
@@ -216,15 +210,15 @@ impl Generator {
         })
     }
 
-    fn assignment(&mut self) -> Value {
+    fn directory_assignment(&mut self) -> Value {
         let broker = self.broker();
         let epoch = self.epoch_of(broker);
         // The directory id that the driver gives to a broker, or another one.
         let directory = match self.rng.below(4) {
-            0 => "AAAAAAAAAAgAAAAAAAAADA".to_owned(),
-            1 => "AAAAAAAAAAgAAAAAAAAACw".to_owned(),
-            2 => "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
-            _ => "BBBBBBBBBBgAAAAAAAAADA".to_owned(),
+            0 => "AAAAAAAAAAgAAAAAAAAADA",
+            1 => "AAAAAAAAAAgAAAAAAAAACw",
+            2 => "AAAAAAAAAAAAAAAAAAAAAA",
+            _ => "BBBBBBBBBBgAAAAAAAAADA",
         };
         let partitions = self.partitions().into_iter();
         let partitions: Vec<Value> = partitions

@@ -1,10 +1,10 @@
-//! Feature updates: `kraft.version`, several features at once, and unusual types of updates.
+//! Generates feature updates: `kraft.version` upgrades, several features at once, and invalid upgrade types.
 
 use serde_json::{Map, Value, json};
 
 use super::Generator;
 
-const NAMES: [&str; 8] = [
+const FEATURE_NAMES: [&str; 8] = [
     "metadata.version",
     "kraft.version",
     "group.version",
@@ -19,7 +19,7 @@ impl Generator {
     /// Upgrades `kraft.version` after every controller has registered. Sometimes the request goes to a controller
     /// whose replica does not lead any more.
     pub(super) fn upgrade_kraft_version(&mut self) {
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return;
         };
         if self.rng.chance(1, 2) {
@@ -62,7 +62,7 @@ impl Generator {
         self.one_of(&[1, 1, 1, 2, 2, 3, 3, 0, 4, 127, -1, 300])
     }
 
-    fn level_of(&mut self, name: &str) -> i64 {
+    fn random_level(&mut self, name: &str) -> i64 {
         match name {
             "metadata.version" if self.rng.chance(4, 5) => 7 + self.rng.below(26) as i64,
             _ => self.one_of(&[0, 1, 1, 2, 3, -1]),
@@ -71,7 +71,7 @@ impl Generator {
 
     /// Changes one or several features in any direction, with any type of update.
     pub(super) fn update_several_features(&mut self) {
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return;
         };
         if self.rng.chance(1, 4) {
@@ -80,8 +80,8 @@ impl Generator {
         }
         let mut levels = Map::new();
         for _ in 0..self.one_of(&[1, 1, 2, 3, 5]) {
-            let name = self.one_of(&NAMES);
-            levels.insert(name.to_owned(), self.level_of(name).into());
+            let name = self.one_of(&FEATURE_NAMES);
+            levels.insert(name.to_owned(), self.random_level(name).into());
         }
         let mut command = json!({ "op": "updateFeatures", "levels": Value::Object(levels) });
         if self.rng.chance(2, 3) {

@@ -1,16 +1,18 @@
+//! Generates random schedules: lists of JSON commands for `kraftsim drive` and for the driver of real Kafka classes.
+
 use determinism::Rng;
 use kraftsim::drive::DrivenSchedule;
 use releases::{Release, Rules};
 use serde_json::{Value, json};
 
-use super::late::Late;
+use super::late::LateMessages;
 use super::profile::{Family, Pace, Profile};
 use super::view::{InFlight, View};
 
 /// The default cluster id.
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
-/// Makes a schedule from a seed, depending on the answers of kraftsim. If real Kafka gives another answer to a
+/// Makes a schedule from a seed, depending on the responses of kraftsim. If real Kafka gives another response to a
 /// command, the comparison finds this before any later command depends on it.
 pub struct Generator {
     pub(super) profile: Profile,
@@ -19,9 +21,10 @@ pub struct Generator {
     pub(super) cluster_id: String,
     session: DrivenSchedule,
     pub(super) view: View,
-    pub(super) late: Late,
+    pub(super) late: LateMessages,
     /// Nodes that are unreachable for a while.
     isolated: Vec<i32>,
+    /// Whether the current period has a low rate of faults and message loss.
     pub(super) calm: bool,
     /// Whether controllers delay some work, such as writing no-op records when idle.
     has_deferred_events: bool,
@@ -30,8 +33,8 @@ pub struct Generator {
 }
 
 impl Generator {
-    /// The schedule of a seed, and the answers of kraftsim. `profile` describes the cluster, like the result of
-    /// [`Profile::of`] for this seed.
+    /// The schedule of a seed, and the responses of kraftsim. `profile` describes the cluster, like the result of
+    /// [`Profile::from_seed`] for this seed.
     pub fn schedule(
         release: Release,
         profile: Profile,
@@ -47,7 +50,7 @@ impl Generator {
             cluster_id: init["cluster_id"].as_str().unwrap_or(CLUSTER_ID).to_owned(),
             session: DrivenSchedule::new(rules.clone()),
             view: View::default(),
-            late: Late::default(),
+            late: LateMessages::default(),
             isolated: Vec::new(),
             calm: true,
             has_deferred_events: init["props"]["metadata.max.idle.interval.ms"] != "0",
@@ -72,9 +75,9 @@ impl Generator {
     }
 
     fn begin(&mut self, init: Value) {
-        let starts = init["start"] != false;
+        let starts_nodes = init["start"] != false;
         self.execute(init);
-        if !starts {
+        if !starts_nodes {
             for node in self.profile.all() {
                 self.execute(json!({ "cmd": "restart", "node": node }));
             }
@@ -92,33 +95,32 @@ impl Generator {
 
     pub(super) fn execute(&mut self, command: Value) {
         self.send(command);
-        // After a fault, the controller of a node continues by the wall clock if it has delayed work.
+        // After a fatal fault, a real controller would run its deferred events by the wall clock, so crash the node.
         while let (true, Some(node)) = (self.has_deferred_events, self.view.failed().first()) {
             self.send(json!({ "cmd": "crash", "node": node }));
         }
     }
 
     fn send(&mut self, command: Value) {
-        let answer = self.session.execute(&command);
-        let parsed = self.view.observe(&command, &answer);
+        let response = self.session.execute(&command);
+        let parsed = self.view.observe(&command, &response);
         self.late.observe(&parsed);
         self.schedule.push(command);
-        self.answers.push(answer);
+        self.answers.push(response);
     }
 
     pub(super) fn pick<T: Copy>(&mut self, items: &[T]) -> Option<T> {
         self.rng.pick(items).copied()
     }
 
-    /// One of these items. There must be at least one.
+    /// Picks a random item. Panics if `items` is empty.
     pub(super) fn one_of<T: Copy>(&mut self, items: &[T]) -> T {
-        let at = self.rng.below(items.len() as u64) as usize;
-        items[at]
+        let index = self.rng.below(items.len() as u64) as usize;
+        items[index]
     }
 
     pub(super) fn any_node(&mut self) -> i32 {
-        let all = self.profile.all();
-        self.one_of(&all)
+        self.one_of(&self.profile.all())
     }
 
     fn change_connectivity(&mut self) {
@@ -126,11 +128,7 @@ impl Generator {
         self.isolated = Vec::new();
         if self.rng.chance(4, 10) {
             let all = self.profile.all();
-            let count = if all.len() > 4 && self.rng.chance(1, 2) {
-                2
-            } else {
-                1
-            };
+            let count = 1 + usize::from(all.len() > 4 && self.rng.chance(1, 2));
             for _ in 0..count {
                 let node = self.one_of(&all);
                 self.isolated.push(node);
@@ -143,28 +141,23 @@ impl Generator {
         if self.rng.chance(percent, 100) {
             return self.inject_event();
         }
-        match self.profile.pace {
-            Pace::Steps => self.take_single_steps(),
-            Pace::Runs => {
-                if self.rng.chance(1, 2) {
-                    self.run_briefly();
-                } else {
-                    self.take_single_steps();
-                }
-            }
+        if self.profile.pace == Pace::Runs && self.rng.chance(1, 2) {
+            self.run_briefly();
+        } else {
+            self.take_single_steps();
         }
     }
 
     fn inject_event(&mut self) {
         let families = self.profile.families.clone();
         let Some(family) = self.pick(&families) else {
-            return self.disturb();
+            return self.inject_generic_event();
         };
         if self.rng.chance(1, 6) {
-            return self.disturb();
+            return self.inject_generic_event();
         }
         match family {
-            Family::Late => self.delay_or_repeat(),
+            Family::LateMessages => self.delay_or_repeat(),
             Family::Voters => self.change_voters_quickly(),
             Family::Snapshots => self.snapshot_or_truncate(),
             Family::KraftVersion => self.upgrade_kraft_version(),
@@ -174,11 +167,11 @@ impl Generator {
                     self.send_broker_request();
                 }
             }
-            Family::Admin => self.administer(),
+            Family::Admin => self.send_admin_requests(),
             Family::Clock => self.jump_clock(),
-            Family::Large => self.append_large_batch(),
-            Family::Refused => self.append_unwritable(),
-            Family::Odd => self.send_rare_command(),
+            Family::LargeBatches => self.append_large_batch(),
+            Family::OversizedRecords => self.append_unwritable(),
+            Family::RareCommands => self.send_rare_command(),
             Family::Crashes => self.crash_any(),
         }
     }
@@ -192,8 +185,7 @@ impl Generator {
             let node = self.one_of(&busy);
             self.execute(json!({ "cmd": "poll", "node": node }));
         } else if roll < 92 {
-            let up = self.view.up();
-            if let Some(node) = self.pick(&up) {
+            if let Some(node) = self.pick(&self.view.up()) {
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
         } else {
@@ -216,32 +208,33 @@ impl Generator {
     }
 
     fn handle_message(&mut self) {
-        // Usually the oldest messages; others are out of order.
+        // Usually pick one of the oldest messages; a wider window reorders more.
         let window = if self.rng.chance(1, 15) { 100 } else { 4 };
         let late = &self.late;
-        let first = self.view.in_flight.keys().copied();
-        let first: Vec<u64> = first
+        let candidates = self.view.in_flight.keys().copied();
+        let candidates: Vec<u64> = candidates
             .filter(|id| !late.is_delayed(*id))
             .take(window)
             .collect();
-        let Some(id) = self.pick(&first) else {
+        let Some(id) = self.pick(&candidates) else {
             return;
         };
         let InFlight { from, to, request } = self.view.in_flight[&id];
-        let is_cut = from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
+        let is_partitioned =
+            from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
         let reliability = if self.calm { 97 } else { 80 };
-        let fate = if is_cut {
+        let verb = if is_partitioned {
             self.one_of(&["fail", "drop", "drop"])
         } else if self.rng.chance(reliability, 100) {
             "deliver"
         } else {
             self.one_of(&["fail", "drop"])
         };
-        if self.profile.has(Family::Late) && self.rng.chance(1, 8) {
-            return self.late.keep(id);
+        if self.profile.has(Family::LateMessages) && self.rng.chance(1, 8) {
+            return self.late.delay(id);
         }
-        let mut command = json!({ "cmd": fate, "id": id });
-        match (fate, request) {
+        let mut command = json!({ "cmd": verb, "id": id });
+        match (verb, request) {
             ("deliver", Some(latest)) if self.rng.chance(4, 100) => {
                 command["version"] = (latest - self.rng.below(3) as i16).max(0).into();
             }
@@ -283,8 +276,8 @@ impl Generator {
         }
     }
 
-    /// Causes an event that does not happen by itself in a cluster.
-    fn disturb(&mut self) {
+    /// Injects a random fault or client request.
+    fn inject_generic_event(&mut self) {
         match self.rng.below(100) {
             0..30 => self.append(),
             30..36 => self.send_to_leader("resign"),
@@ -300,8 +293,7 @@ impl Generator {
     }
 
     pub(super) fn send_to_leader(&mut self, command: &str) {
-        let leaders = self.view.leaders();
-        if let Some(node) = self.pick(&leaders) {
+        if let Some(node) = self.pick(&self.view.leaders()) {
             let epoch = self.view.state(node).epoch;
             self.execute(json!({ "cmd": command, "node": node, "epoch": epoch }));
         }
@@ -311,7 +303,7 @@ impl Generator {
         if !self.profile.has_controllers {
             return self.append();
         }
-        let Some(node) = self.active_or_another() else {
+        let Some(node) = self.pick_controller() else {
             return;
         };
         let broker = self.one_of(&[11, 12, 13]);
@@ -333,8 +325,8 @@ impl Generator {
         self.execute(command);
     }
 
-    /// Usually the active controller. Sometimes, and if there is none, another one.
-    pub(super) fn active_or_another(&mut self) -> Option<i32> {
+    /// Picks an active controller. Occasionally, or if none is active, picks any running node.
+    pub(super) fn pick_controller(&mut self) -> Option<i32> {
         let active = self.view.active();
         let candidates = if active.is_empty() || self.rng.chance(1, 20) {
             self.view.up()
@@ -345,18 +337,17 @@ impl Generator {
     }
 
     fn hold_or_release(&mut self) {
-        let is_held = |held: Option<&crate::recorded::driven::ControllerState>| {
-            held.is_some_and(|controller| controller.held)
-        };
-        let held = self
-            .view
-            .running_where(|state| is_held(state.controller.as_ref()));
+        let held = self.view.running_where(|state| {
+            state
+                .controller
+                .as_ref()
+                .is_some_and(|controller| controller.held)
+        });
         if let Some(node) = self.pick(&held) {
             self.execute(json!({ "cmd": "release", "node": node }));
             return;
         }
-        let up = self.view.up();
-        if let (true, Some(node)) = (self.profile.has_controllers, self.pick(&up)) {
+        if let (true, Some(node)) = (self.profile.has_controllers, self.pick(&self.view.up())) {
             self.execute(json!({ "cmd": "hold", "node": node }));
         }
     }

@@ -1,3 +1,5 @@
+//! Runs schedules (lists of JSON commands) on real Kafka classes in a JVM.
+
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::thread;
@@ -15,21 +17,21 @@ pub struct Kafka {
     jvm: Option<Jvm>,
 }
 
-/// The answers of real Kafka, and whether there is one for every command.
+/// The responses of real Kafka, and whether there is one for every command.
 #[derive(Clone, Debug)]
 pub struct Responses {
-    /// The answers to the first commands, or to all of them.
+    /// The responses to the first commands, or to all of them.
     pub answers: Vec<Value>,
-    pub end: End,
+    pub end: Termination,
 }
 
 /// How a schedule ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
-    /// There is an answer to every command.
-    Whole,
-    /// The last answer says that its command never ends, because Kafka's own code loops.
-    Endless,
+pub enum Termination {
+    /// There is a response to every command.
+    Completed,
+    /// The last response says that its command never ends, because Kafka's own code loops.
+    InfiniteLoop,
     /// The JVM died.
     Died,
 }
@@ -40,10 +42,10 @@ pub enum KafkaError {
     /// The process or its pipes failed.
     #[error("the driver of Kafka's classes: {0}")]
     Io(#[from] std::io::Error),
-    /// An answer is not JSON.
+    /// A response is not JSON.
     #[error("the driver of Kafka's classes answered {0}")]
     Json(String),
-    /// The JVM ended without any answer.
+    /// The JVM ended without any response.
     #[error(
         "the driver of Kafka's classes ended before its first answer (KAFKA_ORACLE_LOG=FILE keeps its log)"
     )]
@@ -64,20 +66,20 @@ impl Kafka {
         })
     }
 
-    /// Runs a schedule and returns the answers.
+    /// Runs a schedule and returns the responses.
     pub fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
         let mut jvm = match self.jvm.take() {
             Some(jvm) => jvm,
             None => Jvm::start(&self.version)?,
         };
-        let answered = jvm.run(schedule)?;
-        if answered.end == End::Whole && jvm.is_alive {
+        let responses = jvm.run(schedule)?;
+        if responses.end == Termination::Completed && jvm.is_alive {
             self.jvm = Some(jvm);
         }
-        if answered.answers.is_empty() {
+        if responses.answers.is_empty() {
             return Err(KafkaError::Ended);
         }
-        Ok(answered)
+        Ok(responses)
     }
 }
 
@@ -111,17 +113,17 @@ impl Jvm {
         let stdin = self.child.stdin.as_mut().ok_or(KafkaError::Ended)?;
         let (answers, is_alive) = (&mut self.answers, &mut self.is_alive);
         thread::scope(|scope| {
-            // The answers are read while the schedule is written, because a pipe cannot hold a whole schedule.
+            // The responses are read while the schedule is written, because a pipe cannot hold a whole schedule.
             let writer = scope.spawn(move || write(stdin, schedule));
             let answers = read(answers, schedule.len(), is_alive);
             let written = writer.join().map_err(|_| KafkaError::Ended)?;
             let answers = answers?;
             let end = match answers.last() {
-                Some(last) if is_endless(last) => End::Endless,
-                _ if answers.len() < schedule.len() => End::Died,
-                _ => End::Whole,
+                Some(last) if reports_infinite_loop(last) => Termination::InfiniteLoop,
+                _ if answers.len() < schedule.len() => Termination::Died,
+                _ => Termination::Completed,
             };
-            if end == End::Whole && *is_alive {
+            if end == Termination::Completed && *is_alive {
                 written?;
             }
             Ok(Responses { answers, end })
@@ -129,9 +131,9 @@ impl Jvm {
     }
 }
 
-/// Whether an answer says that its command never ends.
-pub fn is_endless(answer: &Value) -> bool {
-    answer["error"]
+/// Whether a response says that its command never ends.
+pub fn reports_infinite_loop(response: &Value) -> bool {
+    response["error"]
         .as_str()
         .is_some_and(|error| error.starts_with("endless"))
 }
@@ -149,19 +151,19 @@ fn read(
     count: usize,
     is_alive: &mut bool,
 ) -> Result<Vec<Value>, KafkaError> {
-    let mut found = Vec::with_capacity(count);
+    let mut parsed_responses = Vec::with_capacity(count);
     loop {
         let mut line = String::new();
         if answers.read_line(&mut line)? == 0 {
             *is_alive = false;
-            return Ok(found);
+            return Ok(parsed_responses);
         }
         if line.trim_end() == "---" {
-            return Ok(found);
+            return Ok(parsed_responses);
         }
-        let answer = serde_json::from_str(&line).map_err(|_| KafkaError::Json(line.clone()))?;
-        if found.len() < count {
-            found.push(answer);
+        let response = serde_json::from_str(&line).map_err(|_| KafkaError::Json(line.clone()))?;
+        if parsed_responses.len() < count {
+            parsed_responses.push(response);
         }
     }
 }

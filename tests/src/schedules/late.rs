@@ -1,40 +1,41 @@
-//! Late messages and repeated requests.
+//! Generates delayed deliveries and duplicate requests.
 
 use std::collections::BTreeSet;
 
 use serde_json::json;
 
 use super::Generator;
-use crate::recorded::driven::{Answer, MessageKind, Sent};
+use crate::recorded::driven::{DriverResponse, MessageKind, SentMessage};
 
 /// Number of requests that are remembered.
 const MAX_REQUESTS: usize = 60;
 
-/// Messages and requests for later use.
+/// The messages to deliver late, and the requests that can be duplicated.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Late {
+pub(super) struct LateMessages {
     /// Messages that are not delivered yet.
     delayed: BTreeSet<u64>,
     /// The sent requests in order.
-    requests: Vec<Sent>,
+    requests: Vec<SentMessage>,
 }
 
-impl Late {
+impl LateMessages {
     pub(super) fn is_delayed(&self, id: u64) -> bool {
         self.delayed.contains(&id)
     }
 
-    pub(super) fn keep(&mut self, id: u64) {
+    pub(super) fn delay(&mut self, id: u64) {
         self.delayed.insert(id);
     }
 
-    pub(super) fn observe(&mut self, answer: &Answer) {
-        let is_request = |sent: &&Sent| sent.kind == MessageKind::Request;
-        let mut requests: Vec<Sent> = answer.sent.iter().filter(is_request).cloned().collect();
+    pub(super) fn observe(&mut self, response: &DriverResponse) {
+        let is_request = |sent: &&SentMessage| sent.kind == MessageKind::Request;
+        let mut requests: Vec<SentMessage> =
+            response.sent.iter().filter(is_request).cloned().collect();
         requests.retain(|sent| sent.api != "API_VERSIONS");
         self.requests.extend(requests);
-        let too_many = self.requests.len().saturating_sub(MAX_REQUESTS);
-        self.requests.drain(..too_many);
+        let excess = self.requests.len().saturating_sub(MAX_REQUESTS);
+        self.requests.drain(..excess);
     }
 }
 

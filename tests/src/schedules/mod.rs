@@ -1,40 +1,43 @@
-//! Compares `kraftsim drive` with the driver of real Kafka classes: the same schedules must give the same answers.
+//! Compares `kraftsim drive` with the driver of real Kafka classes: the same schedule (a list of JSON commands) must give
+//! the same responses.
 //!
-//! Reading order: [`compare`] (the comparison of answers), [`Recording`] (recorded answers of real Kafka), [`ours`]
+//! Reading order: [`compare`] (the comparison of responses), [`Recording`] (recorded responses of real Kafka), [`ours`]
 //! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (makes schedules from
 //! seeds: `profile` and `settings` choose the cluster and the kinds of commands; `processes`, `appends`, `features`,
-//! `brokers`, `admin`, `late` and `odd_commands` make the commands, with `crafted` requests and `made_records`), [`shrink`]
+//! `brokers`, `admin`, `late` and `rare_commands` make the commands, with `request_builder` and `random_records`), [`shrink`]
 //! (removes commands while the difference remains).
 
 mod admin;
 mod appends;
 mod brokers;
 pub mod compare;
-mod crafted;
 mod features;
 mod generator;
 mod kafka;
 mod late;
-mod made_records;
-mod odd_commands;
 mod processes;
 mod profile;
+mod random_records;
+mod rare_commands;
 mod recording;
+mod request_builder;
 mod settings;
 mod shrink;
 mod view;
 
 pub use compare::{Difference, first_difference};
 pub use generator::Generator;
-pub use kafka::{End, Kafka, KafkaError, Responses, is_endless};
+pub use kafka::{Kafka, KafkaError, Responses, Termination, reports_infinite_loop};
 use kraftsim::drive::DrivenSchedule;
 pub use profile::{Family, Pace, Profile, Setting};
 pub use recording::Recording;
+pub(crate) use recording::read_json_lines;
 use releases::Release;
 use serde_json::Value;
 pub use shrink::shrink;
 
-/// The answers of kraftsim to a schedule.
+/// The responses of kraftsim to a schedule.
+#[deprecated = "RENAME simulate_schedule"]
 pub fn ours(release: Release, schedule: &[Value]) -> Vec<Value> {
     let mut session = DrivenSchedule::new(release.rules());
     schedule
@@ -43,9 +46,9 @@ pub fn ours(release: Release, schedule: &[Value]) -> Vec<Value> {
         .collect()
 }
 
-/// Whether an answer says that the model does not support the command.
-pub fn is_unavailable(answer: &Value) -> bool {
-    answer["error"]
+/// Whether a response says that the model does not support the command.
+pub fn is_unavailable(response: &Value) -> bool {
+    response["error"]
         .as_str()
         .is_some_and(|error| error.starts_with("not available yet"))
 }

@@ -1,10 +1,10 @@
-//! Ends and starts processes, changes voters, and makes the clock jump.
+//! Generates commands that stop and start processes, change voters, and make the clock jump.
 
 use raft::message::ApiKey;
 use serde_json::{Value, json};
 
 use super::Generator;
-use super::crafted::directory_id;
+use super::request_builder::directory_id;
 
 impl Generator {
     pub(super) fn crash_any(&mut self) {
@@ -20,7 +20,7 @@ impl Generator {
         }
     }
 
-    /// Ends a process. With a probability of one half, it restarts immediately. It may have lost the end of its log,
+    /// Kills a process. With a probability of one half, it restarts immediately. It may have lost the end of its log,
     /// or all its data.
     pub(super) fn kill(&mut self, node: i32) {
         let restarts = self.rng.chance(1, 2);
@@ -54,8 +54,7 @@ impl Generator {
     }
 
     pub(super) fn shut_down(&mut self) {
-        let up = self.view.up();
-        if let (false, Some(node)) = (self.calm, self.pick(&up)) {
+        if let (false, Some(node)) = (self.calm, self.pick(&self.view.up())) {
             let mut command = json!({ "cmd": "shutdown", "node": node });
             if self.rng.chance(1, 3) {
                 command["timeout"] = self.one_of(&[0, 100, 60_000]).into();
@@ -64,20 +63,20 @@ impl Generator {
         }
     }
 
-    /// Changes the voters, or asks about them.
+    /// Sends an `AddRaftVoter`, `RemoveRaftVoter` or `DescribeQuorum` request.
     pub(super) fn change_voters(&mut self) {
-        let asked = match (self.rng.chance(1, 10), self.view.leaders()) {
+        let recipients = match (self.rng.chance(1, 10), self.view.leaders()) {
             (true, _) => self.view.up(),
             (false, leaders) => leaders,
         };
-        let Some(node) = self.pick(&asked) else {
+        let Some(node) = self.pick(&recipients) else {
             return;
         };
         let choice = self.rng.below(100);
         let (api, body) = if choice < 40 && self.profile.is_dynamic {
-            ("ADD_RAFT_VOTER", self.addition())
+            ("ADD_RAFT_VOTER", self.add_voter_body())
         } else if choice < 75 && self.profile.is_dynamic {
-            ("REMOVE_RAFT_VOTER", self.removal())
+            ("REMOVE_RAFT_VOTER", self.remove_voter_body())
         } else {
             let partitions = json!([{ "partitionIndex": 0 }]);
             let body = json!({ "topics": [{ "topicName": "__cluster_metadata", "partitions": partitions }] });
@@ -86,7 +85,7 @@ impl Generator {
         self.execute(json!({ "cmd": "request", "node": node, "api": api, "body": body }));
     }
 
-    fn addition(&mut self) -> Value {
+    fn add_voter_body(&mut self) -> Value {
         let voter = self.pick_by_membership(false);
         let timeout = self.one_of(&[1000, 1000, 100, 30_000]);
         let mut body = json!({
@@ -100,7 +99,7 @@ impl Generator {
         body
     }
 
-    fn removal(&mut self) -> Value {
+    fn remove_voter_body(&mut self) -> Value {
         let voter = self.pick_by_membership(true);
         json!({ "clusterId": self.cluster_id, "voterId": voter, "voterDirectoryId": directory_id(voter) })
     }
@@ -110,10 +109,10 @@ impl Generator {
         let leaders = self.view.leaders();
         let voters = leaders.first().map(|node| self.view.state(*node).voters);
         let voters = voters.unwrap_or_default();
-        let known: Vec<i32> = voters.split(' ').filter_map(|id| id.parse().ok()).collect();
+        let voter_ids: Vec<i32> = voters.split(' ').filter_map(|id| id.parse().ok()).collect();
         let mut all = self.profile.all();
         if self.rng.chance(9, 10) {
-            all.retain(|node| known.contains(node) == is_voter);
+            all.retain(|node| voter_ids.contains(node) == is_voter);
         }
         match self.pick(&all) {
             Some(node) => node,
@@ -121,20 +120,18 @@ impl Generator {
         }
     }
 
-    /// Makes several changes in quick succession. A process may end between them.
+    /// Makes several changes in quick succession. A process may crash between them.
     pub(super) fn change_voters_quickly(&mut self) {
         for _ in 0..=self.rng.below(3) {
             self.change_voters();
             match self.rng.below(8) {
                 0 => {
-                    let leaders = self.view.leaders();
-                    if let Some(node) = self.pick(&leaders) {
+                    if let Some(node) = self.pick(&self.view.leaders()) {
                         self.kill(node);
                     }
                 }
                 1 => {
-                    let up = self.view.up();
-                    if let Some(node) = self.pick(&up) {
+                    if let Some(node) = self.pick(&self.view.up()) {
                         self.kill(node);
                     }
                 }

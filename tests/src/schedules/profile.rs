@@ -1,6 +1,8 @@
+//! Chooses the cluster and the kinds of events for a random schedule (a list of `kraftsim drive` commands).
+
 use determinism::Rng;
 use records::feature::Line;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 use super::settings;
 
@@ -15,7 +17,7 @@ pub struct Profile {
     /// Whether the nodes have controllers.
     pub has_controllers: bool,
     /// Whether observers add themselves to the voters.
-    pub joins: bool,
+    pub auto_join: bool,
     /// Whether the cluster has unusual settings.
     pub setting: Setting,
     /// The kinds of events, besides elections and the handling of messages.
@@ -29,8 +31,8 @@ pub struct Profile {
 pub enum Setting {
     /// Almost all settings are defaults.
     Plain,
-    /// Other properties, features and ids; nodes start one by one.
-    Odd,
+    /// Random properties, features and ids; nodes may start one by one.
+    Unusual,
 }
 
 /// How a schedule advances.
@@ -38,7 +40,7 @@ pub enum Setting {
 pub enum Pace {
     /// With single steps: a message, a poll, the clock.
     Steps,
-    /// With runs, and single steps between them.
+    /// With `run` commands, and single steps between them.
     Runs,
 }
 
@@ -46,7 +48,7 @@ pub enum Pace {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Family {
     /// Messages arrive late, and requests are repeated.
-    Late,
+    LateMessages,
     /// Voters change quickly, with crashes in between.
     Voters,
     /// Checkpoints with any offset, deletion of old records, truncation below a checkpoint.
@@ -59,12 +61,13 @@ pub enum Family {
     Brokers,
     /// The clock jumps.
     Clock,
-    Large,
+    /// Batches with many records or many bytes.
+    LargeBatches,
     /// Records that cannot be written.
-    Refused,
+    OversizedRecords,
     /// Handcrafted requests and invalid commands.
-    Odd,
-    /// Processes end and lose their unflushed data.
+    RareCommands,
+    /// Processes crash and lose their unflushed data.
     Crashes,
     /// Topics with configs and assignments, new partitions, config operations, ACLs, credentials and quotas.
     Admin,
@@ -73,16 +76,16 @@ pub enum Family {
 impl Family {
     /// The kinds of events that a seed chooses from. An addition would change the schedule of every seed.
     pub const ALL: [Family; 11] = [
-        Family::Late,
+        Family::LateMessages,
         Family::Voters,
         Family::Snapshots,
         Family::KraftVersion,
         Family::Features,
         Family::Brokers,
         Family::Clock,
-        Family::Large,
-        Family::Refused,
-        Family::Odd,
+        Family::LargeBatches,
+        Family::OversizedRecords,
+        Family::RareCommands,
         Family::Crashes,
     ];
 
@@ -95,16 +98,16 @@ impl Family {
     /// The name on the command line.
     pub fn name(self) -> &'static str {
         match self {
-            Family::Late => "late",
+            Family::LateMessages => "late",
             Family::Voters => "voters",
             Family::Snapshots => "snapshots",
             Family::KraftVersion => "kraft-version",
             Family::Features => "features",
             Family::Brokers => "brokers",
             Family::Clock => "clock",
-            Family::Large => "large",
-            Family::Refused => "refused",
-            Family::Odd => "odd",
+            Family::LargeBatches => "large",
+            Family::OversizedRecords => "refused",
+            Family::RareCommands => "odd",
             Family::Crashes => "crashes",
             Family::Admin => "admin",
         }
@@ -121,7 +124,7 @@ impl Family {
 impl Profile {
     /// The profile of a seed. If `only` is not empty, the cluster suits these kinds of events, and there are no
     /// others.
-    pub fn of(seed: u64, only: &[Family]) -> Self {
+    pub fn from_seed(seed: u64, only: &[Family]) -> Self {
         let mut rng = Rng::from_seed(seed).fork("profile");
         let families = if only.is_empty() {
             random_families(&mut rng)
@@ -153,9 +156,9 @@ impl Profile {
             observers: (count + 1..=count + observers).collect(),
             is_dynamic,
             has_controllers: wants_controllers || rng.chance(1, 2),
-            joins: is_dynamic && rng.chance(1, 4),
+            auto_join: is_dynamic && rng.chance(1, 4),
             setting: if rng.chance(1, 3) {
-                Setting::Odd
+                Setting::Unusual
             } else {
                 Setting::Plain
             },
@@ -195,7 +198,7 @@ impl Profile {
             "quorum": if self.is_dynamic { "dynamic" } else { "static" },
             "seed": seed,
             "trace": true,
-            "props": settings::plain(self, rng),
+            "props": settings::base_properties(self, rng),
         });
         if !self.has_controllers {
             init["controller"] = false.into();
@@ -203,25 +206,20 @@ impl Profile {
         if !self.observers.is_empty() {
             init["observers"] = self.observers.clone().into();
         }
-        if self.joins {
-            let own = |id: &i32| {
-                (
-                    id.to_string(),
-                    json!({ "controller.quorum.auto.join.enable": "true" }),
-                )
-            };
-            init["node_props"] =
-                Value::Object(self.observers.iter().map(own).collect::<Map<_, _>>());
+        if self.auto_join {
+            let props = json!({ "controller.quorum.auto.join.enable": "true" });
+            let node_props = |id: &i32| (id.to_string(), props.clone());
+            init["node_props"] = self.observers.iter().map(node_props).collect();
         }
         if rng.chance(1, 3) {
-            let first = |id: &i32| (id.to_string(), json!([i64::from(*id - 1) * 300]));
-            init["draws"] = Value::Object(self.nodes.iter().map(first).collect::<Map<_, _>>());
+            let preset_random = |id: &i32| (id.to_string(), json!([i64::from(*id - 1) * 300]));
+            init["draws"] = self.nodes.iter().map(preset_random).collect();
         }
         let has_brokers = self.has(Family::Brokers) || self.has(Family::Admin);
         if has_brokers && line >= Line::V4_0 && rng.chance(1, 2) {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
-        if self.setting == Setting::Odd {
+        if self.setting == Setting::Unusual {
             settings::add_unusual(self, line, &mut init, rng);
         }
         init
@@ -236,7 +234,7 @@ fn random_families(rng: &mut Rng) -> Vec<Family> {
     }
     rng.shuffle(&mut all);
     all.truncate(1 + rng.below(4) as usize);
-    // In most clusters, some processes must end.
+    // In most clusters, some processes must crash.
     if rng.chance(1, 2) && !all.contains(&Family::Crashes) {
         all.push(Family::Crashes);
     }
@@ -248,8 +246,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_family_and_every_size_of_a_quorum_is_drawn() {
-        let profiles: Vec<Profile> = (0..300).map(|seed| Profile::of(seed, &[])).collect();
+    fn seeds_cover_every_family_and_quorum_size() {
+        let profiles: Vec<Profile> = (0..300).map(|seed| Profile::from_seed(seed, &[])).collect();
         for family in Family::ALL {
             let count = profiles
                 .iter()

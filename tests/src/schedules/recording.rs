@@ -1,3 +1,5 @@
+//! Reads and writes schedules (lists of JSON commands) together with real Kafka's responses.
+
 use std::fs;
 use std::io::{self, BufWriter, Read as _, Write as _};
 use std::path::Path;
@@ -6,20 +8,20 @@ use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
 use releases::Release;
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
-use crate::recorded::driven::Answer;
+use crate::recorded::driven::DriverResponse;
 
-/// A schedule with the answers of one release of real Kafka. The file consists of lines
-/// `{"c": command, "a": answer}`. If its name ends in `.gz`, it is compressed with gzip. A file can contain several
-/// recordings, separated by empty lines. The first answer contains the release. If this answer is an error, the file
+/// A schedule with the responses of one release of real Kafka. The file consists of lines
+/// `{"c": command, "a": response}`. If its name ends in `.gz`, it is compressed with gzip. A file can contain several
+/// recordings, separated by empty lines. The first response contains the release. If this response is an error, the file
 /// name contains the release: `NAME@RELEASE.jsonl`.
 #[derive(Clone, Debug)]
 pub struct Recording {
     pub release: Release,
     pub schedule: Vec<Value>,
-    /// One answer for each command.
+    /// One response for each command.
     pub answers: Vec<Value>,
 }
 
@@ -30,13 +32,13 @@ pub enum RecordingError {
     Read(#[from] io::Error),
     #[error("{0}")]
     Json(#[from] serde_json::Error),
-    /// Neither the first answer nor the file name contains a known release.
+    /// Neither the first response nor the file name contains a known release.
     #[error("it does not say which release answered: {0}")]
     Release(String),
     /// The file does not contain exactly one recording.
     #[error("{0} recordings in one file")]
-    NotOne(usize),
-    /// The number of answers does not match the number of commands.
+    NotExactlyOne(usize),
+    /// The number of responses does not match the number of commands.
     #[error("{commands} commands, {answers} answers")]
     Count { commands: usize, answers: usize },
 }
@@ -44,12 +46,9 @@ pub enum RecordingError {
 impl Recording {
     /// Reads a file with exactly one recording.
     pub fn read(path: &Path) -> Result<Self, RecordingError> {
-        let mut all = Self::read_all(path)?;
-        let count = all.len();
-        match all.pop() {
-            Some(recording) if count == 1 => Ok(recording),
-            _ => Err(RecordingError::NotOne(count)),
-        }
+        let [recording] = <[Self; 1]>::try_from(Self::read_all(path)?)
+            .map_err(|all| RecordingError::NotExactlyOne(all.len()))?;
+        Ok(recording)
     }
 
     /// Reads all recordings of a file.
@@ -62,37 +61,43 @@ impl Recording {
             bytes.as_slice().read_to_string(&mut text)?;
         }
         let parts = text.split("\n\n").filter(|part| !part.trim().is_empty());
-        parts.map(|part| Self::of_lines(part, path)).collect()
+        parts.map(|part| Self::parse(part, path)).collect()
     }
 
-    fn of_lines(text: &str, path: &Path) -> Result<Self, RecordingError> {
+    fn parse(text: &str, path: &Path) -> Result<Self, RecordingError> {
         let (mut schedule, mut answers) = (Vec::new(), Vec::new());
         for line in text.lines() {
             let line: Line = serde_json::from_str(line)?;
             schedule.push(line.command);
-            answers.push(line.answer);
+            answers.push(line.response);
         }
-        Self::of(schedule, answers, path)
+        Self::new(schedule, answers, path)
     }
 
-    /// Combines a schedule of `oracle/schedules` with a file of its answers.
+    /// Combines a schedule of `oracle/schedules` with a file of its responses.
     pub fn of_files(schedule: &Path, answers: &Path) -> Result<Self, RecordingError> {
-        Self::of(lines(schedule)?, lines(answers)?, answers)
+        Self::new(
+            read_json_lines(schedule)?,
+            read_json_lines(answers)?,
+            answers,
+        )
     }
 
-    fn of(schedule: Vec<Value>, answers: Vec<Value>, path: &Path) -> Result<Self, RecordingError> {
+    fn new(schedule: Vec<Value>, answers: Vec<Value>, path: &Path) -> Result<Self, RecordingError> {
         if schedule.len() != answers.len() || answers.is_empty() {
             return Err(RecordingError::Count {
                 commands: schedule.len(),
                 answers: answers.len(),
             });
         }
-        let answered = Answer::deserialize(&answers[0])?.kafka;
-        let named = answered
+        let reported_release = DriverResponse::deserialize(&answers[0])?.kafka;
+        let release_name = reported_release
             .or_else(|| release_in_name(path))
             .unwrap_or_default();
         Ok(Recording {
-            release: named.parse().map_err(|_| RecordingError::Release(named))?,
+            release: release_name
+                .parse()
+                .map_err(|_| RecordingError::Release(release_name))?,
             schedule,
             answers,
         })
@@ -102,13 +107,8 @@ impl Recording {
     pub fn write(&self, path: &Path) -> io::Result<()> {
         let file = BufWriter::new(fs::File::create(path)?);
         let mut file = GzEncoder::new(file, Compression::best());
-        for (command, answer) in self.schedule.iter().zip(&self.answers) {
-            let line = Line {
-                command: command.clone(),
-                answer: answer.clone(),
-            };
-            serde_json::to_writer(&mut file, &line)?;
-            file.write_all(b"\n")?;
+        for (command, response) in self.schedule.iter().zip(&self.answers) {
+            writeln!(file, "{}", json!({ "c": command, "a": response }))?;
         }
         file.finish()?.flush()
     }
@@ -122,16 +122,16 @@ fn release_in_name(path: &Path) -> Option<String> {
 }
 
 /// A line of a recording.
-#[derive(Serialize, Deserialize)]
+#[derive(Deserialize)]
 struct Line {
     #[serde(rename = "c")]
     command: Value,
     #[serde(rename = "a")]
-    answer: Value,
+    response: Value,
 }
 
-/// The commands or answers of a file, without comments.
-pub(super) fn lines(path: &Path) -> Result<Vec<Value>, RecordingError> {
+/// The commands or responses of a file, without comments.
+pub(crate) fn read_json_lines(path: &Path) -> Result<Vec<Value>, RecordingError> {
     let text = fs::read_to_string(path)?;
     let lines = text
         .lines()

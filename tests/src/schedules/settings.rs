@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::profile::{Family, Profile};
 
 /// The properties of an ordinary cluster.
-pub(super) fn plain(profile: &Profile, rng: &mut Rng) -> Value {
+pub(super) fn base_properties(profile: &Profile, rng: &mut Rng) -> Value {
     let mut props =
         json!({ "metadata.max.idle.interval.ms": if rng.chance(1, 6) { "500" } else { "0" } });
     let mut set = |chance: u64, out_of: u64, key: &str, values: &[&str], rng: &mut Rng| {
@@ -35,21 +35,20 @@ pub(super) fn plain(profile: &Profile, rng: &mut Rng) -> Value {
 
 /// Adds unusual settings to a cluster.
 pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: &mut Rng) {
-    properties(line, &mut init["props"], rng);
+    add_unusual_properties(line, &mut init["props"], rng);
     if rng.chance(3, 10) {
         let names = [
             "3.9-IV0", "3.8-IV0", "3.7-IV4", "3.3-IV3", "4.0-IV3", "4.0-IV1", "4.1-IV1", "4.2-IV1",
             "4.3-IV0",
         ];
-        let known = match line {
-            Line::V3_7 | Line::V3_8 => &names[2..4],
+        let supported_versions = match line {
             Line::V3_9 => &names[..4],
             Line::V4_0 => &names[..5],
             Line::V4_1 => &names[..7],
             _ if line < Line::V3_9 => &names[2..4],
             _ => &names[..],
         };
-        init["release_version"] = (*rng.pick(known).unwrap_or(&"3.9-IV0")).into();
+        init["release_version"] = (*rng.pick(supported_versions).unwrap_or(&"3.9-IV0")).into();
         if let Some(init) = init.as_object_mut() {
             // Older levels are not compatible with newer features.
             init.remove("features");
@@ -74,7 +73,7 @@ pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: 
     }
 }
 
-fn properties(line: Line, props: &mut Value, rng: &mut Rng) {
+fn add_unusual_properties(line: Line, props: &mut Value, rng: &mut Rng) {
     let mut set = |chance: u64, key: &str, values: &[&str], rng: &mut Rng| {
         if rng.chance(chance, 10) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();

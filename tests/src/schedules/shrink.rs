@@ -1,3 +1,5 @@
+//! Minimizes a schedule (a list of commands) on which kraftsim and Kafka differ.
+
 use serde_json::Value;
 
 /// Removes commands as long as `still_differs` returns true. It makes at most `budget` attempts.
@@ -8,27 +10,27 @@ pub fn shrink(
     mut budget: usize,
     mut still_differs: impl FnMut(&[Value]) -> bool,
 ) -> Vec<Value> {
-    let mut kept = schedule.to_vec();
-    let mut chunk = kept.len() / 2;
+    let mut shortest = schedule.to_vec();
+    let mut chunk = shortest.len() / 2;
     while chunk > 0 && budget > 0 {
-        let mut at = 1;
+        let mut start = 1;
         let mut removed_any = false;
-        while at < kept.len() && budget > 0 {
-            let end = (at + chunk).min(kept.len());
-            let candidate = [&kept[..at], &kept[end..]].concat();
+        while start < shortest.len() && budget > 0 {
+            let end = (start + chunk).min(shortest.len());
+            let candidate = [&shortest[..start], &shortest[end..]].concat();
             budget -= 1;
             if still_differs(&candidate) {
-                kept = candidate;
+                shortest = candidate;
                 removed_any = true;
             } else {
-                at = end;
+                start = end;
             }
         }
         if !removed_any || chunk > 1 {
             chunk /= 2;
         }
     }
-    kept
+    shortest
 }
 
 #[cfg(test)]
@@ -40,9 +42,10 @@ mod tests {
     #[test]
     fn irrelevant_commands_are_removed() {
         let schedule: Vec<Value> = (0..40).map(|n| json!(n)).collect();
-        let both = |kept: &[Value]| kept.contains(&json!(7)) && kept.contains(&json!(31));
-        let shrunk = shrink(&schedule, 1000, both);
+        let contains_both =
+            |shortest: &[Value]| shortest.contains(&json!(7)) && shortest.contains(&json!(31));
+        let shrunk = shrink(&schedule, 1000, contains_both);
         assert_eq!(shrunk, [json!(0), json!(7), json!(31)]);
-        assert_eq!(shrink(&schedule, 0, both).len(), 40);
+        assert_eq!(shrink(&schedule, 0, contains_both).len(), 40);
     }
 }

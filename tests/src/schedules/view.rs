@@ -1,9 +1,11 @@
+//! Tracks the cluster state from kraftsim's responses, so that the schedule generator can choose applicable commands.
+
 use std::collections::BTreeMap;
 
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::recorded::driven::{Answer, Finished, MessageKind, NodeState, Step};
+use crate::recorded::driven::{DriverResponse, MessageKind, NodeState, OperationResult};
 
 /// The generator's knowledge of a run: the last state of every node, and the undelivered messages.
 #[derive(Clone, Debug, Default)]
@@ -22,16 +24,17 @@ pub(super) struct View {
 pub(super) struct InFlight {
     pub from: i32,
     pub to: i32,
-    /// The version of a request.
+    /// The API version if the message is a request; `None` for a response.
     pub request: Option<i16>,
 }
 
 impl View {
-    /// Updates the view from the answer to `command`.
-    pub(super) fn observe(&mut self, command: &Value, answer: &Value) -> Answer {
-        let answer = Answer::deserialize(answer).expect("kraftsim answers in the driver's form");
+    /// Updates the view from the response to `command`.
+    pub(super) fn observe(&mut self, command: &Value, response: &Value) -> DriverResponse {
+        let response =
+            DriverResponse::deserialize(response).expect("kraftsim answers in the driver's form");
         if let (Some("registerBroker"), Some(number), Some(broker)) =
-            (command["op"].as_str(), answer.op, command["id"].as_i64())
+            (command["op"].as_str(), response.op, command["id"].as_i64())
         {
             self.registrations.insert(number, broker as i32);
         }
@@ -40,37 +43,32 @@ impl View {
         {
             self.in_flight.remove(&id);
         }
-        for sent in &answer.sent {
-            let flight = InFlight {
+        for sent in &response.sent {
+            let message = InFlight {
                 from: sent.from,
                 to: sent.to,
                 request: (sent.kind == MessageKind::Request).then_some(sent.version),
             };
-            self.in_flight.insert(sent.id, flight);
+            self.in_flight.insert(sent.id, message);
         }
-        for step in answer.steps() {
-            if let Step::DeliveredOrDropped(id) = step {
-                self.in_flight.remove(&id);
-            }
+        for id in response.consumed_messages() {
+            self.in_flight.remove(&id);
         }
-        for state in &answer.changed {
+        for state in &response.changed {
             for operation in &state.ops {
                 self.observe_result(operation);
             }
             self.states.insert(state.node, state.clone());
         }
-        answer
+        response
     }
 
-    fn observe_result(&mut self, operation: &Finished) {
+    fn observe_result(&mut self, operation: &OperationResult) {
         let result = &operation.result;
         if let (Some(broker), Some(text)) =
             (self.registrations.remove(&operation.op), result.as_str())
         {
-            let digits = text
-                .chars()
-                .filter(char::is_ascii_digit)
-                .collect::<String>();
+            let digits: String = text.chars().filter(char::is_ascii_digit).collect();
             self.broker_epochs
                 .insert(broker, digits.parse().unwrap_or(-1));
         }
@@ -128,7 +126,7 @@ impl View {
         self.running_where(|state| state.high_watermark > 0)
     }
 
-    /// The nodes whose processes ended by a fault and were not removed.
+    /// The nodes that had a fatal fault and have not received a `crash` command yet.
     pub(super) fn failed(&self) -> Vec<i32> {
         let has_failed = |state: &NodeState| !state.up && state.role.is_some();
         let failed = self.states.iter().filter(|(_, state)| has_failed(state));
@@ -140,13 +138,13 @@ impl View {
         self.running_where(|state| state.woken || !state.inbox.is_empty())
     }
 
-    pub(super) fn running_where(&self, wanted: impl Fn(&NodeState) -> bool) -> Vec<i32> {
-        let mut up = self.states.iter().collect::<Vec<_>>();
-        up.retain(|(_, state)| state.up && wanted(state));
-        up.into_iter().map(|(node, _)| *node).collect()
+    pub(super) fn running_where(&self, predicate: impl Fn(&NodeState) -> bool) -> Vec<i32> {
+        let states = self.states.values();
+        let matching = states.filter(|state| state.up && predicate(state));
+        matching.map(|state| state.node).collect()
     }
 
-    /// The waiting times of the nodes, except infinite ones.
+    /// The times until the next poll of each running node in ms, if positive and below one minute.
     pub(super) fn waits(&self) -> Vec<i64> {
         let up = self.states.values().filter(|state| state.up);
         up.map(|state| state.next_poll_within)

@@ -1,3 +1,5 @@
+//! Checks that a rehearsal (a simulated upgrade) predicts the recorded outcome of an upgrade path on real servers.
+
 use std::fmt;
 
 use determinism::Time;
@@ -12,7 +14,7 @@ use super::outcome::PathOutcome;
 use super::spec::path_of;
 use crate::lived::Recording;
 use crate::lived::header::header;
-use crate::lived::names::Names;
+use crate::lived::names::IdPlaceholders;
 
 /// How long the recorder waited for the real servers.
 const PHASE_LIMIT: Time = Time::from_secs(40);
@@ -21,7 +23,7 @@ const PHASE_LIMIT: Time = Time::from_secs(40);
 #[derive(Clone, Debug)]
 pub struct PathVerdict {
     pub path: Path,
-    /// What real Kafka did.
+    /// The outcome on real Kafka.
     pub real: PathOutcome,
     /// The first timing with the same outcome.
     pub predicted_by: Option<Timing>,
@@ -38,18 +40,17 @@ pub struct Timing {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Network {
-    Calm,
-    /// New leaders are cut off for some seconds during the first start. Real servers that are slow at that moment look the same
-    /// to each other.
-    CutsOffFirstLeaders,
+    Healthy,
+    /// New leaders are isolated for some seconds during the first start. This models real servers that are slow at startup.
+    IsolatesFirstLeaders,
 }
 
 impl fmt::Display for Timing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.seed)?;
         match self.network {
-            Network::Calm => Ok(()),
-            Network::CutsOffFirstLeaders => f.write_str(", first leaders cut off"),
+            Network::Healthy => Ok(()),
+            Network::IsolatesFirstLeaders => f.write_str(", first leaders cut off"),
         }
     }
 }
@@ -67,22 +68,22 @@ impl PathVerdict {
 ///
 /// If the recorded actions do not form a path, or the nodes cannot be created.
 pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
-    let no_path = || format!("{}: its actions are no path", recording.id());
-    let (path, phases) = path_of(recording).ok_or_else(no_path)?;
+    let invalid_path = || format!("{}: its actions are no path", recording.id());
+    let (path, phases) = path_of(recording).ok_or_else(invalid_path)?;
     let (mut plan, names) = plan(&path, recording)?;
     let mut verdict = PathVerdict {
         path,
-        real: PathOutcome::recorded(recording, &phases),
+        real: PathOutcome::from_recording(recording, &phases),
         predicted_by: None,
         differences: Vec::new(),
     };
-    for network in [Network::Calm, Network::CutsOffFirstLeaders] {
-        if network == Network::CutsOffFirstLeaders {
+    for network in [Network::Healthy, Network::IsolatesFirstLeaders] {
+        if network == Network::IsolatesFirstLeaders {
             plan.troubles.insert(0, PhaseFault::LeadersCutOff);
         }
         for seed in 1..=max_seed {
             plan.seed = seed;
-            let predicted = PathOutcome::rehearsed(&rehearse(&plan), &names);
+            let predicted = PathOutcome::from_rehearsal(&rehearse(&plan), &names);
             let differences = verdict.real.differences_from(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
@@ -98,7 +99,7 @@ pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String
 }
 
 /// The plan for a path, with the recorded format options and addresses, and the names of its directory ids.
-fn plan(path: &Path, recording: &Recording) -> Result<(Plan, Names), String> {
+fn plan(path: &Path, recording: &Recording) -> Result<(Plan, IdPlaceholders), String> {
     let mut load = |file: &str| Err(format!("{file}: a path gives no files"));
     let mut format = "format all".to_owned();
     if path.quorum == QuorumKind::Dynamic {
@@ -115,9 +116,9 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, Names), String> {
         Ok(machines.collect::<Vec<Machine>>())
     });
     let machines = formatted.map_err(|problem| problem.to_string())?;
-    let mut names = Names::default();
+    let mut names = IdPlaceholders::default();
     let nodes = machines.iter().map(|machine| {
-        names.directory_of(machine);
+        names.add_machine(machine);
         PlannedNode {
             config: machine.config().clone(),
             disk: machine.disk().clone(),

@@ -1,15 +1,15 @@
-//! Checks that rehearsals predict the outcome of random upgrade paths on real servers.
+//! Checks that rehearsals (simulated upgrades) predict the outcome of random upgrade paths on real servers.
 //!
-//! Reading order: [`drawn`] (generates a path), [`spec`](spec()) (converts it to and from the oracle's format), [`PathOutcome`] (the
-//! recorded or simulated result), [`judge`](judge()) (compares the results), `page` (docs/generated/agreement-paths.md).
+//! [`generate_path`] generates a path, [`spec`](spec()) converts it to the recorder's format, [`PathOutcome`] is the recorded or
+//! simulated result, [`judge`](judge()) compares the results, and `page` renders docs/generated/agreement-paths.md.
 
-mod drawn;
+mod generator;
 mod judge;
 mod outcome;
 mod page;
 mod spec;
 
-pub use drawn::{RELEASES, drawn};
+pub use generator::{RELEASES, generate_path};
 pub use judge::{Network, PathVerdict, Timing, judge};
 pub use outcome::PathOutcome;
 pub use page::{describe_path, known_differences, page};

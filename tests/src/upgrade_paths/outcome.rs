@@ -1,3 +1,5 @@
+//! Extracts a comparable outcome of an upgrade path from a recording of real Kafka or from a rehearsal (a simulation).
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
@@ -6,18 +8,18 @@ use simulator::SimDisk;
 use simulator::rehearse::{PhaseOutcome, Rehearsal, level_name};
 
 use crate::lived::Recording;
-use crate::lived::log::{Log, batches_on, shared, simulated_batch};
-use crate::lived::names::Names;
+use crate::lived::log::{Log, batches_on, shared_placeholders, simulated_batch};
+use crate::lived::names::IdPlaceholders;
 use crate::lived::tools::field;
 use crate::recorded::lived::{Operation, RecordedAction};
 
 /// The outcome of a path, without its random parts: the leader, epochs, no-ops, registrations of controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PathOutcome {
-    /// After the first start, and after each step.
+    /// A summary of the cluster state after the first start and after each step.
     pub phases: Vec<String>,
     /// The nodes on which a process exited.
-    pub ended: BTreeSet<NodeId>,
+    pub exited_nodes: BTreeSet<NodeId>,
     /// The finalized levels above 0 at the end, as the quorum reports them. kraft.version is read from the log instead.
     pub features: BTreeMap<String, String>,
     /// The final voters, in ascending order.
@@ -34,46 +36,47 @@ struct Voter {
 
 impl PathOutcome {
     /// The recorded outcome. `phases` has the actions of each step, followed by the final queries.
-    pub fn recorded(recording: &Recording, phases: &[&[RecordedAction]]) -> Self {
+    pub fn from_recording(recording: &Recording, phases: &[&[RecordedAction]]) -> Self {
         let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
         let last_of_each = steps.iter().filter_map(|phase| phase.last());
         let mut output = queries
             .iter()
             .copied()
             .flatten()
-            .flat_map(|done| &done.said);
+            .flat_map(|entry| &entry.said);
         let levels = output.clone().filter_map(|line| {
             let level = field(line, "FinalizedVersionLevel:")?;
             Some((field(line, "Feature:")?.to_owned(), level.to_owned()))
         });
         let voters = output.find_map(|line| line.strip_prefix("CurrentVoters:"));
-        let voters: Vec<Voter> = voters
+        let mut voters: Vec<Voter> = voters
             .and_then(|text| serde_json::from_str(text.trim()).ok())
             .unwrap_or_default();
+        voters.sort_by_key(|voter| voter.id);
         let servers = recording.outcome.servers.iter();
-        let ended = servers.filter(|server| server.ended_by == "itself");
-        let (shared, mut log) = (shared(recording), Log::default());
-        for batch in recording.actions().iter().flat_map(|done| &done.records) {
-            log.push(&shared.batch(batch));
+        let exited_nodes = servers.filter(|server| server.ended_by == "itself");
+        let (placeholders, mut log) = (shared_placeholders(recording), Log::default());
+        for batch in recording.actions().iter().flat_map(|entry| &entry.records) {
+            log.push(&placeholders.batch(batch));
         }
         PathOutcome {
             phases: last_of_each.map(recorded_phase).collect(),
-            ended: ended.map(|server| NodeId(server.node)).collect(),
-            features: without_random_parts(levels),
-            voters: sorted(voters.iter().map(|voter| NodeId(voter.id))),
+            exited_nodes: exited_nodes.map(|server| NodeId(server.node)).collect(),
+            features: comparable_levels(levels),
+            voters: voters.iter().map(|voter| NodeId(voter.id)).collect(),
             log: records(&log),
         }
     }
 
-    /// What a rehearsal did; `names` stand for the first directory ids.
-    pub fn rehearsed(rehearsal: &Rehearsal, names: &Names) -> Self {
+    /// The simulated outcome. `names` has the placeholders of the initial directory ids.
+    pub fn from_rehearsal(rehearsal: &Rehearsal, names: &IdPlaceholders) -> Self {
         let phases = &rehearsal.phases;
         let mut names = names.clone();
         for (id, node) in phases.iter().flat_map(|phase| &phase.nodes) {
-            names.directory_on(*id, &node.disk);
+            names.add_disk(*id, &node.disk);
         }
         let nodes = phases.iter().flat_map(|phase| &phase.nodes);
-        let ended = nodes.filter(|(_, node)| node.refusal.is_some());
+        let exited_nodes = nodes.filter(|(_, node)| node.refusal.is_some());
         let last = phases.last();
         let facts = last.and_then(|phase| phase.facts.as_ref());
         let version = facts.and_then(|facts| facts.metadata_version);
@@ -84,18 +87,14 @@ impl PathOutcome {
             (name, level)
         });
         let mut log = Log::default();
-        for batch in last
-            .and_then(reference_disk)
-            .map(batches_on)
-            .into_iter()
-            .flatten()
-        {
+        let disk = last.and_then(reference_disk);
+        for batch in disk.into_iter().flat_map(batches_on) {
             log.push(&simulated_batch(&names, &batch));
         }
         PathOutcome {
             phases: phases.iter().map(rehearsed_phase).collect(),
-            ended: ended.map(|(id, _)| *id).collect(),
-            features: without_random_parts(levels),
+            exited_nodes: exited_nodes.map(|(id, _)| *id).collect(),
+            features: comparable_levels(levels),
             voters: facts.map(|facts| facts.voters.clone()).unwrap_or_default(),
             log: records(&log),
         }
@@ -103,49 +102,40 @@ impl PathOutcome {
 
     /// The differences from the predicted outcome.
     pub fn differences_from(&self, predicted: &PathOutcome) -> Vec<String> {
-        let mut predicted = predicted.clone();
         let mut differences = Vec::new();
-        for (number, (recorded, simulated)) in self.phases.iter().zip(&predicted.phases).enumerate()
-        {
+        let mut compare = |label: &str, recorded: String, simulated: String| {
             if recorded != simulated {
-                differences.push(format!(
-                    "phase {}: {recorded} there, {simulated} here",
-                    number + 1
-                ));
-            }
-        }
-        let mut differ = |what: &str, recorded: String, simulated: String| {
-            if recorded != simulated {
-                differences.push(format!("{what}: {recorded} there, {simulated} here"));
+                differences.push(format!("{label}: {recorded} there, {simulated} here"));
             }
         };
-        differ(
-            "ended by themselves",
-            format!("{:?}", self.ended),
-            format!("{:?}", predicted.ended),
-        );
-        if self.voters.is_empty() {
-            // The tools got no response: there is no leader, or metadata.version is below 3.7-IV0. The log has the same facts.
-            predicted.features = BTreeMap::new();
-            predicted.voters = Vec::new();
+        for (number, (real, simulated)) in (1..).zip(self.phases.iter().zip(&predicted.phases)) {
+            compare(&format!("phase {number}"), real.clone(), simulated.clone());
         }
-        differ(
-            "features",
-            format!("{:?}", self.features),
-            format!("{:?}", predicted.features),
-        );
-        differ(
-            "voters",
-            format!("{:?}", self.voters),
-            format!("{:?}", predicted.voters),
-        );
-        let same = self.log.iter().zip(&predicted.log);
-        let same = same
+        let mut predicted = predicted.clone();
+        if self.voters.is_empty() {
+            // The tools got no response: there is no leader, or metadata.version is below 3.7-IV0. The log comparison covers both fields.
+            predicted.features.clear();
+            predicted.voters.clear();
+        }
+        let mut compare_field = |label: &str, field: fn(&Self) -> String| {
+            compare(label, field(self), field(&predicted));
+        };
+        compare_field("ended by themselves", |side| {
+            format!("{:?}", side.exited_nodes)
+        });
+        compare_field("features", |side| format!("{:?}", side.features));
+        compare_field("voters", |side| format!("{:?}", side.voters));
+        let common_prefix = self.log.iter().zip(&predicted.log);
+        let common_prefix = common_prefix
             .take_while(|(recorded, simulated)| recorded == simulated)
             .count();
-        let next = |log: &[String]| log.get(same).cloned().unwrap_or("nothing more".to_owned());
-        let place = format!("record {} of the log", same + 1);
-        differ(&place, next(&self.log), next(&predicted.log));
+        let next = |log: &[String]| {
+            log.get(common_prefix)
+                .cloned()
+                .unwrap_or("nothing more".to_owned())
+        };
+        let position = format!("record {} of the log", common_prefix + 1);
+        compare(&position, next(&self.log), next(&predicted.log));
         differences
     }
 }
@@ -163,7 +153,7 @@ fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
     )
 }
 
-/// Without an active controller, no request can be refused.
+/// Summarizes a phase. `granted` is whether the phase's admin request succeeded; `None` if there was no request.
 fn phase(is_active: bool, granted: Option<bool>) -> String {
     let text = match (is_active, granted) {
         (true, Some(false)) => "active, refused",
@@ -175,7 +165,7 @@ fn phase(is_active: bool, granted: Option<bool>) -> String {
     text.to_owned()
 }
 
-/// The disk whose log counts: the leader's, else the one with the longest log of the newest epoch.
+/// The disk whose log is compared: the leader's, or else the one with the longest log of the newest epoch.
 fn reference_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
     if let Some(leader) = last.leader {
         return last.nodes.get(&leader).map(|node| &node.disk);
@@ -187,25 +177,17 @@ fn reference_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
     })
 }
 
-fn without_random_parts(
-    levels: impl Iterator<Item = (String, String)>,
-) -> BTreeMap<String, String> {
+fn comparable_levels(levels: impl Iterator<Item = (String, String)>) -> BTreeMap<String, String> {
     levels
         .filter(|(name, level)| name != "kraft.version" && level != "0")
         .collect()
 }
 
-fn sorted(ids: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
-    let mut ids: Vec<NodeId> = ids.collect();
-    ids.sort_unstable();
-    ids
-}
-
 fn records(log: &Log) -> Vec<String> {
     let timing_dependent = ["LeaderChange", "NO_OP_RECORD"];
-    let kept = log.entries.iter().filter(|entry| {
+    let entries = log.entries.iter().filter(|entry| {
         let kind = entry.record["type"].as_str();
         !kind.is_some_and(|kind| timing_dependent.contains(&kind))
     });
-    kept.map(|entry| entry.record.to_string()).collect()
+    entries.map(|entry| entry.record.to_string()).collect()
 }

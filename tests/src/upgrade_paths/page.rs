@@ -1,3 +1,5 @@
+//! Generates `docs/generated/agreement-paths.md`, which compares simulated and recorded upgrade paths.
+
 use std::fmt::Write as _;
 
 use simulator::rehearse::{RollOrder, Step};
@@ -13,34 +15,38 @@ pub fn known_differences() -> KnownDifferences {
 
 /// The verdicts as a page: `docs/generated/agreement-paths.md`.
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
-    let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
-    let agree = agree.count();
-    let mut text = String::from(OPENING);
-    let _ = writeln!(text, "**{agree} of {} paths agree.**\n", verdicts.len());
+    let matching_paths = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
+    let matching_paths = matching_paths.count();
+    let mut text = String::from(INTRODUCTION);
+    let _ = writeln!(
+        text,
+        "**{matching_paths} of {} paths agree.**\n",
+        verdicts.len()
+    );
     text.push_str("| path | steps | outcome | schedule |\n|---|---|---|--:|\n");
     for (id, verdict) in verdicts {
-        let mut end = verdict.real.phases.last().cloned().unwrap_or_default();
+        let mut outcome = verdict.real.phases.last().cloned().unwrap_or_default();
         if let Some(version) = verdict.real.features.get("metadata.version") {
-            let _ = write!(end, ", {version}");
+            let _ = write!(outcome, ", {version}");
         }
         let timing = verdict.predicted_by.map(|timing| timing.to_string());
         let _ = writeln!(
             text,
-            "| {id} | {} | {end} | {} |",
+            "| {id} | {} | {outcome} | {} |",
             describe_path(&verdict.path),
             timing.as_deref().unwrap_or("none"),
         );
     }
     let differing = verdicts.iter();
     let differing = differing.filter(|(_, verdict)| !verdict.agrees());
-    for (place, (id, verdict)) in differing.enumerate() {
-        if place == 0 {
+    for (index, (id, verdict)) in differing.enumerate() {
+        if index == 0 {
             text.push_str("\n## Differences\n");
         }
         let reason = known.reason(id).unwrap_or("No reason known.");
         let _ = writeln!(text, "\n**{id}**: {reason}\n");
-        for what in &verdict.differences {
-            let _ = writeln!(text, "* `{}`", what.replace('`', "'"));
+        for difference in &verdict.differences {
+            let _ = writeln!(text, "* `{}`", difference.replace('`', "'"));
         }
     }
     text
@@ -71,7 +77,7 @@ pub fn describe_path(path: &Path) -> String {
     path.to_string()
 }
 
-const OPENING: &str = "\
+const INTRODUCTION: &str = "\
 # Agreement: upgrade paths
 
 Three real controllers ran each path below, and `kraftsim rehearse` must predict the outcome. The last column is the first simulated

@@ -1,5 +1,5 @@
-//! Converts a path to and from the oracle's format (`oracle/README.md`, "Cluster histories"), so that recordings stay readable when the
-//! generator changes.
+//! Converts a path to and from the format of the oracle, the tool that records real Kafka (`oracle/README.md`, "Cluster histories"),
+//! so that recordings stay readable when the generator changes.
 
 use std::collections::BTreeMap;
 
@@ -11,14 +11,14 @@ use simulator::rehearse::{Step, level_name};
 use simulator::run::action::{Change, QuorumKind};
 use simulator::upgrade::{Checkpoints, Path, Start};
 
-use super::drawn::{CONTROLLERS, legs, restarted, rolled};
+use super::generator::{CONTROLLERS, path_steps, restart_step, roll_step};
 use crate::lived::Recording;
-use crate::lived::tools::after;
+use crate::lived::tools::flag_value;
 use crate::recorded::lived::{Nodes, Operation, RecordedAction, StartNodes, StopNodes, Tool};
 
 /// Makes Kafka's tools time out if there is no leader.
 const ADMIN_TIMEOUTS: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
-/// A busy machine must not look like a broken network: several times Kafka's defaults.
+/// Several times Kafka's defaults, so that a busy host does not cause elections.
 const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.election.timeout.ms", 3_000),
     ("controller.quorum.fetch.timeout.ms", 8_000),
@@ -27,7 +27,7 @@ const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
 /// How many seconds a start may take until there is a leader.
 const START_TIMEOUT_SECS: u32 = 240;
 const ADMIN_CONFIG_ARGS: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
-/// The final queries for the leader and the finalized features.
+/// The number of actions at the end of a recording that query the quorum and the finalized features.
 const FINAL_QUERIES: usize = 2;
 
 /// The specification for the oracle. Its title describes the path.
@@ -62,12 +62,12 @@ pub fn spec(id: &str, path: &Path) -> Value {
     })
 }
 
-/// How many directory ids a node has had, and which of them is a voter's.
+/// For each node: (number of its newest directory id, number of the directory id in the voter set, if any), counted from 1.
 #[derive(Default)]
 struct Directories(BTreeMap<NodeId, (u32, Option<u32>)>);
 
 impl Directories {
-    fn of(&mut self, id: NodeId) -> &mut (u32, Option<u32>) {
+    fn entry(&mut self, id: NodeId) -> &mut (u32, Option<u32>) {
         self.0.entry(id).or_insert((1, Some(1)))
     }
 }
@@ -86,7 +86,7 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
         }
         Step::Kill(id) => vec![stop(*id, "kill9"), start(vec![id.0], None)],
         Step::Reformat(id) => {
-            directories.of(*id).0 += 1;
+            directories.entry(*id).0 += 1;
             let voters = match quorum {
                 QuorumKind::Static => "static",
                 QuorumKind::Dynamic => "no-initial-controllers",
@@ -103,24 +103,24 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
             level,
             change,
         } => {
-            let wanted = format!("{feature}={level}");
+            let feature_level = format!("{feature}={level}");
             let mut args = match change {
                 Change::Upgrade => vec!["upgrade"],
                 Change::Downgrade => vec!["downgrade"],
                 Change::UnsafeDowngrade => vec!["downgrade", "--unsafe"],
             };
-            args.extend(["--feature", &wanted]);
+            args.extend(["--feature", &feature_level]);
             vec![tool("features", &args)]
         }
         Step::AddVoter(id) => {
-            let (newest, voter) = directories.of(*id);
+            let (newest, voter) = directories.entry(*id);
             voter.get_or_insert(*newest);
             let config = format!("@WORK@/node-{id}/server.properties");
             let args = ["--command-config", &config, "add-controller"];
             vec![json!({"tool": "metadata-quorum", "args": args, "to": "controllers", "quiet": 2})]
         }
         Step::RemoveVoter(id) => {
-            let (newest, voter) = directories.of(*id);
+            let (newest, voter) = directories.entry(*id);
             let directory = format!("@DIR-{id}.{}@", voter.take().unwrap_or(*newest));
             let args = [
                 "remove-controller",
@@ -193,25 +193,25 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedActi
             release: release_of(first)?,
             trouble: None,
         },
-        legs: legs(steps),
+        legs: path_steps(steps),
     };
     Some((path, phases))
 }
 
 /// The next step, and the number of its actions.
 fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
-    let kind_at = |at: usize| actions.get(at).map(|done| &done.action.operation);
+    let kind_at = |index: usize| actions.get(index).map(|entry| &entry.action.operation);
     Some(match (kind_at(0)?, kind_at(1)) {
         (Operation::Stop(stopped), Some(Operation::Wipe(_))) => {
             (Step::Reformat(stopped_node(stopped)?), 4)
         }
         (Operation::Stop(stopped), Some(Operation::Start(started))) => {
-            let again = match (stopped_node(stopped), started.version.is_some()) {
-                (None, _) => restarted(release_of(started)?),
-                (Some(id), true) => rolled(id, release_of(started)?),
+            let step = match (stopped_node(stopped), started.version.is_some()) {
+                (None, _) => restart_step(release_of(started)?),
+                (Some(id), true) => roll_step(id, release_of(started)?),
                 (Some(id), false) => Step::Kill(id),
             };
-            (again, 2)
+            (step, 2)
         }
         (Operation::Tool(tool), _) => (requested_step(tool)?, 1),
         _ => return None,
@@ -230,23 +230,23 @@ fn release_of(start: &StartNodes) -> Option<Release> {
 }
 
 fn version_named(name: &str, tool: Release) -> Option<MetadataVersion> {
-    let known = FeatureTable::of(tool.rule_set().line());
-    Some(known.metadata_version_named(name)?.version)
+    let table = FeatureTable::of(tool.rule_set().line());
+    Some(table.metadata_version_named(name)?.version)
 }
 
 fn requested_step(tool: &Tool) -> Option<Step> {
     let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
     let has_arg = |word: &str| args.contains(&word);
     if has_arg("add-controller") {
-        let config = after(&args, "--command-config")?;
+        let config = flag_value(&args, "--command-config")?;
         let id = config.strip_prefix("@WORK@/node-")?.split('/').next()?;
         return Some(Step::AddVoter(NodeId(id.parse().ok()?)));
     }
     if has_arg("remove-controller") {
-        let id = after(&args, "--controller-id")?.parse().ok()?;
+        let id = flag_value(&args, "--controller-id")?.parse().ok()?;
         return Some(Step::RemoveVoter(NodeId(id)));
     }
-    let (feature, level) = after(&args, "--feature")?.split_once('=')?;
+    let (feature, level) = flag_value(&args, "--feature")?.split_once('=')?;
     Some(Step::UpdateFeature {
         feature: feature.to_owned(),
         level: level.parse().ok()?,
@@ -260,17 +260,17 @@ fn requested_step(tool: &Tool) -> Option<Step> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::drawn::drawn;
+    use super::super::generator::generate_path;
     use super::*;
 
     #[test]
     fn a_path_round_trips_through_its_spec() {
         for number in 0..200 {
-            let path = drawn(number);
+            let path = generate_path(number);
             let spec = spec("x", &path);
-            let done = |(n, action): (usize, &Value)| json!({"n": n + 1, "action": action, "ok": true, "leader": 1});
+            let entry = |(n, action): (usize, &Value)| json!({"n": n + 1, "action": action, "ok": true, "leader": 1});
             let actions = spec["actions"].as_array().into_iter().flatten();
-            let actions: Vec<Value> = actions.enumerate().map(done).collect();
+            let actions: Vec<Value> = actions.enumerate().map(entry).collect();
             let file = json!({"actions": actions, "volatile": {"ids": {}, "ports": {}}});
             let recording = Recording {
                 folder: "x".into(),

@@ -1,4 +1,4 @@
-//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on any folders of cells. `agree --lived [OPTIONS] DIR…` does the same for
+//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on any folders of cases. `agree --lived [OPTIONS] DIR…` does the same for
 //! cluster histories.
 
 use std::io::{self, Write as _};
@@ -6,10 +6,10 @@ use std::path::PathBuf;
 
 use rayon::prelude::*;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::agree::{
-    Cell, DiagnosedOutage, Differences, Exits, Kraftsim, Place, Verdict, causes_page, cells_in,
-    explain, judge_and_count, page,
+    Cell, DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, Verdict, causes_page,
+    cells_in, explain, judge_and_count, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
@@ -17,7 +17,7 @@ use crate::recorded::ReadError;
 /// Compares kraftsim with recordings of real Kafka, and prints the first difference of each case
 #[derive(clap::Parser)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
-pub(super) struct Request {
+pub(super) struct Args {
     /// Print the page for docs/generated instead
     #[arg(long)]
     table: bool,
@@ -39,7 +39,7 @@ pub(super) struct Request {
     /// The cases are cluster histories: replay them action by action. tests/lived-differences.tsv lists accepted differences
     #[arg(long)]
     lived: bool,
-    /// Write the scenarios of --lived there
+    /// Write the scenarios of --lived to DIR
     #[arg(long, value_name = "DIR")]
     write: Option<PathBuf>,
     /// Folders of recorded cases
@@ -47,44 +47,44 @@ pub(super) struct Request {
     folders: Vec<PathBuf>,
 }
 
-fn cells(request: &Request) -> Result<Vec<Cell>, String> {
-    let mut cells = Vec::new();
-    for folder in &request.folders {
-        cells.extend(cells_in(folder).map_err(|error| error.to_string())?);
+fn select_cases(args: &Args) -> Result<Vec<Cell>, String> {
+    let mut cases = Vec::new();
+    for folder in &args.folders {
+        cases.extend(cells_in(folder).map_err(|error| error.to_string())?);
     }
-    cells.retain(|cell| {
-        request.only.is_empty() || request.only.iter().any(|text| cell.id().contains(text))
+    cases.retain(|case| {
+        args.only.is_empty() || args.only.iter().any(|text| case.id().contains(text))
     });
-    if cells.is_empty() {
+    if cases.is_empty() {
         return Err("there is no such cell".to_owned());
     }
-    Ok(cells)
+    Ok(cases)
 }
 
-pub(super) fn run(request: &Request) -> Outcome {
-    let cells = cells(request)?;
-    if request.lived {
-        return lived(request, &cells);
+pub(super) fn run(args: &Args) -> TaskResult {
+    let cases = select_cases(args)?;
+    if args.lived {
+        return run_histories(args, &cases);
     }
     let kraftsim = Kraftsim {
-        place: request
+        invocation: args
             .binary
             .clone()
-            .map_or(Place::InProcess, Place::Program),
-        seed: request.seed,
+            .map_or(Invocation::InProcess, Invocation::Program),
+        seed: args.seed,
     };
-    if request.causes {
-        return causes(request, &kraftsim, &cells);
+    if args.causes {
+        return run_diagnoses(args, &kraftsim, &cases);
     }
-    let (verdicts, exits): (Vec<(String, Verdict)>, Vec<Exits>) = cells
+    let (verdicts, exits): (Vec<(String, Verdict)>, Vec<ExitCounts>) = cases
         .par_iter()
-        .map(|cell| {
-            let (verdict, exits) = judge_and_count(&kraftsim, cell);
-            ((cell.id(), verdict), exits)
+        .map(|case| {
+            let (verdict, exits) = judge_and_count(&kraftsim, case);
+            ((case.id(), verdict), exits)
         })
         .unzip();
-    // If the reader has closed the pipe, it needs no more output.
-    let _ = report(request, &verdicts, exits.into_iter().sum());
+    // Ignore write errors, such as a closed pipe.
+    let _ = report(args, &verdicts, exits.into_iter().sum());
     let all_agree = !verdicts
         .iter()
         .any(|(_, verdict)| matches!(verdict, Verdict::Differ(_)));
@@ -92,25 +92,25 @@ pub(super) fn run(request: &Request) -> Outcome {
 }
 
 /// Diagnoses each outage.
-fn causes(request: &Request, kraftsim: &Kraftsim, cells: &[Cell]) -> Outcome {
-    let explained: Result<Vec<_>, String> = cells
+fn run_diagnoses(args: &Args, kraftsim: &Kraftsim, cases: &[Cell]) -> TaskResult {
+    let outages: Result<Vec<_>, String> = cases
         .par_iter()
-        .map(|cell| explain(kraftsim, cell).map_err(|problem| format!("{}: {problem}", cell.id())))
+        .map(|case| explain(kraftsim, case).map_err(|problem| format!("{}: {problem}", case.id())))
         .collect();
-    let explained: Vec<DiagnosedOutage> = explained?.into_iter().flatten().collect();
-    // If the reader has closed the pipe, it needs no more output.
-    let _ = report_causes(request, &explained);
-    Ok(explained.iter().all(DiagnosedOutage::has_cause))
+    let outages: Vec<DiagnosedOutage> = outages?.into_iter().flatten().collect();
+    // Ignore write errors, such as a closed pipe.
+    let _ = report_causes(args, &outages);
+    Ok(outages.iter().all(DiagnosedOutage::has_cause))
 }
 
-fn report_causes(request: &Request, explained: &[DiagnosedOutage]) -> io::Result<()> {
+fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
     let mut out = io::stdout().lock();
-    if request.table {
-        return out.write_all(causes_page(explained).as_bytes());
+    if args.table {
+        return out.write_all(causes_page(outages).as_bytes());
     }
-    for outage in explained {
+    for outage in outages {
         let procedures = &outage.diagnosis.ways_out;
-        if !request.verbose && outage.has_cause() && !procedures.is_empty() {
+        if !args.verbose && outage.has_cause() && !procedures.is_empty() {
             continue;
         }
         writeln!(
@@ -118,66 +118,66 @@ fn report_causes(request: &Request, explained: &[DiagnosedOutage]) -> io::Result
             "{}, {}: {}",
             outage.cell, outage.moment, outage.outcome
         )?;
-        for found in &outage.diagnosis.findings {
-            writeln!(out, "  why: {} ({})", found.sentence, found.cause)?;
+        for finding in &outage.diagnosis.findings {
+            writeln!(out, "  why: {} ({})", finding.sentence, finding.cause)?;
         }
         for procedure in procedures {
             writeln!(out, "  helps: {}", procedure.words)?;
         }
     }
-    let with_cause = explained.iter().filter(|outage| outage.has_cause());
-    let with_procedure = explained.iter();
+    let with_cause = outages.iter().filter(|outage| outage.has_cause());
+    let with_procedure = outages.iter();
     let with_procedure = with_procedure.filter(|outage| !outage.diagnosis.ways_out.is_empty());
     writeln!(
         out,
         "{} of {} moments have a cause, {} a way out",
         with_cause.count(),
-        explained.len(),
+        outages.len(),
         with_procedure.count()
     )
 }
 
-/// Judges each recorded cluster.
-fn lived(request: &Request, cells: &[Cell]) -> Outcome {
-    let judged: Result<Vec<_>, ReadError> = cells
+/// Replays each cluster history.
+fn run_histories(args: &Args, cases: &[Cell]) -> TaskResult {
+    let results: Result<Vec<_>, ReadError> = cases
         .par_iter()
-        .map(|cell| {
-            let recording = Recording::read(cell.folder())?;
-            Ok((cell.id(), lived::judge(&recording)))
+        .map(|case| {
+            let recording = Recording::read(case.folder())?;
+            Ok((case.id(), lived::judge(&recording)))
         })
         .collect();
-    let verdicts = judged?;
+    let verdicts = results?;
     for (id, verdict) in &verdicts {
-        let Some(folder) = &request.write else {
+        let Some(folder) = &args.write else {
             break;
         };
         let path = folder.join(format!("{id}.scenario"));
         std::fs::write(&path, &verdict.scenario)
             .map_err(|error| format!("{}: {error}", path.display()))?;
     }
-    // If the reader has closed the pipe, it needs no more output.
-    let _ = report_lived(request, &verdicts);
+    // Ignore write errors, such as a closed pipe.
+    let _ = report_lived(args, &verdicts);
     let known = KnownDifferences::of_repository();
     let is_accepted =
         |(id, verdict): &(String, LivedVerdict)| known.check_verdict(id, verdict).is_ok();
     Ok(verdicts.iter().all(is_accepted))
 }
 
-fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {
+fn report_lived(args: &Args, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
-    if request.table {
+    if args.table {
         return out.write_all(lived::page(verdicts, &KnownDifferences::of_repository()).as_bytes());
     }
     for (id, verdict) in verdicts {
         let (actions, agreeing) = (verdict.actions.len(), verdict.agreeing());
-        if !verdict.agrees() || request.verbose {
+        if !verdict.agrees() || args.verbose {
             writeln!(out, "{id}: {agreeing} of {actions} actions agree")?;
         }
-        for what in verdict.differences() {
-            writeln!(out, "  {what}")?;
+        for difference in verdict.differences() {
+            writeln!(out, "  {difference}")?;
         }
     }
-    let exits: Exits = verdicts.iter().map(|(_, verdict)| verdict.exits).sum();
+    let exits: ExitCounts = verdicts.iter().map(|(_, verdict)| verdict.exits).sum();
     writeln!(out, "{exits}")?;
     let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
     let actions: usize = verdicts
@@ -193,17 +193,17 @@ fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::R
     )
 }
 
-fn report(request: &Request, verdicts: &[(String, Verdict)], exits: Exits) -> io::Result<()> {
+fn report(args: &Args, verdicts: &[(String, Verdict)], exits: ExitCounts) -> io::Result<()> {
     let mut out = io::stdout().lock();
-    if request.table {
+    if args.table {
         return out.write_all(page(verdicts, &Differences::known()).as_bytes());
     }
     for (id, verdict) in verdicts {
         match verdict {
-            Verdict::Agree if request.verbose => writeln!(out, "agree   {id}")?,
+            Verdict::Agree if args.verbose => writeln!(out, "agree   {id}")?,
             Verdict::Agree => {}
-            Verdict::Differ(what) => writeln!(out, "differ  {id}: {what}")?,
-            Verdict::Skip(why) => writeln!(out, "skip    {id}: {why}")?,
+            Verdict::Differ(difference) => writeln!(out, "differ  {id}: {difference}")?,
+            Verdict::Skip(reason) => writeln!(out, "skip    {id}: {reason}")?,
         }
     }
     writeln!(out, "{exits}")?;

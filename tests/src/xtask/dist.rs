@@ -1,4 +1,4 @@
-//! The files of a release: a program that needs no shared library, an archive with its documents, and their checksums.
+//! Builds the release artifacts: a static binary, an archive with the documentation, and their checksums.
 
 use std::error::Error;
 use std::fs::{self, File};
@@ -9,7 +9,7 @@ use clap::CommandFactory as _;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::checksum::sha256;
 use crate::repository::root;
 
@@ -32,7 +32,7 @@ fn output(command: &mut Command) -> Result<String, Box<dyn Error>> {
     Ok(String::from_utf8(output.stdout)?)
 }
 
-/// The work that the optimiser learns from. Known bugs are removed, so that each command succeeds.
+/// The training workload for profile-guided optimisation. Each command must succeed.
 const TRAINING: [&str; 3] = [
     "bench activate3 idle3 chaos3 swarm rig",
     "explore --profile all --seeds 1..223 --new-only --no-failures",
@@ -56,17 +56,13 @@ fn build(host: &str, flag: Option<String>) -> Result<(), String> {
     })
 }
 
-fn rustc_print(what: &str) -> Result<String, Box<dyn Error>> {
-    Ok(output(
-        Command::new("rustc")
-            .args(["--print", what])
-            .env_remove("RUSTC"),
-    )?
-    .trim()
-    .to_owned())
+fn rustc_print(property: &str) -> Result<String, Box<dyn Error>> {
+    let mut rustc = Command::new("rustc");
+    rustc.args(["--print", property]).env_remove("RUSTC");
+    Ok(output(&mut rustc)?.trim().to_owned())
 }
 
-/// Builds the program with profile-guided optimisation, if the tool for its profiles is installed.
+/// Builds the program with profile-guided optimisation, if `llvm-profdata` is installed.
 fn build_optimised(host: &str, program: &Path) -> Result<(), Box<dyn Error>> {
     let name = format!("bin/llvm-profdata{}", std::env::consts::EXE_SUFFIX);
     let profdata = Path::new(&rustc_print("target-libdir")?).with_file_name(name);
@@ -76,31 +72,25 @@ fn build_optimised(host: &str, program: &Path) -> Result<(), Box<dyn Error>> {
         );
         return Ok(build(host, None)?);
     }
-    let (raw, merged) = (tempfile::tempdir()?, program.with_extension("profdata"));
-    build(
-        host,
-        Some(format!(
-            "-Cprofile-generate={}",
-            program.with_file_name("profiles").display()
-        )),
-    )?;
+    let (raw_profiles, merged_profile) = (tempfile::tempdir()?, program.with_extension("profdata"));
+    let profiles = program.with_file_name("profiles");
+    let generate_flag = format!("-Cprofile-generate={}", profiles.display());
+    build(host, Some(generate_flag))?;
     for line in TRAINING {
         output(
             Command::new(program)
                 .args(line.split(' '))
-                .env("LLVM_PROFILE_FILE", raw.path().join("%p.profraw")),
+                .env("LLVM_PROFILE_FILE", raw_profiles.path().join("%p.profraw")),
         )?;
     }
     output(
         Command::new(profdata)
             .args(["merge", "-o"])
-            .arg(&merged)
-            .arg(raw.path()),
+            .arg(&merged_profile)
+            .arg(raw_profiles.path()),
     )?;
-    Ok(build(
-        host,
-        Some(format!("-Cprofile-use={}", merged.display())),
-    )?)
+    let use_flag = format!("-Cprofile-use={}", merged_profile.display());
+    Ok(build(host, Some(use_flag))?)
 }
 
 /// Writes `FILE.sha256` in the format of `sha256sum --check`, and prints both names.
@@ -113,21 +103,21 @@ fn write_checksum(path: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-pub(super) fn run() -> Outcome {
+pub(super) fn run() -> TaskResult {
     let target =
         std::env::var_os("CARGO_TARGET_DIR").map_or_else(|| "target".into(), PathBuf::from);
     let (target, host) = (root().join(target), rustc_print("host-tuple")?);
     let dist = target.join("dist");
     let program = format!("kraftsim{}", std::env::consts::EXE_SUFFIX);
     let kraftsim = |args: &[&str]| output(Command::new(dist.join(&program)).args(args));
-    let built = target.join(&host).join("dist").join(&program);
-    build_optimised(&host, &built)?;
+    let built_program = target.join(&host).join("dist").join(&program);
+    build_optimised(&host, &built_program)?;
     fs::create_dir_all(&dist)?;
-    fs::copy(built, dist.join(&program))?;
+    fs::copy(built_program, dist.join(&program))?;
     write_checksum(&dist.join(&program))?;
 
-    let staged = tempfile::tempdir()?;
-    let folder = staged.path().join("content");
+    let staging_dir = tempfile::tempdir()?;
+    let folder = staging_dir.path().join("content");
     fs::create_dir_all(folder.join("completions"))?;
     fs::create_dir_all(folder.join("man"))?;
     fs::copy(dist.join(&program), folder.join(&program))?;
@@ -151,7 +141,7 @@ pub(super) fn run() -> Outcome {
     // This command fails in a build without the in-page simulator.
     kraftsim(&[
         "playground",
-        &staged.path().join("check.html").to_string_lossy(),
+        &staging_dir.path().join("check.html").to_string_lossy(),
         "simulations/tours",
     ])?;
 

@@ -13,7 +13,7 @@ use std::process::ExitCode;
 use clap::Parser;
 
 /// Whether everything passed, or why the task could not run.
-type Outcome = Result<bool, Box<dyn std::error::Error>>;
+type TaskResult = Result<bool, Box<dyn std::error::Error>>;
 
 /// The tools of the kraftsim repository
 #[derive(Parser)]
@@ -22,12 +22,12 @@ type Outcome = Result<bool, Box<dyn std::error::Error>>;
     after_help = "Exit status: 0 success; 1 a difference, or a bug that was not found; 2 bad usage or input."
 )]
 enum Task {
-    Agree(agree::Request),
-    Paths(paths::Request),
-    Schedules(schedules::Request),
-    Release(release::Request),
-    Museum(museum::Request),
-    Mutants(mutants::Request),
+    Agree(agree::Args),
+    Paths(paths::Args),
+    Schedules(schedules::Args),
+    Release(release::Args),
+    Museum(museum::Args),
+    Mutants(mutants::Args),
     /// Builds the static program with the in-page simulator in target/dist, an archive with completions and manual pages, and checksums
     Dist,
 }
@@ -35,22 +35,22 @@ enum Task {
 /// Runs the task of the command line.
 pub fn main() -> ExitCode {
     exit(match Task::parse() {
-        Task::Agree(request) => agree::run(&request),
-        Task::Paths(request) => paths::run(&request),
-        Task::Schedules(request) => schedules::run(&request),
-        Task::Release(request) => release::run(&request),
-        Task::Museum(request) => museum::run(request),
-        Task::Mutants(request) => mutants::run(request),
+        Task::Agree(args) => agree::run(&args),
+        Task::Paths(args) => paths::run(&args),
+        Task::Schedules(args) => schedules::run(&args),
+        Task::Release(args) => release::run(&args),
+        Task::Museum(args) => museum::run(args),
+        Task::Mutants(args) => mutants::run(&args),
         Task::Dist => dist::run(),
     })
 }
 
 /// The program `agree`, which is `cargo xtask agree`.
 pub fn agree() -> ExitCode {
-    exit(agree::run(&agree::Request::parse()))
+    exit(agree::run(&agree::Args::parse()))
 }
 
-fn exit(outcome: Outcome) -> ExitCode {
+fn exit(outcome: TaskResult) -> ExitCode {
     match outcome {
         Ok(passed) => ExitCode::from(u8::from(!passed)),
         Err(error) => {

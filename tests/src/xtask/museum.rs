@@ -1,17 +1,17 @@
-//! `museum` prints docs/generated/known-bugs.md, and searches Kafka's known bugs with random runs.
+//! `museum` prints docs/generated/known-bugs.md, and searches for Kafka's known bugs with random runs.
 
 use std::fs;
 
 use releases::KNOWN_BUGS;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::bug_search::{read_searches, search_all};
 use crate::museum::{RESULTS, page, search_target, shows};
 use crate::repository::root;
 
 /// Runs the scenario of every known bug with and without the bug, and prints docs/generated/known-bugs.md
 #[derive(clap::Args)]
-pub(super) struct Request {
+pub(super) struct Args {
     /// First run up to N seeds for each bug, and write the results to tests/museum-seeds.jsonl
     #[arg(long, value_name = "N")]
     explore: Option<u64>,
@@ -20,13 +20,8 @@ pub(super) struct Request {
     only: Vec<String>,
 }
 
-pub(super) fn run(
-    Request {
-        explore: seeds,
-        only,
-    }: Request,
-) -> Outcome {
-    if let Some(seeds) = seeds {
+pub(super) fn run(Args { explore, only }: Args) -> TaskResult {
+    if let Some(seeds) = explore {
         let is_selected = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
         let bugs: Vec<_> = KNOWN_BUGS
             .iter()
@@ -35,15 +30,14 @@ pub(super) fn run(
             .collect();
         search_all(RESULTS, &bugs, 1, seeds)?;
     }
-    let old = fs::read_to_string(root().join("docs/generated/known-bugs.md"))
-        .map_err(|error| error.to_string())?;
-    print!("{}", page(&old, &read_searches(RESULTS)?));
-    let mut all_show = true;
+    let old_page = fs::read_to_string(root().join("docs/generated/known-bugs.md"))?;
+    print!("{}", page(&old_page, &read_searches(RESULTS)?));
+    let mut all_reproduce = true;
     for bug in KNOWN_BUGS {
         if let Err(problem) = shows(bug, &root()) {
             eprintln!("{}: {problem}", bug.id);
-            all_show = false;
+            all_reproduce = false;
         }
     }
-    Ok(all_show)
+    Ok(all_reproduce)
 }

@@ -1,18 +1,18 @@
-//! `mutants` prints docs/generated/mutants.md, and searches injected bugs with random runs.
+//! `mutants` prints docs/generated/mutants.md, and searches for injected bugs with random runs.
 
 use releases::Mutant;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::bug_search::{read_searches, search_all, write_searches};
-use crate::mutants::{RESULTS, injected, page, search_alone, searched};
+use crate::mutants::{RESULTS, injected, page, search_single_violations, searched};
 
 /// Prints docs/generated/mutants.md from tests/mutant-seeds.jsonl
 #[derive(clap::Args)]
-pub(super) struct Request {
-    /// First run up to N seeds for each mutant, and write the results to that file
+pub(super) struct Args {
+    /// First run up to N seeds for each mutant, and write the results to tests/mutant-seeds.jsonl
     #[arg(long, value_name = "N")]
     search: Option<u64>,
-    /// Do so in N ranges of seeds
+    /// Search N ranges of seeds
     #[arg(long, value_name = "N", default_value_t = 5)]
     ranges: usize,
     /// Search only the mutants whose name contains this
@@ -23,28 +23,22 @@ pub(super) struct Request {
     alone: Option<u64>,
 }
 
-pub(super) fn run(
-    Request {
-        search: seeds,
-        ranges,
-        only,
-        alone,
-    }: Request,
-) -> Outcome {
-    let selected = |mutant: &Mutant| {
+pub(super) fn run(args: &Args) -> TaskResult {
+    let (seeds, only) = (args.search, &args.only);
+    let is_selected = |mutant: &Mutant| {
         only.is_empty()
             || only
                 .iter()
                 .any(|word| mutant.name().contains(&word.to_uppercase()))
     };
-    let selected: Vec<Mutant> = searched().into_iter().filter(selected).collect();
+    let selected: Vec<Mutant> = searched().into_iter().filter(is_selected).collect();
     if let Some(seeds) = seeds {
         let bugs: Vec<_> = selected.iter().copied().map(injected).collect();
-        search_all(RESULTS, &bugs, ranges.max(1), seeds)?;
+        search_all(RESULTS, &bugs, args.ranges.max(1), seeds)?;
     }
     let mut searches = read_searches(RESULTS)?;
-    if let Some(limit) = alone {
-        search_alone(&mut searches, &selected, limit);
+    if let Some(limit) = args.alone {
+        search_single_violations(&mut searches, &selected, limit);
         write_searches(RESULTS, &searches)?;
     }
     print!("{}", page(&searches));

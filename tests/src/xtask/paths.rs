@@ -1,5 +1,6 @@
 //! `paths` checks that rehearsals predict random upgrades of real servers. Recording new ones needs Java and `oracle/`.
 
+use std::error::Error;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -9,18 +10,18 @@ use campaign::Seeds;
 use rayon::prelude::*;
 use serde_json::Value;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::agree::cells_in;
 use crate::lived::Recording;
 use crate::recorded;
 use crate::repository::root;
 use crate::upgrade_paths::{
-    PathVerdict, describe_path, drawn, judge, known_differences, page, spec,
+    PathVerdict, describe_path, generate_path, judge, known_differences, page, spec,
 };
 
 /// Rehearses recorded upgrade paths, and prints what real Kafka did that no seed predicts
 #[derive(clap::Args)]
-pub(super) struct Request {
+pub(super) struct Args {
     /// Only the paths with these numbers. Real servers first run those that are not in DIR, in one to two minutes each: this
     /// needs Java, and oracle/ with the releases 3.9.2 4.0.2 4.1.2 4.2.1 4.3.1 4.4.0 fetched
     #[arg(long, value_name = "A..B")]
@@ -36,23 +37,23 @@ pub(super) struct Request {
     folder: PathBuf,
 }
 
-fn cell_name(number: u64) -> String {
+fn case_name(number: u64) -> String {
     format!("path-{number:03}")
 }
 
 /// Runs the path of a seed on real servers, and stores the recording.
-fn record_path(number: u64, folder: &Path) -> Result<(), String> {
-    let id = cell_name(number);
-    let cell = folder.join(&id);
-    if cell.join("result.json").is_file() {
+fn record_path(number: u64, folder: &Path) -> Result<(), Box<dyn Error>> {
+    let id = case_name(number);
+    let case = folder.join(&id);
+    if case.join("result.json").is_file() {
         return Ok(());
     }
-    let path = drawn(number);
+    let path = generate_path(number);
     eprintln!("{id}: {}", describe_path(&path));
-    let work = tempfile::tempdir().map_err(|error| error.to_string())?;
+    let work = tempfile::tempdir()?;
     let spec_path = work.path().join("spec.json");
     let spec = spec(&id, &path).to_string();
-    fs::write(&spec_path, &spec).map_err(|error| error.to_string())?;
+    fs::write(&spec_path, &spec)?;
     let oracle = root().join("oracle/kafka-oracle");
     let exit_status = Command::new(&oracle)
         .arg("lived")
@@ -60,22 +61,18 @@ fn record_path(number: u64, folder: &Path) -> Result<(), String> {
         .status();
     let exit_status = exit_status.map_err(|error| format!("{}: {error}", oracle.display()))?;
     if !exit_status.success() {
-        return Err(format!("{id}: the oracle failed"));
+        return Err(format!("{id}: the oracle failed").into());
     }
     let result_path = work.path().join(&id).join("result.json");
-    let result: Value = recorded::read(&result_path).map_err(|error| error.to_string())?;
-    let written = fs::create_dir_all(&cell)
-        .and_then(|()| fs::write(cell.join("spec.json"), spec + "\n"))
-        .and_then(|()| {
-            fs::write(
-                cell.join("result.json"),
-                relevant_fields(result).to_string() + "\n",
-            )
-        });
-    written.map_err(|error| format!("{}: {error}", cell.display()))
+    let result: Value = recorded::read(&result_path)?;
+    let result = relevant_fields(result).to_string();
+    fs::create_dir_all(&case)
+        .and_then(|()| fs::write(case.join("spec.json"), spec + "\n"))
+        .and_then(|()| fs::write(case.join("result.json"), result + "\n"))
+        .map_err(|error| format!("{}: {error}", case.display()).into())
 }
 
-/// What is compared, and why processes ended.
+/// Keeps only the fields that the comparison uses, and the exit reasons of processes.
 fn relevant_fields(mut result: Value) -> Value {
     let retain_keys = |value: &mut Value, names: &[&str]| {
         if let Some(fields) = value.as_object_mut() {
@@ -89,31 +86,31 @@ fn relevant_fields(mut result: Value) -> Value {
     result
 }
 
-fn verdicts(request: &Request) -> Result<Vec<(String, PathVerdict)>, String> {
-    let numbers = request.draw.map_or(0..0, |range| range.from..range.to);
+fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
+    let numbers = args.draw.map_or(0..0, |range| range.from..range.to);
     for number in numbers.clone() {
-        record_path(number, &request.folder)?;
+        record_path(number, &args.folder)?;
     }
-    let mut cells = cells_in(&request.folder).map_err(|error| error.to_string())?;
-    let drawn: Vec<String> = numbers.map(cell_name).collect();
-    cells.retain(|cell| drawn.is_empty() || drawn.contains(&cell.id()));
-    let judged = cells.par_iter().map(|cell| {
-        let recording = Recording::read(cell.folder()).map_err(|error| error.to_string())?;
-        Ok((cell.id(), judge(&recording, request.timings)?))
+    let mut cases = cells_in(&args.folder).map_err(|error| error.to_string())?;
+    let selected_ids: Vec<String> = numbers.map(case_name).collect();
+    cases.retain(|case| selected_ids.is_empty() || selected_ids.contains(&case.id()));
+    let verdicts = cases.par_iter().map(|case| {
+        let recording = Recording::read(case.folder()).map_err(|error| error.to_string())?;
+        Ok((case.id(), judge(&recording, args.timings)?))
     });
-    judged.collect()
+    Ok(verdicts.collect::<Result<_, String>>()?)
 }
 
 fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     for (id, verdict) in verdicts {
-        let end = match verdict.predicted_by {
+        let prediction = match verdict.predicted_by {
             Some(timing) => format!("foreseen by timing {timing}"),
             None => "not foreseen".to_owned(),
         };
-        writeln!(out, "{id}: {end}: {}", describe_path(&verdict.path))?;
-        for what in &verdict.differences {
-            writeln!(out, "  {what}")?;
+        writeln!(out, "{id}: {prediction}: {}", describe_path(&verdict.path))?;
+        for difference in &verdict.differences {
+            writeln!(out, "  {difference}")?;
         }
     }
     let agree = verdicts
@@ -123,10 +120,10 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
     writeln!(out, "{agree} of {} paths agree", verdicts.len())
 }
 
-pub(super) fn run(request: &Request) -> Outcome {
-    let (verdicts, known) = (verdicts(request)?, known_differences());
-    // If the reader has closed the pipe, it needs no more output.
-    let _ = if request.table {
+pub(super) fn run(args: &Args) -> TaskResult {
+    let (verdicts, known) = (verdicts(args)?, known_differences());
+    // Ignore write errors, such as a closed pipe.
+    let _ = if args.table {
         io::stdout().write_all(page(&verdicts, &known).as_bytes())
     } else {
         report(&verdicts)

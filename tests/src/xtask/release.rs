@@ -8,22 +8,23 @@ use campaign::Seeds;
 use releases::Release;
 use releases::raft::VoterRecords;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::agree::{Kraftsim, Verdict, cells_in, judge};
 use crate::repository;
 use crate::schedules::{
-    End, Family, Generator, Kafka, Profile, Recording, first_difference, is_endless,
+    Family, Generator, Kafka, Profile, Recording, Termination, first_difference,
+    reports_infinite_loop,
 };
 
 type Failure = Box<dyn std::error::Error>;
 
 /// Records a release (property definitions, golden cases, random schedules), and lists its differences from kraftsim
 #[derive(clap::Args)]
-pub(super) struct Request {
+pub(super) struct Args {
     /// A release on Maven Central, such as 4.2.2. kraftsim does not have to know it
     #[arg(value_name = "RELEASE", value_parser = version)]
     version: String,
-    /// Compare with the model of this release; by default its own, or else the nearest one
+    /// Compare with the model of this release; by default the nearest modelled release
     #[arg(long, value_name = "RELEASE")]
     like: Option<Release>,
     /// Record only N golden cases, from all groups; by default all that apply, at about ten seconds each
@@ -43,87 +44,87 @@ pub(super) struct Request {
     out: Option<PathBuf>,
 }
 
-fn numbers(version: &str) -> Option<[i64; 3]> {
-    let numbers = version
+fn version_parts(version: &str) -> Option<[i64; 3]> {
+    let version_parts = version
         .split('.')
         .map(|number| number.parse::<u16>().ok().map(i64::from));
-    numbers.collect::<Option<Vec<_>>>()?.try_into().ok()
+    version_parts.collect::<Option<Vec<_>>>()?.try_into().ok()
 }
 
 fn version(text: &str) -> Result<String, &'static str> {
-    let found = numbers(text).map(|_| text.to_owned());
-    found.ok_or("expected three numbers, such as 4.2.2")
+    let valid_version = version_parts(text).map(|_| text.to_owned());
+    valid_version.ok_or("expected three numbers, such as 4.2.2")
 }
 
-/// The modelled release in the nearest line with the nearest patch number. Of two, it is the older one.
+/// The modelled release in the nearest line with the nearest patch number. Ties go to the older release.
 fn nearest(version: &str) -> Option<Release> {
-    let [major, minor, patch] = numbers(version)?;
+    let [major, minor, patch] = version_parts(version)?;
     let distances = Release::ALL.into_iter().filter_map(|release| {
-        let [its_major, its_minor, its_patch] = numbers(release.name())?;
-        let lines = (major - its_major) * 10 + minor - its_minor;
+        let [model_major, model_minor, model_patch] = version_parts(release.name())?;
+        let lines = (major - model_major) * 10 + minor - model_minor;
         // A new line continues the last patch release of the previous one.
         let patches = if lines == 0 {
-            (patch - its_patch).abs()
+            (patch - model_patch).abs()
         } else {
-            -its_patch * lines.signum()
+            -model_patch * lines.signum()
         };
         Some(((lines.abs(), patches), release))
     });
     distances.min().map(|(_, release)| release)
 }
 
-pub(super) fn run(request: &Request) -> Outcome {
-    let version = &request.version;
-    let model = request
+pub(super) fn run(args: &Args) -> TaskResult {
+    let version = &args.version;
+    let model = args
         .like
         .or_else(|| nearest(version))
         .ok_or("no release is near")?;
     let default = || repository::root().join("target/releases").join(version);
-    let out = request.out.clone().unwrap_or_else(default);
-    record(request, &out)?;
+    let out = args.out.clone().unwrap_or_else(default);
+    record(args, &out)?;
     let cases_agree = compare_cases(version, model, &out.join("golden"))?;
-    let schedules_agree = compare_schedules(request, model, &out.join("schedules"))?;
+    let schedules_agree = compare_schedules(args, model, &out.join("schedules"))?;
     println!("recordings and tables: {}", out.display());
     Ok(cases_agree && schedules_agree)
 }
 
 /// Fetches the release, prints the differences of its tables, and records the golden cases.
-fn record(request: &Request, out: &Path) -> Result<(), Failure> {
+fn record(args: &Args, out: &Path) -> Result<(), Failure> {
     let mut oracle = Command::new(repository::root().join("oracle/kafka-oracle"));
-    oracle.arg("release").arg(&request.version).arg(out);
-    oracle.args(request.like.map(|model| format!("--like={model}")));
-    oracle.args(request.cases.map(|cases| format!("--cases={cases}")));
-    oracle.args(request.case.iter().map(|id| format!("--case={id}")));
+    oracle.arg("release").arg(&args.version).arg(out);
+    oracle.args(args.like.map(|model| format!("--like={model}")));
+    oracle.args(args.cases.map(|cases| format!("--cases={cases}")));
+    oracle.args(args.case.iter().map(|id| format!("--case={id}")));
     let status = oracle
         .status()
         .map_err(|error| format!("oracle/kafka-oracle: {error}"))?;
     if !status.success() {
-        return Err(format!("oracle/kafka-oracle release {}: {status}", request.version).into());
+        return Err(format!("oracle/kafka-oracle release {}: {status}", args.version).into());
     }
     Ok(())
 }
 
 /// Judges copies of the cases in which `model` takes the place of `version`.
-fn compare_cases(version: &str, model: Release, folder: &Path) -> Outcome {
+fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
     let scratch = tempfile::tempdir()?;
     let (mut agreed, mut differed, mut skipped) = (0, 0, 0);
-    for cell in cells_in(folder)? {
+    for case in cells_in(folder)? {
         for name in ["spec.json", "result.json"] {
-            let text = fs::read_to_string(cell.folder().join(name))?;
+            let text = fs::read_to_string(case.folder().join(name))?;
             let text = text.replace(&format!("\"{version}\""), &format!("\"{model}\""));
             fs::write(scratch.path().join(name), text)?;
         }
         fs::copy(
-            cell.folder().join("input.tar.gz"),
+            case.folder().join("input.tar.gz"),
             scratch.path().join("input.tar.gz"),
         )?;
         for copy in cells_in(scratch.path())? {
             match judge(&Kraftsim::in_process(), &copy) {
                 Verdict::Agree => agreed += 1,
                 Verdict::Skip(_) => skipped += 1,
-                Verdict::Differ(what) => {
+                Verdict::Differ(difference) => {
                     differed += 1;
-                    println!("{}: {what}", cell.id());
+                    println!("{}: {difference}", case.id());
                 }
             }
         }
@@ -134,11 +135,11 @@ fn compare_cases(version: &str, model: Release, folder: &Path) -> Outcome {
     Ok(differed == 0)
 }
 
-/// The profile of a seed, without what the release lacks.
+/// The profile of a seed, without the features that the release lacks.
 fn profile(seed: u64, model: Release) -> Profile {
-    let mut profile = Profile::of(seed, &[]);
+    let mut profile = Profile::from_seed(seed, &[]);
     if model.rules().raft.voter_records == VoterRecords::Unsupported {
-        (profile.is_dynamic, profile.joins) = (false, false);
+        (profile.is_dynamic, profile.auto_join) = (false, false);
         profile.observers.clear();
         let families = &mut profile.families;
         families.retain(|family| ![Family::Voters, Family::KraftVersion].contains(family));
@@ -146,37 +147,37 @@ fn profile(seed: u64, model: Release) -> Profile {
     profile
 }
 
-fn compare_schedules(request: &Request, model: Release, folder: &Path) -> Outcome {
+fn compare_schedules(args: &Args, model: Release, folder: &Path) -> TaskResult {
     fs::create_dir_all(folder)?;
-    let version = &request.version;
+    let version = &args.version;
     let mut kafka = None;
-    let (mut agreed, mut differed, mut refused, mut cut, mut commands) = (0, 0, 0, 0, 0);
-    for seed in request.seeds.from..request.seeds.to {
+    let (mut agreed, mut differed, mut refused, mut truncated, mut commands) = (0, 0, 0, 0, 0);
+    for seed in args.seeds.from..args.seeds.to {
         let (mut schedule, mut ours) =
-            Generator::schedule(model, profile(seed, model), seed, request.steps);
+            Generator::schedule(model, profile(seed, model), seed, args.steps);
         // Waiting for Kafka's own endless loops would take minutes each.
-        if let Some(endless) = ours.iter().position(is_endless) {
-            cut += 1;
-            schedule.truncate(endless);
-            ours.truncate(endless);
+        if let Some(loop_index) = ours.iter().position(reports_infinite_loop) {
+            truncated += 1;
+            schedule.truncate(loop_index);
+            ours.truncate(loop_index);
         }
         let path = folder.join(format!("{seed}@{version}.jsonl.gz"));
-        let known = Recording::read(&path).ok();
-        let answers = if let Some(known) = known.filter(|known| known.schedule == schedule) {
-            known.answers
+        let cached = Recording::read(&path).ok();
+        let answers = if let Some(cached) = cached.filter(|cached| cached.schedule == schedule) {
+            cached.answers
         } else {
             let kafka = match &mut kafka {
                 Some(kafka) => kafka,
                 None => kafka.insert(Kafka::start_version(version)?),
             };
-            let answered = kafka.run(&schedule)?;
-            if answered.end != End::Whole {
+            let responses = kafka.run(&schedule)?;
+            if responses.end != Termination::Completed {
                 println!("seed {seed}: real Kafka did not get to the end");
             }
             let recording = Recording {
                 release: model,
                 schedule: schedule.clone(),
-                answers: answered.answers,
+                answers: responses.answers,
             };
             recording.write(&path)?;
             recording.answers
@@ -203,7 +204,7 @@ fn compare_schedules(request: &Request, model: Release, folder: &Path) -> Outcom
     }
     println!(
         "{version} against the model of {model}: {agreed} schedules agree, {differed} differ, {refused} only agree that the format fails; {commands} commands; \
-         {cut} schedules end before an endless loop"
+         {truncated} schedules end before an endless loop"
     );
     Ok(differed == 0)
 }

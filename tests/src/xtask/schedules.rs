@@ -8,16 +8,16 @@ use campaign::Seeds;
 use releases::Release;
 use serde_json::Value;
 
-use super::Outcome;
+use super::TaskResult;
 use crate::repository::{self, files};
 use crate::schedules::{
-    Difference, End, Family, Generator, Kafka, Profile, Recording, first_difference, is_endless,
-    ours, shrink,
+    Difference, Family, Generator, Kafka, Profile, Recording, Termination, first_difference, ours,
+    read_json_lines, reports_infinite_loop, shrink,
 };
 
 /// Runs random schedules on kraftsim and on real Kafka classes, and prints the first response that differs
 #[derive(clap::Args)]
-pub(super) struct Request {
+pub(super) struct Args {
     /// The releases; oracle/ must have fetched them
     #[arg(
         long = "kafka",
@@ -35,7 +35,7 @@ pub(super) struct Request {
     /// The number of voters; by default the seed chooses 1 to 9
     #[arg(long, value_name = "N")]
     voters: Option<i32>,
-    /// Only such things happen: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes, admin
+    /// Only these kinds of events: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes, admin
     #[arg(long = "family", value_name = "NAME", value_parser = family)]
     families: Vec<Family>,
     /// Run this schedule or recording instead, or all of a folder
@@ -44,13 +44,13 @@ pub(super) struct Request {
     /// Keep the responses of real Kafka
     #[arg(long, value_name = "DIR")]
     record: Option<PathBuf>,
-    /// Compare with the recordings there, named NAME@RELEASE.jsonl or .jsonl.gz. This needs no Java
+    /// Compare with the recordings in DIR, named NAME@RELEASE.jsonl or .jsonl.gz. This needs no Java
     #[arg(long, value_name = "DIR")]
     recorded: Option<PathBuf>,
     /// Keep the schedules that differ
     #[arg(long, value_name = "DIR")]
     differing: Option<PathBuf>,
-    /// Remove commands from such a schedule in up to N tries
+    /// Remove commands from a differing schedule in up to N tries
     #[arg(long = "shrink", value_name = "N", default_value_t = 0)]
     tries: usize,
 }
@@ -59,21 +59,11 @@ fn family(name: &str) -> Result<Family, &'static str> {
     Family::named(name).ok_or("there is no such family")
 }
 
-/// The commands of a file. Its lines contain only commands, or commands with their answers.
-fn commands(path: &PathBuf) -> Result<Vec<Value>, String> {
-    let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
-    let lines = text
-        .lines()
-        .filter(|line| !line.trim().is_empty() && !line.starts_with('#'));
-    lines
-        .map(|line| {
-            let mut line: Value = serde_json::from_str(line).map_err(|error| error.to_string())?;
-            Ok(match line.get_mut("c") {
-                Some(command) => command.take(),
-                None => line,
-            })
-        })
-        .collect()
+/// The commands of a file. Its lines contain only commands, or commands with their responses.
+fn commands(path: &Path) -> Result<Vec<Value>, String> {
+    let lines = read_json_lines(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    let command = |line: Value| line.get("c").cloned().unwrap_or(line);
+    Ok(lines.into_iter().map(command).collect())
 }
 
 /// Writes a recording, if there is a folder for it.
@@ -91,7 +81,7 @@ fn save_recording(
 }
 
 struct Comparison<'a> {
-    request: &'a Request,
+    args: &'a Args,
     release: Release,
     kafka: Kafka,
 }
@@ -102,72 +92,72 @@ impl Comparison<'_> {
         &mut self,
         name: &str,
         schedule: &[Value],
-    ) -> Result<(Option<Difference>, End), String> {
-        let mut found = ours(self.release, schedule);
-        let answered = self.kafka.run(schedule);
-        let answered = answered.map_err(|error| format!("{name}: {error}"))?;
-        let (answers, end) = (answered.answers, answered.end);
-        found.truncate(answers.len());
-        let difference = first_difference(&answers, &found);
+    ) -> Result<(Option<Difference>, Termination), String> {
+        let mut simulated = ours(self.release, schedule);
+        let responses = self.kafka.run(schedule);
+        let responses = responses.map_err(|error| format!("{name}: {error}"))?;
+        let (answers, end) = (responses.answers, responses.end);
+        simulated.truncate(answers.len());
+        let difference = first_difference(&answers, &simulated);
         let schedule = &schedule[..answers.len()];
         let recording = Recording {
             release: self.release,
             schedule: schedule.to_vec(),
             answers,
         };
-        save_recording(self.request.record.as_ref(), name, &recording)?;
+        save_recording(self.args.record.as_ref(), name, &recording)?;
         if difference.is_some() {
-            save_recording(self.request.differing.as_ref(), name, &recording)?;
+            save_recording(self.args.differing.as_ref(), name, &recording)?;
         }
         Ok((difference, end))
     }
 
-    fn shrunk(&mut self, schedule: &[Value], difference: &Difference) -> Vec<Value> {
+    fn minimize(&mut self, schedule: &[Value], difference: &Difference) -> Vec<Value> {
         let end = (difference.index + 1).min(schedule.len());
         let (release, kafka) = (self.release, &mut self.kafka);
-        shrink(&schedule[..end], self.request.tries, |candidate| {
-            let found = ours(release, candidate);
-            kafka.run(candidate).is_ok_and(|answered| {
-                let answers = &answered.answers;
-                first_difference(answers, &found[..answers.len()]).is_some()
+        shrink(&schedule[..end], self.args.tries, |candidate| {
+            let simulated = ours(release, candidate);
+            kafka.run(candidate).is_ok_and(|responses| {
+                let answers = &responses.answers;
+                first_difference(answers, &simulated[..answers.len()]).is_some()
             })
         })
     }
 }
 
-fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
+fn compare_live(args: &Args, out: &mut impl io::Write) -> TaskResult {
     let mut all_agree = true;
-    for release in &request.releases {
+    for release in &args.releases {
         let kafka = Kafka::start(*release)?;
         let mut comparison = Comparison {
-            request,
+            args,
             release: *release,
             kafka,
         };
-        let mut count = Count::default();
-        let replayed = match &request.replay {
+        let mut count = Tally::default();
+        let replay_files = match &args.replay {
             Some(path) if path.is_dir() => files(path, &[".jsonl"]),
             Some(path) => vec![path.clone()],
             None => Vec::new(),
         };
-        let seeds = match &request.replay {
-            Some(_) => 0..replayed.len() as u64,
-            None => request.seeds.from..request.seeds.to,
+        let seeds = match &args.replay {
+            Some(_) => 0..replay_files.len() as u64,
+            None => args.seeds.from..args.seeds.to,
         };
         for seed in seeds {
-            let schedule = if let Some(path) = replayed.get(seed as usize) {
+            let schedule = if let Some(path) = replay_files.get(seed as usize) {
                 commands(path)?
             } else {
-                let profile = Profile::of(seed, &request.families);
-                let profile = match request.voters {
+                let profile = Profile::from_seed(seed, &args.families);
+                let profile = match args.voters {
                     Some(count) => profile.with_voters(count),
                     None => profile,
                 };
-                Generator::schedule(*release, profile, seed, request.steps).0
+                Generator::schedule(*release, profile, seed, args.steps).0
             };
             count.commands += schedule.len();
             let (difference, end) = comparison.compare(&format!("{seed}@{release}"), &schedule)?;
-            if end != End::Whole {
+            if end != Termination::Completed {
                 count.unfinished += 1;
                 writeln!(
                     out,
@@ -175,14 +165,14 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
                 )?;
             }
             let Some(difference) = difference else {
-                count.agreed += usize::from(end == End::Whole);
+                count.agreed += usize::from(end == Termination::Completed);
                 continue;
             };
             count.differed += 1;
             let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
             writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
-            if request.tries > 0 {
-                let shrunk = comparison.shrunk(&schedule, &difference);
+            if args.tries > 0 {
+                let shrunk = comparison.minimize(&schedule, &difference);
                 writeln!(out, "  {} commands are enough:", shrunk.len())?;
                 for command in &shrunk {
                     writeln!(out, "    {command}")?;
@@ -197,14 +187,14 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
 
 /// The number of recordings of a release that agree, differ, or do not reach their end.
 #[derive(Default)]
-struct Count {
+struct Tally {
     agreed: usize,
     differed: usize,
     unfinished: usize,
     commands: usize,
 }
 
-impl Count {
+impl Tally {
     fn line(&self, release: Release) -> String {
         format!(
             "{release}: {} schedules agree, {} differ, {} did not end; {} commands",
@@ -218,23 +208,28 @@ fn compare_recorded(
     folder: &Path,
     differing: Option<&PathBuf>,
     out: &mut impl io::Write,
-) -> Outcome {
-    let mut counts: BTreeMap<Release, Count> = BTreeMap::new();
+) -> TaskResult {
+    let mut counts: BTreeMap<Release, Tally> = BTreeMap::new();
     for path in repository::files(folder, &[".jsonl", ".jsonl.gz"]) {
-        let shown = path.display();
-        let recordings = Recording::read_all(&path).map_err(|error| format!("{shown}: {error}"))?;
+        let file_name = path.display();
+        let recordings =
+            Recording::read_all(&path).map_err(|error| format!("{file_name}: {error}"))?;
         for (index, recording) in recordings.iter().enumerate() {
-            let found = ours(recording.release, &recording.schedule);
+            let simulated = ours(recording.release, &recording.schedule);
             let count = counts.entry(recording.release).or_default();
             count.commands += recording.schedule.len();
-            count.unfinished += usize::from(recording.answers.last().is_some_and(is_endless));
-            let Some(difference) = first_difference(&recording.answers, &found) else {
+            count.unfinished +=
+                usize::from(recording.answers.last().is_some_and(reports_infinite_loop));
+            let Some(difference) = first_difference(&recording.answers, &simulated) else {
                 count.agreed += 1;
                 continue;
             };
             count.differed += 1;
             let command = shortened(&recording.schedule[difference.index]);
-            writeln!(out, "{shown}, recording {index}: {command}\n{difference}")?;
+            writeln!(
+                out,
+                "{file_name}, recording {index}: {command}\n{difference}"
+            )?;
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let name = name.split(['@', '.']).next().unwrap_or_default();
             let name = format!("{name}-{index}@{}", recording.release);
@@ -249,18 +244,16 @@ fn compare_recorded(
 
 /// The command for a report. It can contain thousands of records, so it is shortened.
 fn shortened(command: &Value) -> String {
-    const SHOWN: usize = 300;
     let text = command.to_string();
-    let mut shown: String = text.chars().take(SHOWN).collect();
-    if shown.len() < text.len() {
-        shown.push('…');
+    match text.char_indices().nth(300) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text,
     }
-    shown
 }
 
-pub(super) fn run(request: &Request) -> Outcome {
-    match &request.recorded {
-        Some(folder) => compare_recorded(folder, request.differing.as_ref(), &mut io::stdout()),
-        None => compare_live(request, &mut io::stdout()),
+pub(super) fn run(args: &Args) -> TaskResult {
+    match &args.recorded {
+        Some(folder) => compare_recorded(folder, args.differing.as_ref(), &mut io::stdout()),
+        None => compare_live(args, &mut io::stdout()),
     }
 }

@@ -1,4 +1,4 @@
-//! Reads and unpacks a cell: one recorded test case of real Kafka.
+//! Reads and unpacks test cases that were recorded from real Kafka.
 
 use std::fs::{self, File};
 use std::io;
@@ -9,64 +9,63 @@ use tempfile::TempDir;
 
 use crate::recorded::{self, ReadError, golden};
 
-/// A cell in a folder.
+/// A recorded test case, identified by its folder.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[deprecated = "RENAME RecordedCase"]
 pub struct Cell {
     folder: PathBuf,
 }
 
-/// The cells of a folder, sorted by name. If the folder itself is a cell, the result contains only this cell.
+/// The cases of a folder, sorted by name. If the folder itself is a case, the result contains only this case.
+#[deprecated = "RENAME cases_in"]
 pub fn cells_in(folder: &Path) -> Result<Vec<Cell>, ReadError> {
-    if is_cell(folder) {
-        return Ok(vec![Cell {
-            folder: folder.to_path_buf(),
-        }]);
+    if is_case(folder) {
+        let folder = folder.to_path_buf();
+        return Ok(vec![Cell { folder }]);
     }
-    let failed = |error| ReadError::Io {
+    let io_error = |error| ReadError::Io {
         path: folder.to_path_buf(),
         error,
     };
-    let mut cells = Vec::new();
-    for entry in fs::read_dir(folder).map_err(failed)? {
-        let path = entry.map_err(failed)?.path();
-        if is_cell(&path) {
-            cells.push(Cell { folder: path });
+    let mut cases = Vec::new();
+    for entry in fs::read_dir(folder).map_err(io_error)? {
+        let path = entry.map_err(io_error)?.path();
+        if is_case(&path) {
+            cases.push(Cell { folder: path });
         }
     }
-    cells.sort();
-    Ok(cells)
+    cases.sort();
+    Ok(cases)
 }
 
-fn is_cell(folder: &Path) -> bool {
+fn is_case(folder: &Path) -> bool {
     folder.join("spec.json").is_file()
 }
 
 impl Cell {
     /// The folder's name.
     pub fn id(&self) -> String {
-        self.folder
-            .file_name()
-            .map(|name| name.to_string_lossy().into_owned())
-            .unwrap_or_default()
+        let name = self.folder.file_name().unwrap_or_default();
+        name.display().to_string()
     }
 
     pub fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Reads the description and the result of the cell. The directories are unpacked to a temporary folder, which is
+    /// Reads the description and the result of the case. The directories are unpacked to a temporary folder, which is
     /// removed together with the value.
     pub fn unpack(&self) -> Result<UnpackedCell, ReadError> {
         let archive = self.folder.join("input.tar.gz");
-        let failed = |error| ReadError::Io {
+        let io_error = |error| ReadError::Io {
             path: archive.clone(),
             error,
         };
-        let work = tempfile::tempdir().map_err(failed)?;
-        let file = File::open(&archive).map_err(failed)?;
+        let work = tempfile::tempdir().map_err(io_error)?;
+        let file = File::open(&archive).map_err(io_error)?;
         tar::Archive::new(GzDecoder::new(file))
             .unpack(work.path())
-            .map_err(failed)?;
+            .map_err(io_error)?;
         Ok(UnpackedCell {
             spec: recorded::read(&self.folder.join("spec.json"))?,
             outcome: recorded::read(&self.folder.join("result.json"))?,
@@ -75,9 +74,10 @@ impl Cell {
     }
 }
 
-/// A cell with its unpacked directories.
+/// A case with its unpacked directories.
+#[deprecated = "RENAME UnpackedCase"]
 pub struct UnpackedCell {
-    /// The steps of the cell.
+    /// The steps of the case.
     pub spec: golden::Spec,
     /// The results of real Kafka.
     pub outcome: golden::Outcome,
@@ -86,6 +86,7 @@ pub struct UnpackedCell {
 
 impl UnpackedCell {
     /// The folder with `phase-N/`, `final/` or `formatted/`.
+    #[deprecated = "RENAME work_dir"]
     pub fn work(&self) -> &Path {
         self.work.path()
     }
@@ -114,12 +115,8 @@ pub fn files_below(folder: &Path) -> Vec<(String, PathBuf)> {
             if path.is_dir() {
                 folders.push(path);
             } else {
-                let name = path
-                    .strip_prefix(folder)
-                    .expect("found below the folder")
-                    .display()
-                    .to_string();
-                files.push((name, path));
+                let name = path.strip_prefix(folder).expect("found below the folder");
+                files.push((name.display().to_string(), path));
             }
         }
     }
@@ -127,7 +124,7 @@ pub fn files_below(folder: &Path) -> Vec<(String, PathBuf)> {
     files
 }
 
-/// Replaces `@WORK@` with `base` in a node's `server.properties`, and returns the path of the file.
+/// Replaces the placeholder `@WORK@` with `base` in a node's `server.properties`, and returns the path of the file.
 pub fn relocate_config(node: &Path, base: &Path) -> io::Result<String> {
     let path = node.join("server.properties");
     let text = fs::read_to_string(&path)?;

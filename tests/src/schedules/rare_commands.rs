@@ -1,16 +1,16 @@
-//! Rare commands: everything that a user can write but seldom does.
+//! Generates rarely used commands: synthetic requests, conditional runs, state queries and invalid commands.
 
 use serde_json::{Value, json};
 
-use super::crafted::Crafted;
-use super::{Generator, made_records};
+use super::request_builder::RequestBuilder;
+use super::{Generator, random_records};
 
 impl Generator {
     pub(super) fn send_rare_command(&mut self) {
         match self.rng.below(100) {
-            0..35 => self.craft(),
+            0..35 => self.send_synthetic_request(),
             35..50 => self.run(),
-            50..60 => self.set_random_draws(),
+            50..60 => self.preset_random_values(),
             60..75 if self.profile.has_controllers => self.update_several_features(),
             75..80 => self.inspect(),
             80..90 => self.send_invalid_command(),
@@ -18,7 +18,7 @@ impl Generator {
         }
     }
 
-    fn craft(&mut self) {
+    fn send_synthetic_request(&mut self) {
         let up = self.view.up();
         let leaders = self.view.leaders();
         let candidates = if self.rng.chance(1, 2) && !leaders.is_empty() {
@@ -30,14 +30,14 @@ impl Generator {
             return;
         };
         let nodes = self.profile.all();
-        let mut crafted = Crafted {
+        let mut builder = RequestBuilder {
             rng: &mut self.rng,
             view: &self.view,
             rules: &self.rules,
             nodes: &nodes,
             cluster_id: &self.cluster_id,
         };
-        let request = crafted.request(node);
+        let request = builder.request(node);
         self.execute(request);
     }
 
@@ -75,7 +75,7 @@ impl Generator {
         self.execute(command);
     }
 
-    fn set_random_draws(&mut self) {
+    fn preset_random_values(&mut self) {
         let all = self.profile.all();
         let count = 1 + self.rng.below(3);
         let values: Vec<i64> = (0..count)
@@ -86,8 +86,7 @@ impl Generator {
     }
 
     fn inspect(&mut self) {
-        let all = self.profile.all();
-        let node = self.pick(&all);
+        let node = self.pick(&self.profile.all());
         let commands = [
             json!({ "cmd": "log", "node": node, "hex": true }),
             json!({ "cmd": "state", "node": node }),
@@ -99,19 +98,18 @@ impl Generator {
 
     /// Commands that are refused or have no effect.
     fn send_invalid_command(&mut self) {
-        let all = self.profile.all();
-        let node = self.pick(&all).unwrap_or(1);
+        let node = self.pick(&self.profile.all()).unwrap_or(1);
         let epoch = self.view.state(node).epoch;
         let in_flight: Vec<u64> = self.view.in_flight.keys().copied().collect();
-        let flight = self.pick(&in_flight).unwrap_or(0);
-        let nonsense: [Value; 19] = [
+        let message_id = self.pick(&in_flight).unwrap_or(0);
+        let invalid_commands: [Value; 19] = [
             json!({ "cmd": "poll", "node": 77 }),
             json!({ "cmd": "poll" }),
             json!({ "cmd": "advance" }),
             json!({ "cmd": "deliver", "id": 100_000 }),
             json!({ "cmd": "drop", "id": 100_000 }),
             json!({ "cmd": "fail", "id": 100_000 }),
-            json!({ "cmd": "fail", "id": flight, "error": "NO_SUCH_ERROR" }),
+            json!({ "cmd": "fail", "id": message_id, "error": "NO_SUCH_ERROR" }),
             json!({ "cmd": "resign", "node": node, "epoch": epoch + 1 }),
             json!({ "cmd": "resign", "node": node, "epoch": epoch - 1 }),
             json!({ "cmd": "append", "node": node, "epoch": epoch + 1, "noops": 1 }),
@@ -125,7 +123,11 @@ impl Generator {
             json!({ "cmd": "init", "nodes": [1] }),
             json!({ "cmd": "no such command" }),
         ];
-        let command = self.rng.pick(&nonsense).cloned().unwrap_or_default();
+        let command = self
+            .rng
+            .pick(&invalid_commands)
+            .cloned()
+            .unwrap_or_default();
         self.execute(command);
     }
 
@@ -133,19 +135,18 @@ impl Generator {
         let line = self.rules.features.line;
         let count = 1 + self.rng.below(5);
         (0..count)
-            .map(|_| made_records::any(line, &mut self.rng))
+            .map(|_| random_records::random_record(line, &mut self.rng))
             .collect()
     }
 
-    /// Appends records of any type. Only a listener that ignores its records survives this.
+    /// Appends records of random types. Use this only without controllers, which would fail to replay them.
     pub(super) fn append_any(&mut self, node: i32, epoch: i32) {
         let records = self.records();
         self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
     fn snapshot_with_any_records(&mut self) {
-        let known = self.view.with_high_watermark();
-        if let Some(node) = self.pick(&known) {
+        if let Some(node) = self.pick(&self.view.with_high_watermark()) {
             let epoch = self.view.last_epoch(node);
             let mut command = json!({ "cmd": "snapshot", "node": node, "epoch": epoch });
             if !self.profile.has_controllers && self.rng.chance(2, 3) {

@@ -19,32 +19,32 @@ pub(super) fn checkpoint_of(recording: &Recording, offset: i64) -> Option<Vec<Re
     let release: Release = recording.version().parse().ok()?;
     let dialect = Dialect::of(&release.rules());
     let mut image = MetadataImage::empty();
-    let mut control = vec![marker("SnapshotHeader")];
+    let mut checkpoint = vec![control_record("SnapshotHeader")];
     let mut quorum: [Option<Record>; 2] = [None, None];
-    for (at, record) in recorded_records(recording) {
-        if at >= offset {
+    for (record_offset, record) in recorded_records(recording) {
+        if record_offset >= offset {
             break;
         }
         match record.kind.as_str() {
             "KRaftVersion" => quorum[0] = Some(record),
             "KRaftVoters" => quorum[1] = Some(record),
             "LeaderChange" => {}
-            _ => fold(&mut image, &record, &dialect)?,
+            _ => apply_record(&mut image, &record, &dialect)?,
         }
     }
-    control.extend(quorum.into_iter().flatten());
-    control.push(marker("SnapshotFooter"));
+    checkpoint.extend(quorum.into_iter().flatten());
+    checkpoint.push(control_record("SnapshotFooter"));
     let version = image.features().metadata_version();
     let version = version.unwrap_or(dialect.features.minimum_supported);
     let records = image.snapshot_records(version, &dialect).ok()?;
     for record in &records {
         let as_json = json::record(record, Secrets::Shown);
-        control.push(serde_json::from_value(as_json).ok()?);
+        checkpoint.push(serde_json::from_value(as_json).ok()?);
     }
-    Some(control)
+    Some(checkpoint)
 }
 
-fn marker(kind: &str) -> Record {
+fn control_record(kind: &str) -> Record {
     Record {
         kind: kind.to_owned(),
         version: 0,
@@ -52,15 +52,20 @@ fn marker(kind: &str) -> Record {
     }
 }
 
-pub(super) fn fold(image: &mut MetadataImage, recorded: &Record, dialect: &Dialect) -> Option<()> {
+/// Applies a recorded record to the image; `None` if the record cannot be decoded or applied.
+pub(super) fn apply_record(
+    image: &mut MetadataImage,
+    recorded: &Record,
+    dialect: &Dialect,
+) -> Option<()> {
     let record = VersionedRecord::decode(&record(&json!(recorded)).ok()?).ok()?;
-    let marker = matches!(
+    let is_transaction_marker = matches!(
         record.record,
         MetadataRecord::BeginTransaction(_)
             | MetadataRecord::EndTransaction(_)
             | MetadataRecord::AbortTransaction(_)
     );
-    if marker {
+    if is_transaction_marker {
         return Some(());
     }
     image.apply(&record, dialect, &mut Delta::default()).ok()
@@ -68,21 +73,21 @@ pub(super) fn fold(image: &mut MetadataImage, recorded: &Record, dialect: &Diale
 
 /// All committed records of the recording with their offsets, original ids and ports.
 fn recorded_records(recording: &Recording) -> impl Iterator<Item = (i64, Record)> + '_ {
-    let batches = recording.actions().iter().flat_map(|done| &done.records);
+    let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     batches.flat_map(move |batch| {
-        let filled = recording.outcome.volatile.batch(batch);
-        (batch.offset..).zip(filled.records)
+        let resolved_batch = recording.outcome.volatile.batch(batch);
+        (batch.offset..).zip(resolved_batch.records)
     })
 }
 
 /// Whether there are enough bytes between two offsets of the recorded log for a new checkpoint.
-pub(super) fn is_due(recording: &Recording, from: i64, to: i64) -> bool {
+pub(super) fn is_snapshot_due(recording: &Recording, from: i64, to: i64) -> bool {
     let key = "metadata.log.max.record.bytes.between.snapshots";
     let configured = [&recording.spec.config, &recording.spec.controller_config]
         .into_iter()
         .filter_map(|settings| settings.get(key)?.as_str())
         .find_map(|text| text.parse().ok());
-    let batches = recording.actions().iter().flat_map(|done| &done.records);
+    let batches = recording.actions().iter().flat_map(|entry| &entry.records);
     let between = batches.filter(|batch| (from..to).contains(&batch.offset));
     let bytes: u64 = between.map(|batch| batch.size).sum();
     bytes >= configured.unwrap_or(BYTES_BETWEEN_SNAPSHOTS)

@@ -1,35 +1,35 @@
-//! Judges cells that only format directories: formats them again, and compares all files.
+//! Checks recorded cases that only format directories: repeats the formatting with kraftsim, and compares all files.
 
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fs, io};
 
-use super::cell::{UnpackedCell, files_below, node_folders, relocate_config};
+use super::case::{UnpackedCell, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;
 use super::placeholder::{Known, uuid_bytes};
-use super::{Judged, Verdict, differ};
+use super::{CheckResult, Verdict, differ};
 use crate::recorded::golden::Formatted;
 
-/// Formats with the same options as the cell, in a folder next to the recorded one.
-pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
-    let steps = &cell.spec.steps;
+/// Formats with the same options as the case, in a folder next to the recorded one.
+pub(super) fn judge(kraftsim: &Kraftsim, case: &UnpackedCell) -> CheckResult<()> {
+    let steps = &case.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));
     }
-    let (recorded, fresh) = (cell.work().join("formatted"), cell.work().join("fresh"));
-    let known = Known::of(&cell.outcome.volatile, &recorded);
+    let (recorded, fresh) = (case.work().join("formatted"), case.work().join("fresh"));
+    let placeholders = Known::of(&case.outcome.volatile, &recorded);
     prepare(&recorded, &fresh).or_else(|error| differ(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
-        let times = step.nodes.as_ref().map_or(cell.spec.nodes, Vec::len);
+        let times = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
         std::iter::repeat_n(step, times)
     });
-    for (format, step) in cell.outcome.formats.iter().zip(step_per_format) {
+    for (format, step) in case.outcome.formats.iter().zip(step_per_format) {
         let step_cluster_id = step
             .format
             .as_ref()
             .and_then(|format| format.cluster_id.as_ref());
-        let cluster = step_cluster_id.unwrap_or(&cell.outcome.cluster_id);
-        format_again(kraftsim, &fresh, format, cluster, &known)?;
+        let cluster = step_cluster_id.unwrap_or(&case.outcome.cluster_id);
+        format_again(kraftsim, &fresh, format, cluster, &placeholders)?;
     }
     for (id, node) in node_folders(&recorded) {
         compare(&id, &node, &fresh.join(format!("node-{id}")))?;
@@ -63,32 +63,28 @@ fn format_again(
     fresh: &Path,
     format: &Formatted,
     cluster: &str,
-    known: &Known,
-) -> Judged<()> {
+    placeholders: &Known,
+) -> CheckResult<()> {
     let (node, release) = (format.node, format.version.as_str());
-    let config = fresh
-        .join(format!("node-{node}"))
-        .join("server.properties")
-        .display()
-        .to_string();
+    let config = format!("{}/node-{node}/server.properties", fresh.display());
     let mut args: Vec<String> = ["format", "-c", &config, "-t", cluster, "--kafka", release]
         .map(str::to_owned)
         .to_vec();
-    args.extend(format.args.iter().map(|arg| known.filled_in(arg)));
-    let answer = kraftsim.ask(&args);
+    args.extend(format.args.iter().map(|arg| placeholders.filled_in(arg)));
+    let output = kraftsim.ask(&args);
     let expected = format.exit_code;
-    if answer.exit == Some(expected) {
+    if output.exit == Some(expected) {
         return Ok(());
     }
     differ(format!(
         "format node {node} with {release} {:?}: exit {expected}, got {:?}: {}",
         &args[7..],
-        answer.exit,
-        answer.stderr_tail
+        output.exit,
+        output.stderr_tail
     ))
 }
 
-fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
+fn compare(id: &str, recorded: &Path, fresh: &Path) -> CheckResult<()> {
     let read = |folder: &Path| -> Vec<(String, Vec<u8>)> {
         let files = files_below(folder).into_iter();
         let files = files.filter(|(name, _)| name.rsplit('/').next() != Some(".lock"));
@@ -97,17 +93,11 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
             .collect()
     };
     let (expected, actual) = (read(recorded), read(fresh));
-    let names = |files: &[(String, Vec<u8>)]| {
-        files
-            .iter()
-            .map(|(name, _)| name.clone())
-            .collect::<Vec<_>>()
-    };
-    if names(&expected) != names(&actual) {
+    let [expected_names, actual_names]: [Vec<_>; 2] =
+        [&expected, &actual].map(|files| files.iter().map(|(name, _)| name).collect());
+    if expected_names != actual_names {
         return differ(format!(
-            "node-{id}: files {:?}, got {:?}",
-            names(&expected),
-            names(&actual)
+            "node-{id}: files {expected_names:?}, got {actual_names:?}"
         ));
     }
     for ((name, expected), (_, actual)) in without_random_ids(expected)
@@ -131,7 +121,7 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
     Ok(())
 }
 
-/// Directory ids are random, so an id is replaced by a mark of the same length, in text and in bytes. If a node has
+/// Directory ids are random, so an id is replaced by a placeholder of the same length, in text and in bytes. If a node has
 /// several ids, only the lines with these ids are replaced.
 fn without_random_ids(mut files: Vec<(String, Vec<u8>)>) -> Vec<(String, Vec<u8>)> {
     let ids: BTreeSet<String> = files
@@ -144,15 +134,15 @@ fn without_random_ids(mut files: Vec<(String, Vec<u8>)>) -> Vec<(String, Vec<u8>
         match ids.as_slice() {
             [] => {}
             [id] => {
-                *content = replaced(content, id.as_bytes(), b"<directory-id-in-text>");
+                *content = replace_bytes(content, id.as_bytes(), b"<directory-id-in-text>");
                 if let Some(raw) = uuid_bytes(id) {
-                    *content = replaced(content, &raw, b"<sixteen-byte-i>");
+                    *content = replace_bytes(content, &raw, b"<sixteen-byte-i>");
                 }
             }
             _ if name.ends_with(".properties") => {
                 for id in &ids {
                     let line = format!("directory.id={id}");
-                    *content = replaced(content, line.as_bytes(), b"directory.id=<id>");
+                    *content = replace_bytes(content, line.as_bytes(), b"directory.id=<id>");
                 }
             }
             _ => {}
@@ -172,16 +162,16 @@ fn directory_ids(properties: &[u8]) -> Vec<String> {
         .collect()
 }
 
-fn replaced(content: &[u8], needle: &[u8], replacement: &[u8]) -> Vec<u8> {
+fn replace_bytes(content: &[u8], needle: &[u8], replacement: &[u8]) -> Vec<u8> {
     let mut result = Vec::with_capacity(content.len());
-    let mut at = 0;
-    while at < content.len() {
-        if content[at..].starts_with(needle) {
+    let mut position = 0;
+    while position < content.len() {
+        if content[position..].starts_with(needle) {
             result.extend_from_slice(replacement);
-            at += needle.len();
+            position += needle.len();
         } else {
-            result.push(content[at]);
-            at += 1;
+            result.push(content[position]);
+            position += 1;
         }
     }
     result
@@ -200,17 +190,14 @@ fn without_timestamps(name: &str, content: &[u8]) -> Vec<u8> {
     if !name.contains(".checkpoint") {
         return bytes;
     }
-    let mut at = 0;
-    while let Some(batch) = bytes.get_mut(at..).filter(|batch| batch.len() >= 61) {
+    let mut position = 0;
+    while let Some(batch) = bytes.get_mut(position..).filter(|batch| batch.len() >= 61) {
         batch[17..21].fill(0); // CRC
         batch[27..43].fill(0); // base and maximum timestamp
-        if at == 0 && batch.len() >= 81 && batch[73..81].iter().any(|byte| *byte != 0) {
+        if position == 0 && batch.len() >= 81 && batch[73..81].iter().any(|byte| *byte != 0) {
             batch[73..81].fill(1); // lastContainedLogTimestamp
         }
-        let length = batch[8..12]
-            .iter()
-            .fold(0_usize, |length, byte| length << 8 | usize::from(*byte));
-        at += 12 + length;
+        position += 12 + u32::from_be_bytes([8, 9, 10, 11].map(|index| batch[index])) as usize;
     }
     bytes
 }
@@ -224,26 +211,27 @@ mod tests {
         let mut batch = vec![7; 90];
         batch[8..12].copy_from_slice(&78_i32.to_be_bytes());
         let original = without_timestamps("x.checkpoint", &batch);
-        for at in 0..batch.len() {
+        for position in 0..batch.len() {
             let mut changed = batch.clone();
-            changed[at] ^= 1;
-            let is_ignored =
-                (17..21).contains(&at) || (27..43).contains(&at) || (73..81).contains(&at);
+            changed[position] ^= 1;
+            let is_ignored = (17..21).contains(&position)
+                || (27..43).contains(&position)
+                || (73..81).contains(&position);
             assert_eq!(
                 without_timestamps("x.checkpoint", &changed) == original,
                 is_ignored,
-                "byte {at}"
+                "byte {position}"
             );
             assert_ne!(
                 without_timestamps("00.log", &changed),
                 without_timestamps("00.log", &batch),
-                "byte {at}"
+                "byte {position}"
             );
         }
     }
 
     #[test]
-    fn a_random_id_may_differ_but_its_position_may_not() {
+    fn only_the_directory_id_of_the_node_is_masked() {
         let id = "AAAAAAAAAAAAAAAAAAAAAQ";
         let file = |id: &str| {
             (

@@ -4,8 +4,9 @@ use serde_json::{Map, Value};
 
 use super::placeholder;
 use crate::recorded::same::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
+use crate::recorded::unquoted;
 
-/// A placeholder matches any value, a number can be text, and default values can be missing.
+/// The equivalence for recorded cases: a placeholder matches any value, a number can be text, and default values can be missing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct CaseEquivalence;
 
@@ -16,12 +17,7 @@ impl Equivalence for CaseEquivalence {
             Value::String(text) if placeholder::has_placeholder(text) => {
                 Some(!(actual.is_null() || actual == ""))
             }
-            Value::Number(number) => {
-                let text = actual
-                    .as_str()
-                    .map_or_else(|| actual.to_string(), str::to_owned);
-                Some(!actual.is_boolean() && text == number.to_string())
-            }
+            Value::Number(number) => Some(unquoted(actual) == number.to_string()),
             _ => None,
         }
     }
@@ -32,11 +28,7 @@ impl Equivalence for CaseEquivalence {
 
     fn sort_keys(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
         is_set(expected).then_some(|item| {
-            let text = |name| match item.get(name) {
-                Some(Value::String(text)) => text.clone(),
-                Some(other) => other.to_string(),
-                None => String::new(),
-            };
+            let text = |name| item.get(name).map(unquoted).unwrap_or_default();
             format!("{} {}", text("voterId"), text("name"))
         })
     }
@@ -57,35 +49,35 @@ mod tests {
     use super::*;
     use crate::recorded::same::first_mismatch;
 
-    fn same(expected: &Value, actual: &Value) -> bool {
+    fn is_equivalent(expected: &Value, actual: &Value) -> bool {
         first_mismatch(&CaseEquivalence, "", expected, actual).is_none()
     }
 
     #[test]
     fn placeholders_need_some_value() {
-        assert!(same(&json!("<dir-1>"), &json!("x")));
-        assert!(!same(&json!("<dir-1>"), &json!("")));
-        assert!(!same(&json!("<dir-1>"), &Value::Null));
+        assert!(is_equivalent(&json!("<dir-1>"), &json!("x")));
+        assert!(!is_equivalent(&json!("<dir-1>"), &json!("")));
+        assert!(!is_equivalent(&json!("<dir-1>"), &Value::Null));
     }
 
     #[test]
-    fn numbers_may_be_text_but_not_flags() {
-        assert!(same(&json!(12), &json!("12")));
-        assert!(!same(&json!(1), &json!(true)));
-        assert!(!same(&json!(12), &json!(13)));
-        assert!(!same(&json!(true), &json!(1)));
-        assert!(!same(&json!("12"), &json!(12)));
+    fn numbers_may_be_text_but_not_booleans() {
+        assert!(is_equivalent(&json!(12), &json!("12")));
+        assert!(!is_equivalent(&json!(1), &json!(true)));
+        assert!(!is_equivalent(&json!(12), &json!(13)));
+        assert!(!is_equivalent(&json!(true), &json!(1)));
+        assert!(!is_equivalent(&json!("12"), &json!(12)));
     }
 
     #[test]
     fn only_defaults_may_be_added_and_only_empty_values_omitted() {
-        assert!(same(
+        assert!(is_equivalent(
             &json!({"a": 1}),
             &json!({"a": 1, "b": -1, "c": [], "d": null, "e": false})
         ));
-        assert!(!same(&json!({"a": 1}), &json!({"a": 1, "b": 2})));
-        assert!(same(&json!({"a": 1, "b": []}), &json!({"a": 1})));
-        assert!(!same(&json!({"a": 1, "b": 0}), &json!({"a": 1})));
+        assert!(!is_equivalent(&json!({"a": 1}), &json!({"a": 1, "b": 2})));
+        assert!(is_equivalent(&json!({"a": 1, "b": []}), &json!({"a": 1})));
+        assert!(!is_equivalent(&json!({"a": 1, "b": 0}), &json!({"a": 1})));
     }
 
     #[test]
@@ -94,11 +86,11 @@ mod tests {
             json!([{"voterId": 1}, {"voterId": 2}]),
             json!([{"voterId": 2}, {"voterId": 1}]),
         );
-        assert!(same(&first, &second));
-        assert!(!same(
+        assert!(is_equivalent(&first, &second));
+        assert!(!is_equivalent(
             &json!([{"x": 1}, {"x": 2}]),
             &json!([{"x": 2}, {"x": 1}])
         ));
-        assert!(!same(&first, &json!([{"voterId": 1}])));
+        assert!(!is_equivalent(&first, &json!([{"voterId": 1}])));
     }
 }

@@ -23,8 +23,8 @@ const MAX_STEPS: usize = 3;
 
 /// The path of a seed: one to three steps with three voters, and one `kill -9`, possibly within a roll. Half of the paths may contain
 /// one unsupported operation. Real servers cannot be crashed at a chosen disk operation.
-pub fn drawn(number: u64) -> Path {
-    let mut rng = Rng::from_seed(number).fork("path of real servers");
+pub fn generate_path(seed: u64) -> Path {
+    let mut rng = Rng::from_seed(seed).fork("path of real servers");
     let scope = if rng.chance(1, 2) {
         Scope::Supported
     } else {
@@ -32,8 +32,11 @@ pub fn drawn(number: u64) -> Path {
     };
     let mut path = loop {
         let path = Path::generate(rng.next_u64(), scope);
-        let fits = path.voters == CONTROLLERS.len() && path.observers == 0;
-        if fits && (1..=MAX_STEPS).contains(&path.legs.len()) && supports_its_requests(&path) {
+        let has_three_voters = path.voters == CONTROLLERS.len() && path.observers == 0;
+        if has_three_voters
+            && (1..=MAX_STEPS).contains(&path.legs.len())
+            && supports_admin_requests(&path)
+        {
             break path;
         }
     };
@@ -44,15 +47,15 @@ pub fn drawn(number: u64) -> Path {
                 let mut order = CONTROLLERS;
                 rng.shuffle(&mut order);
                 let release = common_release(&changes);
-                steps.extend(order.map(|id| rolled(id, release)));
+                steps.extend(order.map(|id| roll_step(id, release)));
             }
-            Step::Restart(changes, _) => steps.push(restarted(common_release(&changes))),
+            Step::Restart(changes, _) => steps.push(restart_step(common_release(&changes))),
             step => steps.push(step),
         }
     }
     let kill = Step::Kill(CONTROLLERS[rng.below(3) as usize]);
     steps.insert(rng.below(steps.len() as u64 + 1) as usize, kill);
-    path.legs = legs(steps);
+    path.legs = path_steps(steps);
     path.checkpoints = Checkpoints::Hourly;
     path.tool = recorded_release(path.tool);
     path.start = Start {
@@ -63,20 +66,21 @@ pub fn drawn(number: u64) -> Path {
 }
 
 /// Without brokers, admin requests go to the controllers, which requires 3.7-IV0 or later.
-fn supports_its_requests(path: &Path) -> bool {
+fn supports_admin_requests(path: &Path) -> bool {
     let table = path.tool.rules().features;
-    let answers = |version| table.supports(version, Capability::ControllerRegistration);
+    let accepts_admin_requests =
+        |version| table.supports(version, Capability::ControllerRegistration);
     let is_request = |step: &Step| {
         matches!(
             step,
             Step::UpdateFeature { .. } | Step::AddVoter(_) | Step::RemoveVoter(_)
         )
     };
-    path.metadata_version.is_none_or(answers)
+    path.metadata_version.is_none_or(accepts_admin_requests)
         || !path.legs.iter().any(|entry| is_request(&entry.step))
 }
 
-pub(super) fn legs(steps: Vec<Step>) -> Vec<PathStep> {
+pub(super) fn path_steps(steps: Vec<Step>) -> Vec<PathStep> {
     let steps = steps.into_iter();
     steps
         .map(|step| PathStep {
@@ -86,14 +90,14 @@ pub(super) fn legs(steps: Vec<Step>) -> Vec<PathStep> {
         .collect()
 }
 
-/// All nodes are stopped, and started on a release.
-pub(super) fn restarted(release: Release) -> Step {
+/// A step that restarts all nodes on `release`.
+pub(super) fn restart_step(release: Release) -> Step {
     let releases = CONTROLLERS.map(|id| (id, release));
     Step::Restart(node_changes(releases.into()), StartOrder::ByChance)
 }
 
-/// One node is stopped, and started on a release.
-pub(super) fn rolled(id: NodeId, release: Release) -> Step {
+/// A step that restarts one node on `release`.
+pub(super) fn roll_step(id: NodeId, release: Release) -> Step {
     let releases = BTreeMap::from([(id, release)]);
     Step::Roll(node_changes(releases), RollOrder::Given(vec![id]))
 }
@@ -105,17 +109,17 @@ fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {
     }
 }
 
-/// The release that all nodes are given.
+/// The recorded release to which `changes` moves all nodes.
 fn common_release(changes: &NodeChanges) -> Release {
     let first = changes.releases.values().next();
-    recorded_release(*first.expect("a drawn path names every node's release"))
+    recorded_release(*first.expect("a generated path names every node's release"))
 }
 
 /// The release of the same line that real servers run.
 fn recorded_release(release: Release) -> Release {
     let line = |release: Release| release.rule_set().line();
-    let same = RELEASES
+    let same_line = RELEASES
         .into_iter()
         .find(|candidate| line(*candidate) == line(release));
-    same.expect("every line has one")
+    same_line.expect("every line has one")
 }

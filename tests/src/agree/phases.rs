@@ -1,6 +1,5 @@
-//! Judges cells that start servers: rehearses each phase with its own input.
+//! Checks recorded cases that start servers: runs `kraftsim rehearse` on the input of each phase, and compares the results.
 
-use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
@@ -12,12 +11,12 @@ use serde_json::{Value, json};
 use simulator::run::moment;
 
 use super::batches::{Strictness, comparable};
-use super::cell::{UnpackedCell, files_below, node_folders, relocate_config};
-use super::exceptions::Exits;
+use super::case::{UnpackedCell, files_below, node_folders, relocate_config};
+use super::equivalence::CaseEquivalence;
+use super::exceptions::ExitCounts;
 use super::kraftsim::Kraftsim;
 use super::placeholder::Known;
-use super::same::CaseEquivalence;
-use super::{Judged, differ};
+use super::{CheckResult, differ};
 use crate::recorded::Batch;
 use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
 use crate::recorded::same::first_mismatch;
@@ -25,21 +24,21 @@ use crate::recorded::same::first_mismatch;
 /// Rehearses every phase after the first `skipped`, and compares the log after the last one.
 pub(super) fn judge(
     kraftsim: &Kraftsim,
-    cell: &UnpackedCell,
+    case: &UnpackedCell,
     skipped: usize,
-    exits: &mut Exits,
-) -> Judged<()> {
-    let phases = &cell.outcome.phases;
-    for (at, (expected, spec)) in phases
+    exits: &mut ExitCounts,
+) -> CheckResult<()> {
+    let phases = &case.outcome.phases;
+    for (index, (expected, spec)) in phases
         .iter()
-        .zip(&cell.spec.phases)
+        .zip(&case.spec.phases)
         .enumerate()
         .skip(skipped)
     {
-        let number = at + 1;
-        let base = cell.work().join(format!("phase-{number}"));
-        // This must happen before `@WORK@` is replaced, because the recorder saw the files in this form.
-        let known = Known::of(&cell.outcome.volatile, &base);
+        let number = index + 1;
+        let base = case.work().join(format!("phase-{number}"));
+        // Scan the files as they were recorded, before `rehearse` replaces the `@WORK@` placeholder in them.
+        let placeholders = Known::of(&case.outcome.volatile, &base);
         let actual = rehearse(kraftsim, &base, expected, spec)
             .or_else(|error| differ(format!("phase {number}: {error}")))?;
         let comparison = Comparison {
@@ -50,9 +49,9 @@ pub(super) fn judge(
         comparison.compare()?;
         exits
             .compare_phase(&base, expected, spec)
-            .or_else(|what| differ(format!("phase {number} {what}")))?;
+            .or_else(|difference| differ(format!("phase {number} {difference}")))?;
         if number == phases.len() {
-            comparison.compare_logs(&cell.outcome.log, &known)?;
+            comparison.compare_logs(&case.outcome.log, &placeholders)?;
         }
     }
     Ok(())
@@ -60,7 +59,7 @@ pub(super) fn judge(
 
 /// The output of `rehearse --json` for a phase.
 #[derive(Clone, Debug, Deserialize)]
-struct Rehearsed {
+struct RehearsedPhase {
     outcome: String,
     leader: Option<i32>,
     nodes: BTreeMap<String, RehearsedNode>,
@@ -76,8 +75,8 @@ struct RehearsedNode {
 }
 
 #[derive(Debug, Deserialize)]
-struct Document {
-    phases: Vec<Rehearsed>,
+struct RehearsalOutput {
+    phases: Vec<RehearsedPhase>,
 }
 
 /// The arguments that name the nodes of a phase and their releases.
@@ -91,7 +90,7 @@ pub(super) fn node_args(
         let Some(node) = expected.nodes.get(&id) else {
             continue;
         };
-        let release = node.version.as_deref().or(spec.version.of(&id));
+        let release = node.version.as_deref().or(spec.version.for_node(&id));
         let config = relocate_config(&folder, base).map_err(|error| error.to_string())?;
         let node_release = format!("{id}={}", release.unwrap_or_default());
         args.extend(["-c".to_owned(), config, "--on".to_owned(), node_release]);
@@ -105,7 +104,7 @@ fn rehearse(
     base: &Path,
     expected: &Phase,
     spec: &SpecPhase,
-) -> Result<Rehearsed, String> {
+) -> Result<RehearsedPhase, String> {
     let mut args = ["rehearse", "--seeds", "1"].map(str::to_owned).to_vec();
     args.extend(node_args(base, expected, spec)?);
     if let Some(leader) = expected.leader {
@@ -119,23 +118,23 @@ fn rehearse(
     }
     // Credentials must be compared too.
     args.extend(["--json".to_owned(), "--show-secrets".to_owned()]);
-    let answer = kraftsim.ask(&args);
-    let document = serde_json::from_slice::<Document>(&answer.out).map_err(|error| {
+    let output = kraftsim.ask(&args);
+    let document = serde_json::from_slice::<RehearsalOutput>(&output.out).map_err(|error| {
         format!(
             "no JSON (exit {:?}, {error}): {}",
-            answer.exit, answer.stderr_tail
+            output.exit, output.stderr_tail
         )
     })?;
-    // Status 1 means a violated invariant. This can also happen in cells where Kafka itself violates it.
-    if !matches!(answer.exit, Some(0 | 1)) {
-        return Err(format!("exit {:?}: {}", answer.exit, answer.stderr_tail));
+    // Status 1 means a violated invariant. This can also happen in cases where Kafka itself violates it.
+    if !matches!(output.exit, Some(0 | 1)) {
+        return Err(format!("exit {:?}: {}", output.exit, output.stderr_tail));
     }
     let mut phases = document.phases.into_iter();
     phases.next().ok_or("no phase".to_owned())
 }
 
-/// The time of the newest record below a folder. The recorded servers started seconds after it. If a server starts
-/// some days later, it rolls the active segment.
+/// The timestamp of the newest record below a folder. The simulated clock starts at this time, because the recorded servers started
+/// seconds later, whereas a server that starts days later rolls the active segment.
 pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
     let holds_batches =
         |name: &str| matches!(name.rsplit_once('.'), Some((_, "log" | "checkpoint")));
@@ -152,7 +151,7 @@ pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
 struct Comparison<'a> {
     number: usize,
     expected: &'a Phase,
-    actual: &'a Rehearsed,
+    actual: &'a RehearsedPhase,
 }
 
 impl Comparison<'_> {
@@ -164,21 +163,22 @@ impl Comparison<'_> {
         }
     }
 
-    fn compare(&self) -> Judged<()> {
+    fn compare(&self) -> CheckResult<()> {
         let (expected, actual, number) = (self.expected, self.actual, self.number);
-        let several = self.strictness() == Strictness::MultipleControllers;
+        let has_multiple_nodes = self.strictness() == Strictness::MultipleControllers;
         // If several nodes can win and the leader differs from Kafka's, the sources are compared as a set.
-        let other_leader = several && expected.leader.is_some() && expected.leader != actual.leader;
+        let leader_differs =
+            has_multiple_nodes && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
-            let Some(found) = actual.nodes.get(id) else {
+            let Some(simulated) = actual.nodes.get(id) else {
                 return differ(format!("phase {number} node {id}: missing"));
             };
-            self.compare_exit(id, node, found)?;
-            if !other_leader {
-                self.compare_source(id, node, found)?;
+            self.compare_exit(id, node, simulated)?;
+            if !leader_differs {
+                self.compare_source(id, node, simulated)?;
             }
         }
-        if other_leader {
+        if leader_differs {
             self.compare_sources_as_a_set()?;
         }
         let outcome = outcome(expected);
@@ -188,7 +188,7 @@ impl Comparison<'_> {
                 actual.outcome
             ));
         }
-        if !several && expected.leader != actual.leader {
+        if !has_multiple_nodes && expected.leader != actual.leader {
             return differ(format!(
                 "phase {number}: leader {:?}, got {:?}",
                 expected.leader, actual.leader
@@ -197,77 +197,89 @@ impl Comparison<'_> {
         Ok(())
     }
 
-    fn compare_exit(&self, id: &str, node: &Server, found: &RehearsedNode) -> Judged<()> {
-        if found.exited != node.exited {
+    fn compare_exit(&self, id: &str, node: &Server, simulated: &RehearsedNode) -> CheckResult<()> {
+        if simulated.exited != node.exited {
             let fatal = node.fatal.as_ref().map(|fatal| &fatal.message);
             return differ(format!(
                 "phase {} node {id}: exited {} ({fatal:?}), got {} ({})",
-                self.number, node.exited, found.exited, found.refusal
+                self.number, node.exited, simulated.exited, simulated.refusal
             ));
         }
         Ok(())
     }
 
-    fn compare_source(&self, id: &str, node: &Server, found: &RehearsedNode) -> Judged<()> {
+    fn compare_source(
+        &self,
+        id: &str,
+        node: &Server,
+        simulated: &RehearsedNode,
+    ) -> CheckResult<()> {
         let number = self.number;
         let source = source_kind(node.bootstrap_source.as_deref());
         // It is random whether an exiting process reaches its activation (tests/tests/system/chance.rs).
-        if node.exited && [source.as_str(), &found.bootstrap_source].contains(&"none") {
+        if node.exited && [source.as_str(), &simulated.bootstrap_source].contains(&"none") {
             return Ok(());
         }
-        if found.bootstrap_source != source {
+        if simulated.bootstrap_source != source {
             return differ(format!(
                 "phase {number} node {id}: source {source}, got {}",
-                found.bootstrap_source
+                simulated.bootstrap_source
             ));
         }
-        let mut counts = node.activation.iter().map(String::as_str);
-        let count = counts.rfind(|line| bootstrap_records(line).is_some());
-        match count.and_then(bootstrap_records) {
-            Some(count) if found.bootstrap_records != count => differ(format!(
+        let mut lines = node.activation.iter().rev();
+        match lines.find_map(|line| bootstrap_records(line)) {
+            Some(count) if simulated.bootstrap_records != count => differ(format!(
                 "phase {number} node {id}: {count} bootstrap records, got {}",
-                found.bootstrap_records
+                simulated.bootstrap_records
             )),
             _ => Ok(()),
         }
     }
 
-    fn compare_sources_as_a_set(&self) -> Judged<()> {
-        let wanted = self.expected.nodes.values();
-        let mut wanted: Vec<String> = wanted
+    fn compare_sources_as_a_set(&self) -> CheckResult<()> {
+        let recorded_sources = self.expected.nodes.values();
+        let mut recorded_sources: Vec<String> = recorded_sources
             .map(|node| source_kind(node.bootstrap_source.as_deref()))
             .collect();
-        let found = self.actual.nodes.values();
-        let mut found: Vec<String> = found.map(|node| node.bootstrap_source.clone()).collect();
-        wanted.sort();
-        found.sort();
-        if wanted == found {
+        let simulated = self.actual.nodes.values();
+        let mut simulated: Vec<String> = simulated
+            .map(|node| node.bootstrap_source.clone())
+            .collect();
+        recorded_sources.sort();
+        simulated.sort();
+        if recorded_sources == simulated {
             return Ok(());
         }
         differ(format!(
-            "phase {}: sources {wanted:?}, got {found:?}",
+            "phase {}: sources {recorded_sources:?}, got {simulated:?}",
             self.number
         ))
     }
 
     /// Whether the controller of a node began to activate, in Kafka or in kraftsim.
     fn is_activated(&self, id: &str, node: &Server) -> bool {
-        let found = self.actual.nodes.get(id);
-        node.bootstrap_source.is_some() || found.is_some_and(|node| node.bootstrap_source != "none")
+        let simulated = self.actual.nodes.get(id);
+        node.bootstrap_source.is_some()
+            || simulated.is_some_and(|node| node.bootstrap_source != "none")
     }
 
-    fn compare_logs(&self, logs: &BTreeMap<String, Vec<Segment>>, known: &Known) -> Judged<()> {
+    fn compare_logs(
+        &self,
+        logs: &BTreeMap<String, Vec<Segment>>,
+        placeholders: &Known,
+    ) -> CheckResult<()> {
         let strictness = self.strictness();
         for (id, segments) in logs {
             let Some(node) = self.expected.nodes.get(id) else {
                 continue;
             };
             let batches = segments.iter().flat_map(|segment| &segment.batches);
-            let mut expected = comparable(batches.map(|batch| known.batch(batch)), strictness);
+            let mut expected =
+                comparable(batches.map(|batch| placeholders.batch(batch)), strictness);
             let actual = self.actual.log.get(id).into_iter().flatten().cloned();
             let mut actual = comparable(actual, strictness);
             if strictness == Strictness::MultipleControllers && node.exited {
-                // It is random how far a server read before it ended.
+                // How far a server replicated the log before it exited depends on timing.
                 let common_len = expected.len().min(actual.len()).saturating_sub(1);
                 expected.truncate(common_len);
                 actual.truncate(common_len);
@@ -276,11 +288,10 @@ impl Comparison<'_> {
                 && node.exited
                 && self.is_activated(id, node)
             {
-                // It is also random whether the activation was written before the end of the process.
-                match expected.len().cmp(&actual.len()) {
-                    Ordering::Less if actual.len() - expected.len() == 1 => drop(actual.pop()),
-                    Ordering::Greater if expected.len() - actual.len() == 1 => drop(expected.pop()),
-                    _ => {}
+                // Whether the activation batch was written before the process exited depends on timing.
+                if expected.len().abs_diff(actual.len()) == 1 {
+                    expected.truncate(actual.len());
+                    actual.truncate(expected.len());
                 }
             }
             let path = format!("log[{id}]");
@@ -294,7 +305,7 @@ impl Comparison<'_> {
     }
 }
 
-/// The end of a phase in Kafka, in the words of `rehearse`.
+/// The outcome of a recorded phase, as `rehearse --json` names it.
 fn outcome(phase: &Phase) -> &'static str {
     if phase.leader.is_some() {
         "active"
@@ -305,7 +316,7 @@ fn outcome(phase: &Phase) -> &'static str {
     }
 }
 
-/// The kind of source in the log line of an activation.
+/// Classifies the bootstrap source that a controller logged when it became active.
 pub fn source_kind(source: Option<&str>) -> String {
     let Some(text) = source else {
         return "none".to_owned();

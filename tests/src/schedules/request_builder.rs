@@ -1,4 +1,4 @@
-//! Makes requests by hand. Most of their fields are correct.
+//! Builds synthetic Raft requests in which most fields are valid and a few are randomly wrong.
 
 use determinism::Rng;
 use raft::message::ApiKey;
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use super::view::View;
 
 /// Makes requests for a node, based on its current state.
-pub(super) struct Crafted<'a> {
+pub(super) struct RequestBuilder<'a> {
     pub rng: &'a mut Rng,
     pub view: &'a View,
     pub rules: &'a Rules,
@@ -29,7 +29,7 @@ pub(super) fn directory_id(node: i32) -> String {
     base64::engine::general_purpose::URL_SAFE_NO_PAD.encode(bytes)
 }
 
-impl Crafted<'_> {
+impl RequestBuilder<'_> {
     /// A request to a node.
     pub(super) fn request(&mut self, node: i32) -> Value {
         let api = *self
@@ -49,8 +49,12 @@ impl Crafted<'_> {
             ])
             .unwrap_or(&ApiKey::Vote);
         // Before 3.9 there are no changes of the voters.
-        let exists = api.latest_version(&self.rules.raft) >= 0;
-        let api = if exists { api } else { ApiKey::DescribeQuorum };
+        let is_supported = api.latest_version(&self.rules.raft) >= 0;
+        let api = if is_supported {
+            api
+        } else {
+            ApiKey::DescribeQuorum
+        };
         let latest = api.latest_version(&self.rules.raft);
         let lowest = if api == ApiKey::Fetch { 12 } else { 0 };
         let version = if self.rng.chance(6, 10) {
@@ -98,7 +102,7 @@ impl Crafted<'_> {
         }
     }
 
-    fn around(&mut self, value: i64) -> i64 {
+    fn perturb(&mut self, value: i64) -> i64 {
         match self.rng.below(8) {
             0 => value - 1,
             1 => value + 1,
@@ -109,7 +113,7 @@ impl Crafted<'_> {
 
     fn epoch(&mut self, node: i32) -> i64 {
         let epoch = i64::from(self.view.state(node).epoch);
-        self.around(epoch)
+        self.perturb(epoch)
     }
 
     fn endpoints(&mut self, node_id: i32) -> Value {
@@ -150,8 +154,8 @@ impl Crafted<'_> {
         let (log_end, last_epoch) = (self.view.state(node).log_end, self.view.last_epoch(node));
         let mut partition = json!({
             "partitionIndex": 0,
-            "lastOffsetEpoch": self.around(last_epoch),
-            "lastOffset": self.around(log_end),
+            "lastOffsetEpoch": self.perturb(last_epoch),
+            "lastOffset": self.perturb(log_end),
         });
         let epoch = self.epoch(node) + i64::from(self.rng.chance(1, 2));
         partition[format!("{prefix}Epoch")] = epoch.into();
@@ -223,7 +227,7 @@ impl Crafted<'_> {
             "partition": 0,
             "currentLeaderEpoch": self.epoch(node),
             "fetchOffset": if self.rng.chance(1, 4) { self.rng.below(4) as i64 } else { log_end - lag },
-            "lastFetchedEpoch": self.around(last_epoch),
+            "lastFetchedEpoch": self.perturb(last_epoch),
             "logStartOffset": -1,
             "partitionMaxBytes": 0,
         });
@@ -232,7 +236,7 @@ impl Crafted<'_> {
         }
         if version >= 18 && self.rng.chance(3, 4) {
             let high_watermark = self.view.state(node).high_watermark;
-            partition["highWatermark"] = self.around(high_watermark).into();
+            partition["highWatermark"] = self.perturb(high_watermark).into();
         }
         let mut topic = json!({ "partitions": [partition] });
         if version >= 13 {
@@ -259,8 +263,8 @@ impl Crafted<'_> {
 
     fn fetch_snapshot(&mut self, node: i32, version: i16) -> Value {
         let replica = self.any_node_id();
-        let known = self.view.state(node).snapshot;
-        let (offset, epoch) = known
+        let snapshot_id = self.view.state(node).snapshot;
+        let (offset, epoch) = snapshot_id
             .as_deref()
             .and_then(|id| id.split_once('-'))
             .unwrap_or(("3", "1"));
@@ -269,7 +273,7 @@ impl Crafted<'_> {
         let mut partition = json!({
             "partition": 0,
             "currentLeaderEpoch": self.epoch(node),
-            "snapshotId": { "endOffset": self.around(offset), "epoch": epoch },
+            "snapshotId": { "endOffset": self.perturb(offset), "epoch": epoch },
             "position": *self.rng.pick(&[0, 0, 5, 100, -1, 100_000]).unwrap_or(&0),
         });
         if version >= 1 && self.rng.chance(3, 4) {

@@ -6,8 +6,8 @@ use records::metadata::{RecordKind, valid_versions};
 use records::{FieldKind, StructSchema, Uuid};
 use serde_json::{Map, Value, json};
 
-/// A record as JSON, with a type and a version that the line knows.
-pub(super) fn any(line: Line, rng: &mut Rng) -> Value {
+/// A random record as JSON, with a type and version that the release line supports.
+pub(super) fn random_record(line: Line, rng: &mut Rng) -> Value {
     loop {
         let Some(kind) = rng.pick(RecordKind::ALL).copied() else {
             continue;
@@ -16,37 +16,40 @@ pub(super) fn any(line: Line, rng: &mut Rng) -> Value {
             continue;
         };
         let version = lowest + rng.below((highest - lowest + 1) as u64) as i16;
-        let data = structure(kind.schema(), version, rng);
+        let data = random_struct(kind.schema(), version, rng);
         return json!({ "type": kind.type_name(), "version": version, "data": data });
     }
 }
 
-fn structure(schema: &StructSchema, version: i16, rng: &mut Rng) -> Value {
+fn random_struct(schema: &StructSchema, version: i16, rng: &mut Rng) -> Value {
     let mut data = Map::new();
     for field in schema.fields.iter().filter(|field| version >= field.since) {
         if field.tag.is_none() || rng.chance(1, 2) {
-            data.insert(field.name.to_owned(), value(field.kind, version, rng));
+            data.insert(
+                field.name.to_owned(),
+                random_value(field.kind, version, rng),
+            );
         }
     }
     Value::Object(data)
 }
 
-fn value(kind: FieldKind, version: i16, rng: &mut Rng) -> Value {
-    let small = |rng: &mut Rng| rng.below(5) as i64;
+fn random_value(kind: FieldKind, version: i16, rng: &mut Rng) -> Value {
+    let small_int = |rng: &mut Rng| rng.below(5) as i64;
     match kind {
         FieldKind::Bool => rng.chance(1, 2).into(),
         FieldKind::Uint16 => rng.below(65_536).into(),
-        FieldKind::Int8 | FieldKind::Int16 | FieldKind::Int32 => (small(rng) - 1).into(),
-        FieldKind::Int64 => (small(rng) << rng.below(40)).into(),
+        FieldKind::Int8 | FieldKind::Int16 | FieldKind::Int32 => (small_int(rng) - 1).into(),
+        FieldKind::Int64 => (small_int(rng) << rng.below(40)).into(),
         FieldKind::Float64 => (f64::from(rng.below(5) as u32) + 0.5).into(),
         FieldKind::String => "x".repeat(rng.below(12) as usize).into(),
         FieldKind::Bytes => "AAEC".into(),
         FieldKind::Uuid => Uuid::from_bytes(rng.bytes16()).to_string().into(),
         FieldKind::Array(element) => (0..rng.below(3))
-            .map(|_| value(*element, version, rng))
+            .map(|_| random_value(*element, version, rng))
             .collect(),
         FieldKind::Nullable(_) if rng.chance(1, 3) => Value::Null,
-        FieldKind::Nullable(present) => value(*present, version, rng),
-        FieldKind::Struct(schema) => structure(schema, version, rng),
+        FieldKind::Nullable(present) => random_value(*present, version, rng),
+        FieldKind::Struct(schema) => random_struct(schema, version, rng),
     }
 }
