@@ -59,7 +59,7 @@ fn serve(
             .at(location.display().to_string())
             .advice(error.advice())
     };
-    let quirks = args.quirks.quirks()?;
+    let overrides = args.quirks.quirks()?;
     let rules = args.quirks.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
         Diagnosis::new(error.to_string())
@@ -78,7 +78,7 @@ fn serve(
         .transpose()?;
     let mut start = Start::default();
     (start.kafka, start.with, start.without) =
-        (release.name().to_owned(), quirks.with, quirks.without);
+        (release.name().to_owned(), overrides.with, overrides.without);
     start.seed = u128::from_be_bytes(*random_uuid().as_bytes()) as u64;
     writeln!(console.err, "{WARNING}")?;
     if !ignored.names.is_empty() {

@@ -141,10 +141,11 @@ pub(crate) fn flags(options: &Options) -> String {
         let state = if wire == world::Wire::On { "on" } else { "off" };
         format!("--wire {state}")
     });
-    let quirks = crate::release_args::override_flags(&options.quirks.with, &options.quirks.without);
+    let overrides =
+        crate::release_args::override_flags(&options.quirks.with, &options.quirks.without);
     release
         .into_iter()
-        .chain(quirks)
+        .chain(overrides)
         .chain(wire)
         .flat_map(|flag| [" ".to_owned(), flag])
         .collect()
@@ -180,16 +181,16 @@ pub(crate) fn insert_command(
 /// The rules that these releases and options change.
 pub(crate) fn changed_rules(
     releases: impl IntoIterator<Item = Release>,
-    quirks: &BugOverrides,
+    overrides: &BugOverrides,
 ) -> Vec<RuleChange> {
-    let added = quirks.with.iter().filter_map(|id| id.parse().ok());
+    let added = overrides.with.iter().filter_map(|id| id.parse().ok());
     let from_releases = releases
         .into_iter()
         .chain(added)
         .flat_map(Release::changes)
         .copied();
     from_releases
-        .chain(quirks.with.iter().filter_map(|id| id.parse().ok()))
+        .chain(overrides.with.iter().filter_map(|id| id.parse().ok()))
         .collect()
 }
 

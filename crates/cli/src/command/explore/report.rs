@@ -143,9 +143,9 @@ fn print(
     if !is_text {
         let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));
         let distinct = if is_upgrade {
-            Distinct::Paths(paths)
+            DistinctFailures::Paths(paths)
         } else {
-            Distinct::Seeds(summary.distinct.iter().filter_map(entry).collect())
+            DistinctFailures::Seeds(summary.distinct.iter().filter_map(entry).collect())
         };
         let document = Document {
             faults: (!is_upgrade).then(|| document::document(args, summary, stop_reason)),

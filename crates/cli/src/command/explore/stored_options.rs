@@ -121,7 +121,7 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
     let argv = std::iter::once("explore".to_owned())
         .chain(flags)
         .chain(values.collect::<Result<Vec<_>, String>>()?);
-    let mut args = Stored::try_parse_from(argv)
+    let mut args = StoredCommand::try_parse_from(argv)
         .map_err(|error| error.to_string().lines().take(1).collect::<String>())?
         .args;
     let name = options["profile"].as_str().unwrap_or_default();

@@ -121,11 +121,13 @@ fn node_start(
             .cloned()
             .collect()
     };
-    let quirks = BugOverrides {
+    let merged_overrides = BugOverrides {
         with: merge(&start.with, &overrides.with, &overrides.without),
         without: merge(&start.without, &overrides.without, &overrides.with),
     };
-    let rules = quirks.rules(release).map_err(|error| error.to_string())?;
+    let rules = merged_overrides
+        .rules(release)
+        .map_err(|error| error.to_string())?;
     let config =
         ServerConfig::parse(&rules, start.properties.clone()).map_err(|error| error.to_string())?;
     Ok(start.node(config, rules))
