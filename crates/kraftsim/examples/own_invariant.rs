@@ -4,35 +4,37 @@
 
 use std::time::Duration;
 
-use kraftsim::{Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumKind, Release};
+use kraftsim::{
+    Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumKind, Release, Violation,
+};
 
 /// A roll that restarts the leader last needs one more election, not one for each node.
 #[derive(Clone, Debug)]
-struct FewElections {
+struct ElectionLimit {
     elections: u32,
     limit: u32,
 }
 
-impl Invariant for FewElections {
+impl Invariant for ElectionLimit {
     fn id(&self) -> &'static str {
         "ROLL-1"
     }
 
     fn sentence(&self) -> &'static str {
-        "While nodes are rolled, few elections are won."
+        "A rolling restart stays within the election limit."
     }
 
     fn source(&self) -> &'static str {
-        "what our brokers can bear"
+        "our runbook"
     }
 
-    fn observe(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        if let Observed::Leads(epoch) = seen.what {
+    fn observe(&mut self, _logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        if let Observed::Leads(epoch) = observation.what {
             self.elections += 1;
             if self.elections > self.limit {
                 return Err(format!(
                     "node {} leads epoch {epoch}: that is election {}",
-                    seen.node, self.elections
+                    observation.node, self.elections
                 ));
             }
         }
@@ -41,25 +43,21 @@ impl Invariant for FewElections {
 }
 
 /// Rolls three controllers with this limit on elections, and returns the violations.
-fn violations_during_roll(limit: u32) -> Result<Vec<String>, Problem> {
+fn violations_during_roll(limit: u32) -> Result<Vec<Violation>, Problem> {
     let mut cluster = Cluster::new(3, 3, QuorumKind::Static)?;
     cluster.format("all", Release::V4_3_1)?;
     cluster.start("all", Release::V4_3_1)?;
     cluster.run_until("working", Duration::from_secs(10))?;
-    cluster.must_hold(FewElections {
+    cluster.must_hold(ElectionLimit {
         elections: 0,
         limit,
     });
     cluster.roll(Release::V4_4_0)?;
-    Ok(cluster
-        .violations()
-        .iter()
-        .map(ToString::to_string)
-        .collect())
+    Ok(cluster.violations().to_vec())
 }
 
 pub fn main() -> Result<(), Problem> {
-    assert_eq!(violations_during_roll(1)?, Vec::<String>::new());
+    assert_eq!(violations_during_roll(1)?, []);
     let violations = violations_during_roll(0)?;
     assert_eq!(violations.len(), 1, "{violations:?}");
     println!("if none were allowed: {}", violations[0]);

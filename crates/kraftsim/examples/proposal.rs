@@ -26,7 +26,7 @@ run 2s
 ";
 
 /// Treats the log as empty while metadata.version is unknown, rather than until the first record is replayed.
-fn test_for_metadata_version(rules: &mut Rules) {
+fn apply_proposal(rules: &mut Rules) {
     rules.controller.empty_log_test = EmptyLogTest::MetadataVersionUnknown;
 }
 
@@ -38,11 +38,8 @@ fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> 
     for command in COMMANDS.lines().filter(|line| !line.is_empty()) {
         cluster.execute(command)?;
     }
-    Ok(cluster
-        .violations()
-        .iter()
-        .map(ToString::to_string)
-        .collect())
+    let violations = cluster.violations().iter();
+    Ok(violations.map(ToString::to_string).collect())
 }
 
 pub fn main() -> Result<(), Problem> {
@@ -55,7 +52,7 @@ pub fn main() -> Result<(), Problem> {
         "{before:?}"
     );
 
-    let after = violations(Some(test_for_metadata_version))?;
+    let after = violations(Some(apply_proposal))?;
     assert_eq!(after, Vec::<String>::new());
     println!("with the proposal: nothing is violated");
     Ok(())

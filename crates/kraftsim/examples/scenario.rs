@@ -1,4 +1,4 @@
-//! A scenario from Rust: a controller crashes at each of its first disk operations, and the cluster must recover.
+//! Drives a cluster from Rust: a controller crashes at each of its first disk operations, and the cluster must recover.
 //!
 //! `cargo run --example scenario`
 
@@ -14,16 +14,16 @@ const CRASH_POINTS: [&str; 4] = [
 ];
 
 pub fn main() -> Result<(), Error> {
-    let (first, limit) = (Target::Node(NodeId(1)), Duration::from_secs(20));
+    let (node, timeout) = (Target::Node(NodeId(1)), Duration::from_secs(20));
     for point in CRASH_POINTS {
         let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;
         cluster.apply(Action::Format(Target::All, Release::V4_4_0))?;
         cluster.execute(&format!("crash 1 at {point}"))?;
         cluster.apply(Action::Start(Target::All, Release::V4_4_0))?;
-        cluster.wait_until(State::Down(first), limit)?;
-        cluster.apply(Action::Start(first, Release::V4_4_0))?;
+        cluster.wait_until(State::Down(node), timeout)?;
+        cluster.apply(Action::Start(node, Release::V4_4_0))?;
 
-        cluster.wait_until(State::Quiet, limit)?;
+        cluster.wait_until(State::Quiet, timeout)?;
         cluster.expect(State::Running(Target::All))?;
         let active = cluster
             .active()

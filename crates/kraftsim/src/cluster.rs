@@ -1,3 +1,5 @@
+//! The [`Cluster`] type and its text-based interface.
+
 mod typed;
 
 use std::time::Duration;
@@ -18,7 +20,7 @@ use simulator::scenario::{Command, Problem, parse_command};
 pub use self::typed::{Action, Error, Request, Response, State, Target};
 
 /// How long a step of a roll, or a request, may take.
-const STEP_LIMIT: Duration = Duration::from_secs(30);
+const STEP_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A simulated cluster of controllers, driven from Rust.
 ///
@@ -63,23 +65,23 @@ impl Cluster {
         ))
     }
 
-    /// A cluster from the declarations of a scenario, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`, one per line.
+    /// Creates a cluster from the declarations of a scenario, such as `controllers 1 2 3`, `observers 4` and `quorum dynamic`, one per line.
     ///
     /// # Errors
-    /// If they are not valid.
+    /// If a line is not a valid declaration.
     pub fn described(declarations: &str) -> Result<Self, Problem> {
-        let located = |problem: Problem| problem.located(declarations);
-        let scenario = simulator::scenario::parse(declarations).map_err(located)?;
-        simulator::scenario::check(&scenario).map_err(located)?;
-        if let Some(other) = scenario
+        let locate = |problem: Problem| problem.located(declarations);
+        let scenario = simulator::scenario::parse(declarations).map_err(locate)?;
+        simulator::scenario::check(&scenario).map_err(locate)?;
+        if let Some(statement) = scenario
             .statements()
             .find(|statement| !matches!(statement.command.value, Command::Declaration(_)))
         {
             let problem = Problem::new(
-                other.command.span.clone(),
+                statement.command.span.clone(),
                 "this command does not describe the cluster",
             );
-            return Err(located(problem.suggesting("give it to `Cluster::execute`")));
+            return Err(locate(problem.suggesting("give it to `Cluster::execute`")));
         }
         // For compatibility, `execute` prints the transcript of scenario version 1 unless version 3 or later is declared.
         let version = scenario.version().filter(|version| *version >= 3);
@@ -105,7 +107,7 @@ impl Cluster {
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let result = self.with_expectations(|session| session.execute(commands));
         result
-            .and_then(|printed| printed)
+            .and_then(|output| output)
             .map_err(|problem| problem.located(commands))
     }
 
@@ -117,19 +119,15 @@ impl Cluster {
         self.session.run_mut().bind(release)
     }
 
-    /// The outer error is bad input, the inner one a failed expectation.
+    /// Runs `operation` on the session. The outer error reports invalid input, and the inner error an expectation that failed meanwhile.
     fn with_expectations<T>(
         &mut self,
-        act: impl FnOnce(&mut Session<'static, 'static>) -> Result<T, Problem>,
+        operation: impl FnOnce(&mut Session<'static, 'static>) -> Result<T, Problem>,
     ) -> Result<Result<T, Problem>, Problem> {
         let before = self.session.failures().len();
-        let result = act(&mut self.session)?;
-        Ok(self
-            .session
-            .failures()
-            .get(before)
-            .cloned()
-            .map_or(Ok(result), Err))
+        let result = operation(&mut self.session)?;
+        let failure = self.session.failures().get(before).cloned();
+        Ok(failure.map_or(Ok(result), Err))
     }
 
     /// Formats disks with a release's `kafka-storage`, as voters, with its defaults. For other options, use `execute("format 4 …")`.
@@ -154,7 +152,7 @@ impl Cluster {
         self.execute(&format!("start {nodes} on {release}"))
     }
 
-    /// Stops processes cleanly, and waits until they are gone.
+    /// Stops processes cleanly, and waits until they have exited.
     ///
     /// # Errors
     /// If there are no such nodes.
@@ -170,8 +168,8 @@ impl Cluster {
         self.execute(&format!("crash {nodes}"))
     }
 
-    /// Restarts one node after the other on a release, the leader last. After each, it waits until that node has registered and all
-    /// have caught up, and a broker is back in its ISRs. The result is always `true`.
+    /// Performs a rolling restart onto `release`, with the leader last. After each restart, waits until the node has registered, all
+    /// nodes have caught up, and a restarted broker has rejoined its ISRs. Never returns `Ok(false)`.
     ///
     /// # Errors
     /// If a node does not come back within 30 seconds.
@@ -182,7 +180,7 @@ impl Cluster {
         let restart = |cluster: &mut Self, id| {
             // A timeout is ignored, because a lagging broker may catch up only after this upgrade.
             if let Some(in_sync) = RollingRestart::lagging_brokers(cluster.session.run(), id) {
-                cluster.try_run_until(&in_sync.to_string(), STEP_LIMIT)?;
+                cluster.try_run_until(&in_sync.to_string(), STEP_TIMEOUT)?;
             }
             cluster
                 .execute(&format!("upgrade {id} to {release}"))
@@ -191,7 +189,7 @@ impl Cluster {
         let wait = |cluster: &mut Self, id| {
             let mut facts = vec![Fact::Running(Nodes::one(id)), Fact::Working, Fact::Quiet];
             facts.extend(RollingRestart::broker_is_back(cluster.session.run(), id));
-            cluster.run_until(&Condition::all(facts).to_string(), STEP_LIMIT)
+            cluster.run_until(&Condition::all(facts).to_string(), STEP_TIMEOUT)
         };
         let stopped_at =
             RollingRestart::leader_last(self.session.run(), ids).run(self, restart, wait)?;
@@ -209,8 +207,8 @@ impl Cluster {
 
     fn response_to(&mut self, request: &str) -> Result<Response, Problem> {
         let sent_at = self.journal().len();
-        let printed = self.execute(request)?;
-        self.run_until("answered", STEP_LIMIT)?;
+        let output = self.execute(request)?;
+        self.run_until("answered", STEP_TIMEOUT)?;
         let mut entries = self.journal()[sent_at..].iter().rev();
         let response = entries.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
@@ -225,7 +223,7 @@ impl Cluster {
         });
         response.ok_or_else(|| {
             let problem = Problem::new(0..request.len(), format!("`{request}` got no response"));
-            printed.into_iter().fold(problem, Problem::suggesting)
+            output.into_iter().fold(problem, Problem::suggesting)
         })
     }
 
@@ -234,7 +232,7 @@ impl Cluster {
     /// Lets simulated time pass.
     ///
     /// # Errors
-    /// If it is longer than a scenario may take.
+    /// If `length` exceeds the maximum duration of a scenario.
     pub fn run_for(&mut self, length: Duration) -> Result<(), Problem> {
         self.execute(&format!("run {}us", length.as_micros()))
             .map(drop)
@@ -244,13 +242,13 @@ impl Cluster {
     /// [`Self::try_run_until`] is for a condition that may never hold.
     ///
     /// The result is `true`, with one exception: a wait for `exited N` gives `false` if the node crashed at a planned disk
-    /// operation. It is down then, but did not exit on its own.
+    /// operation. Such a node is down, but did not exit on its own.
     ///
     /// # Errors
     /// If the condition is not understood, or does not hold in time.
-    pub fn run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
+    pub fn run_until(&mut self, condition: &str, timeout: Duration) -> Result<bool, Problem> {
         let parsed = parse_condition(condition)?;
-        if self.try_run_until(condition, within)? {
+        if self.try_run_until(condition, timeout)? {
             return Ok(true);
         }
         let run = self.session.run();
@@ -260,8 +258,8 @@ impl Cluster {
                 .and_then(simulator::Machine::down)
                 .is_some_and(Down::crashed_at_disk)
         };
-        if let [only] = &parsed.clauses[..]
-            && let Fact::Exited(nodes, None) = &only.fact
+        if let [clause] = &parsed.clauses[..]
+            && let Fact::Exited(nodes, None) = &clause.fact
             && nodes
                 .0
                 .iter()
@@ -273,22 +271,22 @@ impl Cluster {
         // Record the failed expectation, so that replaying the scenario fails too.
         self.execute(&format!("expect {parsed}"))
             .map(|_| true)
-            .map_err(|unmet| {
+            .map_err(|failure| {
                 Problem::new(
                     0..condition.len(),
-                    format!("timed out after {within:?}: {}", unmet.message),
+                    format!("timed out after {timeout:?}: {}", failure.message),
                 )
             })
     }
 
-    /// Like [`Self::run_until`], but a timeout is `false`.
+    /// Like [`Self::run_until`], but returns `Ok(false)` on a timeout.
     ///
     /// # Errors
     /// If the condition is not understood, or the condition of an earlier `never` holds.
-    pub fn try_run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
+    pub fn try_run_until(&mut self, condition: &str, timeout: Duration) -> Result<bool, Problem> {
         let condition = parse_condition(condition)?;
-        let within = Time::from_micros(u64::try_from(within.as_micros()).unwrap_or(u64::MAX / 2));
-        self.with_expectations(|session| session.poll(&condition, within))?
+        let timeout = Time::from_micros(u64::try_from(timeout.as_micros()).unwrap_or(u64::MAX / 2));
+        self.with_expectations(|session| session.poll(&condition, timeout))?
     }
 
     // ── Queries ─────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -313,12 +311,12 @@ impl Cluster {
         self.session.violations()
     }
 
-    /// Everything that happened, in order.
+    /// All events of the run, in order.
     pub fn journal(&self) -> &[JournalEntry] {
         self.session.journal()
     }
 
-    /// The run so far as a scenario, with what it printed: `kraftsim run` reproduces it.
+    /// The commands and output so far, as a scenario file that `kraftsim run` can replay.
     pub fn scenario(&self) -> &str {
         self.session.text()
     }

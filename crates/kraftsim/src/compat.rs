@@ -1,4 +1,4 @@
-//! Deprecated functions, which keep their released paths.
+//! Deprecated functions, kept for backward compatibility.
 
 use crate::upgrade::{Outcome, write_scenario};
 use crate::{Cluster, Problem};

@@ -1,4 +1,4 @@
-//! [`Jars`]: a build of Kafka for the library.
+//! Runs controllers from real Kafka jars in place of the model.
 
 use std::fmt;
 use std::num::NonZeroU8;
@@ -12,7 +12,7 @@ use crate::{Problem, Release, scenario};
 
 /// A build of Kafka whose real classes run the storage tool and the controllers. It needs a JDK 17 or later.
 ///
-/// It owns its JVMs, and threads can share it. After it is dropped, every run of its [release](Self::release) is an error.
+/// A `Jars` value owns its JVMs and can be shared between threads. Once it is dropped, runs that use its [release](Self::release) fail.
 ///
 /// ```no_run
 /// use kraftsim::property::{Checker, UpgradePath};
@@ -29,7 +29,7 @@ pub struct Jars {
     release: Release,
 }
 
-/// Why jars cannot be opened.
+/// The error returned by [`Jars::open`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JarsError(DriverError);
@@ -38,14 +38,14 @@ impl Jars {
     /// Opens the directory `libs` of a build.
     ///
     /// # Errors
-    /// If it does not have the jars of a supported release, or there is no JDK.
+    /// If the directory does not contain the jars of a supported release, or there is no JDK.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, JarsError> {
         let driver = jvm::Jars::open(path.as_ref()).map_err(JarsError)?;
         let release = driver.bind(driver.base().of_jars(1));
         Ok(Jars { driver, release })
     }
 
-    /// Names its release like `4.4.0+jars2`. Two builds with the same base release need different names in one cluster.
+    /// Adds a number to the release name, as in `4.4.0+jars2`. Two builds with the same base release need different names in one cluster.
     #[must_use]
     pub fn numbered(mut self, number: NonZeroU8) -> Self {
         self.release = self.driver.bind(self.driver.base().of_jars(number.get()));
@@ -54,19 +54,20 @@ impl Jars {
 
     /// The release for a [`Cluster`](crate::Cluster) or an [upgrade path](crate::property), with a name like `4.4.0+jars`.
     ///
-    /// Its brokers are modelled. [`Release::with_rules`] gives a modelled release, because jars cannot be changed.
+    /// Brokers on this release still run the model. [`Release::with_rules`] gives a modelled release, because jars cannot be changed.
     pub fn release(&self) -> Release {
         self.release
     }
 
     /// Like [`judge`](crate::judge()), with these jars wherever the scenario names their release or its [base](Release::base).
-    /// Failures get no known causes.
+    /// Failures are not attributed to known Kafka bugs.
     ///
     /// # Errors
     /// If the text cannot be run, needs the model or starts no real node, or if the jars cannot be driven.
     pub fn judge(&self, text: &str) -> Result<Judgement, Problem> {
-        let names = [self.release, self.driver.bind(self.release.base())];
-        let judgement = scenario::play_on(text, &names)?.judgement;
+        let releases = [self.release, self.driver.bind(self.release.base())];
+        let judgement = scenario::play_with_jars(text, &releases)?.judgement;
+        // Some checks are skipped on real nodes, so such a skip proves that a real node ran.
         if judgement
             .checks()
             .skipped()

@@ -1,17 +1,17 @@
-//! Kafka's controller quorum (KRaft) in one deterministic process: as a library, and as the program `kraftsim`.
+//! A deterministic simulator of Kafka's controller quorum (KRaft), available as a library and as the `kraftsim` binary.
 //!
 //! The library has five parts:
 //!
 //! * [`Cluster`]: controllers that are formatted, started, killed, rolled to other releases and sent requests, while simulated time passes.
-//! * [`property`]: upgrade paths, which are generated, checked and shrunk. A property test takes ten lines.
-//! * [`Invariants`]: what must hold after every event; an [`Invariant`] of your own is added with [`Cluster::must_hold`]
-//!   or [`property::Checker::with_invariant`], and finds the types of records in [`metadata`].
-//! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one, and
+//! * [`property`]: upgrade paths, which are generated, checked and shrunk in property tests.
+//! * [`Invariants`]: the properties that are checked after every event. Add a custom [`Invariant`] with [`Cluster::must_hold`]
+//!   or [`property::Checker::with_invariant`]. The record types are in [`metadata`].
+//! * [`Scenario`]: a text file with commands and their expected output; [`play`] runs one, and
 //!   [`judge()`] gives the verdict of `kraftsim run`.
 //! * [`Release`]: the Kafka version of a node. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
-//! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` holds a program for
-//! each of the last four.
+//! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` has programs for a
+//! property test, a custom invariant, a scenario and a rule change.
 //!
 //! ```
 //! use kraftsim::Release;

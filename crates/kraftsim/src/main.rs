@@ -17,7 +17,7 @@ fn main() -> ExitCode {
         std::env::var_os("NO_COLOR").as_deref(),
     );
     let mut out = BufWriter::new(stdout.lock());
-    // Not locked: other threads draw progress bars there.
+    // Stderr stays unlocked, because other threads write progress bars to it.
     let mut err = io::stderr();
     let mut console = Console::new(&mut out, &mut err, style);
     kraftsim::run(std::env::args_os(), &mut console).into()

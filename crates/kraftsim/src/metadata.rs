@@ -1,5 +1,5 @@
-//! The batches, records and images that an [`Invariant`](crate::Invariant) finds in an [`Observed`](crate::Observed) and in the
-//! [`Logs`](crate::Logs).
+//! Re-exports the batch, record and image types that a custom [`Invariant`](crate::Invariant) reads from
+//! [`Observed`](crate::Observed) events and from the [`Logs`](crate::Logs).
 //!
 //! [`CommittedBatch::metadata`] has the records of a committed batch, and [`records`](fn@records) decodes any other batch. The
 //! records have the names of Kafka's schemas.

@@ -1,6 +1,6 @@
 //! Property tests of upgrades: is every path from one release to another safe?
 //!
-//! A [`Generator`] draws an [`UpgradePath`], or [`UpgradePath::builder`] makes one. A [`Checker`] runs it, and returns the
+//! A [`Generator`] generates a random [`UpgradePath`], or [`UpgradePath::builder`] builds one. A [`Checker`] runs it, and returns the
 //! [`Verdict`] of `kraftsim explore --from … --to …`. With the feature `proptest`, `upgrade_paths` is a strategy that shrinks.
 //!
 //! ```

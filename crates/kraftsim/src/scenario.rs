@@ -1,3 +1,5 @@
+//! Functions that run a scenario from its text.
+
 use simulator::judge::{Judgement, Transcript};
 use simulator::scenario::run::{Given, Options, ScenarioOutcome, run};
 use simulator::scenario::{Problem, parse};
@@ -24,20 +26,20 @@ use crate::{Error, Release};
 ///
 /// If the text is not a valid scenario, or loads files, which only `kraftsim run` supports.
 pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
-    play_on(text, &[])
+    play_with_jars(text, &[])
 }
 
 /// Like [`play`], but each release in `jars` replaces the modelled release of the same name.
-pub(crate) fn play_on(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
+pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
-    let located = |problem: Problem| problem.located(text);
-    let scenario = parse(text).map_err(located)?.with_jars(jars);
-    let mut outcome = run(&scenario, &Options::default(), no_files).map_err(located)?;
+    let locate = |problem: Problem| problem.located(text);
+    let scenario = parse(text).map_err(locate)?.with_jars(jars);
+    let mut outcome = run(&scenario, &Options::default(), no_files).map_err(locate)?;
     if !jars.is_empty() {
         outcome.excuse_timing(&scenario, no_files);
     }
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
-        *problem = located(problem.clone());
+        *problem = locate(problem.clone());
     }
     outcome.judgement.locate(text);
     Ok(outcome)
@@ -65,20 +67,20 @@ pub fn judge(text: &str) -> Result<Judgement, Problem> {
     Ok(outcome.judgement)
 }
 
-/// Like [`play`], but a failed expectation, an unexpected violation and output that differs from `|` lines are errors.
+/// Like [`play`], but a failed expectation, an unexpected violation and output that differs from the expected `|` lines are errors.
 ///
 /// # Errors
 ///
-/// The first of these, or a text that cannot be run.
+/// Returns the first such failure, or the error of [`play`].
 pub fn verify(text: &str) -> Result<(), Error> {
     let mut judgement = play(text)?.judgement;
     judgement.policy.transcript = Transcript::WhereWritten;
-    if let Some(judged) = judgement.failures().next() {
-        return Err(Error::Violated(Box::new(judged.violation.clone())));
+    if let Some(failure) = judgement.failures().next() {
+        return Err(Error::Violated(Box::new(failure.violation.clone())));
     }
-    let first = judgement
+    let first_problem = judgement
         .failed_lines()
         .chain(judgement.other_output())
         .next();
-    first.map_or(Ok(()), |problem| Err(problem.clone().into()))
+    first_problem.map_or(Ok(()), |problem| Err(problem.clone().into()))
 }

@@ -1,7 +1,8 @@
-//! The paths of `kraftsim explore --profile upgrade`. New tests should use [`property`](crate::property), unless they need unsupported steps.
+//! Generates and runs the upgrade paths of `kraftsim explore --profile upgrade`. New tests should use [`property`](crate::property),
+//! unless they need steps that Kafka does not support.
 //!
-//! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate them. [`run`] checks neither the audit nor the strict
-//! properties, and [`Outcome::causes`] also lists an injected bug. [`Path::verify`] gives the verdict of the program:
+//! `paths`, `any_paths` and `broker_paths` (feature `proptest`) generate paths. [`run`] performs fewer checks than the command: it
+//! skips the audit and the strict properties. [`Outcome::causes`] includes injected bugs. [`Path::verify`] gives the command's verdict:
 //!
 //! ```
 //! use kraftsim::property::Checker;
@@ -33,7 +34,7 @@ pub use simulator::upgrade::{
 #[cfg(feature = "proptest")]
 pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
-#[allow(deprecated, reason = "a released path")]
+#[allow(deprecated, reason = "kept for backward compatibility")]
 pub use crate::compat::kept;
 
 /// Writes the run as a scenario with its output into `file`, and returns a description of the failure. During shrinking, each shorter path
@@ -45,10 +46,10 @@ pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let with_output = converted(&text, &Options::default(), Refusals::Allowed, &mut |_| {
         Err(String::new())
     });
-    let created = std::path::Path::new(file)
+    let dir_result = std::path::Path::new(file)
         .parent()
         .map_or(Ok(()), fs::create_dir_all);
-    match created.and_then(|()| fs::write(file, with_output.unwrap_or(text))) {
+    match dir_result.and_then(|()| fs::write(file, with_output.unwrap_or(text))) {
         Ok(()) => format!(
             "{outcome}the run: kraftsim run --trace {}",
             simulator::describe::shell::path(file)

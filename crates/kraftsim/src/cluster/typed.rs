@@ -1,4 +1,4 @@
-//! The typed interface of [`Cluster`]. Each value is one command of the scenario language, so the run stays a scenario.
+//! The typed interface of [`Cluster`]. Every call is translated to the scenario language, so the run can be replayed as a scenario.
 
 use std::fmt;
 use std::time::Duration;
@@ -62,11 +62,11 @@ pub enum State {
     SameLog(Target),
 }
 
-/// A request of an administrator.
+/// An admin request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Request<'a> {
-    /// A name such as `4.4-IV2`.
+    /// Upgrades metadata.version to a version such as `4.4-IV2`.
     UpgradeMetadataVersion(&'a str),
     UpgradeFeature(&'a str, i16),
     DowngradeFeature(&'a str, i16),
@@ -121,41 +121,41 @@ impl Cluster {
             .warnings()
             .get(warnings)
             .filter(|_| !matches!(action, Action::Roll(_)));
-        let ineffective = self.session.ineffective();
-        let warning = warning.or(ineffective).cloned();
-        self.checked(result.and(warning.map_or(Ok(()), Err)))
+        let warning = warning.or(self.session.ineffective()).cloned();
+        self.check_result(result.and(warning.map_or(Ok(()), Err)))
     }
 
     /// Lets simulated time pass until the cluster is in this state. A timeout is an error.
-    pub fn wait_until(&mut self, state: State, within: Duration) -> Result<(), Error> {
-        let waited = self.run_until(&state.to_string(), within);
-        self.checked(waited.map(drop))
+    pub fn wait_until(&mut self, state: State, timeout: Duration) -> Result<(), Error> {
+        let result = self.run_until(&state.to_string(), timeout);
+        self.check_result(result.map(drop))
     }
 
     /// Fails unless the cluster is in this state now.
     pub fn expect(&mut self, state: State) -> Result<(), Error> {
         let result = self.execute(&format!("expect {state}"));
-        self.checked(result.map(drop))
+        self.check_result(result.map(drop))
     }
 
     /// Sends a request to the leader, and waits for its response. Any code but `NONE` is [`Error::Refused`].
     pub fn request(&mut self, request: Request<'_>) -> Result<Response, Error> {
         let response = self.response_to(&request.to_string());
-        match self.checked(response)? {
+        match self.check_result(response)? {
             response if response.code == ResponseCode::NONE => Ok(response),
             refusal => Err(Error::Refused(refusal)),
         }
     }
 
     /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was declared with
-    /// `version 3`, a process that has exited is no error here; [`Self::judge`] reports it.
+    /// `version 3`, a process that has exited does not fail this check; [`Self::judge`] reports it.
     pub fn check(&self) -> Result<(), Error> {
-        self.checked(self.session.failures().first().cloned().map_or(Ok(()), Err))
+        self.check_result(self.session.failures().first().cloned().map_or(Ok(()), Err))
     }
 
     /// The verdict on the run so far, with the result of each invariant. Under the default policy, an unexpected exit fails.
     ///
-    /// Known causes are found by repeating [`Self::scenario`], so a run that differs from its scenario has none.
+    /// Failures are attributed to known Kafka bugs by replaying [`Self::scenario`]. If the replay differs from this run, for example
+    /// after [`Self::propose`], no failure is attributed.
     pub fn judge(&self, policy: Policy) -> Judgement {
         let mut judgement = self.session.judge();
         judgement.policy = policy;
@@ -172,7 +172,7 @@ impl Cluster {
     }
 
     /// Returns `result` unless an invariant was violated, which is the likely cause of any other error.
-    fn checked<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
+    fn check_result<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
         self.session.run().check_drivers()?;
         match self.session.unexpected_violations().next() {
             Some(violation) => Err(Error::Violated(Box::new(violation.clone()))),

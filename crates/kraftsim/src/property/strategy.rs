@@ -1,3 +1,5 @@
+//! A proptest strategy for [`UpgradePath`].
+
 use proptest::prelude::any;
 use proptest::strategy::{NewTree, Strategy, ValueTree as _};
 use proptest::test_runner::TestRunner;
@@ -5,7 +7,8 @@ use simulator::search::upgrade::{Generator, UpgradePath};
 
 use crate::upgrade::Shrinking;
 
-/// The paths of a generator. A failing one shrinks by steps, then by faults and nodes. An invalid configuration aborts the test.
+/// Returns a strategy that generates paths with `generator`. Shrinking removes steps first, then faults and nodes. An invalid
+/// generator configuration aborts the test.
 pub fn upgrade_paths(generator: Generator) -> impl Strategy<Value = UpgradePath> + Clone {
     UpgradePaths(generator)
 }

@@ -5,8 +5,8 @@ use proptest::strategy::{NewTree, Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 use simulator::upgrade::{BrokerPath, Path, Scope, Topology};
 
-/// Generates paths that Kafka's documentation supports. They start from an empty cluster and change only two features, and about half of their faults
-/// never fire: prefer [`upgrade_paths`](crate::property::upgrade_paths).
+/// Generates paths that Kafka's documentation supports. They start from an empty cluster and change only two features, and about half
+/// of their faults never fire: prefer [`upgrade_paths`](crate::property::upgrade_paths).
 pub fn paths() -> Paths {
     Paths(Scope::Supported)
 }
@@ -49,7 +49,7 @@ pub struct Shrinking<P = Path> {
     shortest: P,
     current: P,
     /// Simplifications of the shortest path. The last one is tried next.
-    untried: Vec<P>,
+    candidates: Vec<P>,
     simpler: fn(&P) -> Vec<P>,
 }
 
@@ -58,14 +58,14 @@ impl<P: Clone> Shrinking<P> {
         Shrinking {
             shortest: path.clone(),
             current: path,
-            untried: Vec::new(),
+            candidates: Vec::new(),
             simpler,
         }
     }
 
     /// Selects the next untried path. If none is left, restores the shortest one and returns false.
     fn advance(&mut self) -> bool {
-        let next = self.untried.pop();
+        let next = self.candidates.pop();
         let is_new = next.is_some();
         self.current = next.unwrap_or_else(|| self.shortest.clone());
         is_new
@@ -79,15 +79,15 @@ impl<P: Clone + std::fmt::Debug> ValueTree for Shrinking<P> {
         self.current.clone()
     }
 
-    /// The current path fails: it is the shortest so far.
+    /// Called when the current path fails the test. Records it as the shortest, and tries its first simplification.
     fn simplify(&mut self) -> bool {
         self.shortest = self.current.clone();
-        self.untried = (self.simpler)(&self.shortest);
-        self.untried.reverse();
+        self.candidates = (self.simpler)(&self.shortest);
+        self.candidates.reverse();
         self.advance()
     }
 
-    /// The current path does not fail.
+    /// Called when the current path passes the test. Tries the next simplification of the shortest failing path.
     fn complicate(&mut self) -> bool {
         self.advance()
     }

@@ -10,17 +10,17 @@ use proptest::test_runner::TestRunner;
 #[test]
 fn generated_paths_pass_in_every_topology() {
     let mut runner = TestRunner::deterministic();
-    let mut kinds = BTreeSet::new();
+    let mut topologies = BTreeSet::new();
     for seed in 0..24 {
         let path = broker_paths().new_tree(&mut runner).unwrap().current();
-        kinds.insert((path.topology.is_combined, path.topology.brokers_first));
+        topologies.insert((path.topology.is_combined, path.topology.brokers_first));
         let outcome = path.run(seed, &BugOverrides::default());
         assert!(
             outcome.is_as_requested() || !outcome.causes().is_empty(),
             "{outcome}"
         );
     }
-    assert_eq!(kinds.len(), 4);
+    assert_eq!(topologies.len(), 4);
 }
 
 #[test]
@@ -31,14 +31,9 @@ fn a_broker_that_stays_fenced_fails_the_path() {
         .unwrap();
     let path = BrokerPath::new(path, Topology::of_brokers(2));
     assert!(path.run(1, &BugOverrides::default()).is_as_requested());
-    let with = vec!["MUTANT-HEARTBEAT-NOT-REPEATED".to_owned()];
-    let outcome = path.run(
-        1,
-        &BugOverrides {
-            with,
-            ..BugOverrides::default()
-        },
-    );
+    let mut bugs = BugOverrides::default();
+    bugs.with.push("MUTANT-HEARTBEAT-NOT-REPEATED".to_owned());
+    let outcome = path.run(1, &bugs);
     assert!(
         !outcome.is_as_requested() && outcome.causes().is_empty(),
         "{outcome}"

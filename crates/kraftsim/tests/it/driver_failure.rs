@@ -1,4 +1,4 @@
-//! A driver that fails leaves no verdict, whatever the caller checks.
+//! Tests that a run cannot pass after a failure of the driver, the component that runs real Kafka nodes.
 
 use std::sync::OnceLock;
 
@@ -12,9 +12,9 @@ use simulator::scenario::run::{Options, run};
 use simulator::scenario::{Command, parse};
 
 #[derive(Default)]
-struct Broken(OnceLock<DriverError>);
+struct FailingDriver(OnceLock<DriverError>);
 
-impl Driver for Broken {
+impl Driver for FailingDriver {
     fn format(&'static self, _: &Format<'_>, _: &mut dyn Disk) -> Result<Vec<Output>, DriverError> {
         Err(DriverError("no tool".to_owned()))
     }
@@ -36,8 +36,8 @@ impl Driver for Broken {
     }
 }
 
-fn broken() -> Release {
-    let runner = Runner(Box::leak(Box::<Broken>::default()));
+fn release_with_failing_driver() -> Release {
+    let runner = Runner(Box::leak(Box::<FailingDriver>::default()));
     Release::V4_4_0
         .of_jars(1)
         .bound_to(Box::leak(Box::new(runner)))
@@ -52,17 +52,17 @@ fn a_driver_failure_is_not_an_expected_refusal() {
     ] {
         let scenario = parse(&format!("version 3\ncontrollers 1\n{command}\n"))
             .unwrap()
-            .with_jars(&[broken()]);
+            .with_jars(&[release_with_failing_driver()]);
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
         assert_eq!(outcome.is_err(), is_error, "{command}");
     }
 }
 
 #[test]
-fn a_run_neither_advances_nor_passes() {
+fn a_run_neither_advances_nor_passes_after_a_driver_failure() {
     let mut setting = Setting::default();
     setting.controllers = vec![kraftsim::NodeId(1)];
-    setting.force_release(broken());
+    setting.force_release(release_with_failing_driver());
     let mut run = Run::new(setting).unwrap();
     let Command::Action(start) = simulator::scenario::parse_command("start 1").unwrap() else {
         panic!("a start is an action");

@@ -1,4 +1,4 @@
-//! The table of lost metadata logs in docs/activation.md, for every subset of three voters.
+//! Checks the table in docs/activation.md that shows what happens when any subset of three voters loses its metadata log.
 
 use std::fs;
 
@@ -16,26 +16,26 @@ enum Quorum {
     DynamicWithVoters,
 }
 
-/// From the best to the worst.
+/// The state of the cluster after the loss, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Ending {
+enum Impact {
     Recovered,
     VoterDown,
     Outage,
     EmptyLeader,
-    FromFile,
-    FromDefault,
+    ResetToFile,
+    ResetToDefault,
 }
 
-impl Ending {
-    fn cell(self) -> &'static str {
+impl Impact {
+    fn table_text(self) -> &'static str {
         match self {
-            Ending::Recovered => "recovers",
-            Ending::VoterDown => "that voter stays down",
-            Ending::Outage => "outage",
-            Ending::EmptyLeader => "**empty leader**",
-            Ending::FromFile => "**reset to the file**",
-            Ending::FromDefault => "**reset to the default**",
+            Impact::Recovered => "recovers",
+            Impact::VoterDown => "that voter stays down",
+            Impact::Outage => "outage",
+            Impact::EmptyLeader => "**empty leader**",
+            Impact::ResetToFile => "**reset to the file**",
+            Impact::ResetToDefault => "**reset to the default**",
         }
     }
 }
@@ -48,14 +48,21 @@ fn rules(name: &str) -> Release {
     rule_set(&read(&format!("simulations/deletion/{name}.toml"))).unwrap()
 }
 
-/// The nodes of `first` start before the others. Nodes that exit are restarted, as by a supervisor.
-fn ending(release: Release, quorum: Quorum, lost: &str, first: &str, seed: u64) -> Ending {
+/// Deletes the metadata log of the nodes in `lost_ids`, restarts the cluster and classifies the result. The nodes in `first_ids`
+/// start before the others. Nodes that exit are restarted, as a supervisor would do.
+fn simulate_loss(
+    release: Release,
+    quorum: Quorum,
+    lost_ids: &str,
+    first_ids: &str,
+    seed: u64,
+) -> Impact {
     let voters = if quorum == Quorum::Static {
         ""
     } else {
         "initial-controllers"
     };
-    let losses = lost.split(' ').map(|id| match quorum {
+    let losses = lost_ids.split(' ').map(|id| match quorum {
         Quorum::Static | Quorum::Dynamic => format!("remove {id}:{LOG}"),
         Quorum::DynamicWithVoters => format!(
             "copy {id}:{ZERO_CHECKPOINT} as zero{id}\nremove {id}:{LOG}\nput zero{id} at {id}:{ZERO_CHECKPOINT}"
@@ -76,7 +83,7 @@ fn ending(release: Release, quorum: Quorum, lost: &str, first: &str, seed: u64) 
         roll to {release}
         stop all
         {losses}
-        try start {first}
+        try start {first_ids}
         run 6s
         repeat 3
           try start all
@@ -95,40 +102,39 @@ fn ending(release: Release, quorum: Quorum, lost: &str, first: &str, seed: u64) 
             .count()
     };
     if bootstraps(SourceKind::Default) > 0 {
-        Ending::FromDefault
+        Impact::ResetToDefault
     } else if bootstraps(SourceKind::LegacyFile) > 1 {
-        Ending::FromFile
+        Impact::ResetToFile
     } else if !outcome.violations.is_empty() {
         let mut violations = outcome.violations.iter();
-        assert!(violations.any(|found| found.id == "LOG-1"), "{text}");
-        Ending::EmptyLeader
+        assert!(
+            violations.any(|violation| violation.id == "LOG-1"),
+            "{text}"
+        );
+        Impact::EmptyLeader
     } else {
-        match outcome
-            .failures
-            .first()
-            .map(|failure| &text[failure.span.clone()])
-        {
-            None => Ending::Recovered,
+        let first_failure = outcome.failures.first();
+        match first_failure.map(|failure| &text[failure.span.clone()]) {
+            None => Impact::Recovered,
             Some("expect same-image all") => {
-                assert_eq!(outcome.bootstrap.exited, [NodeId(lost.parse().unwrap())]);
-                Ending::VoterDown
+                assert_eq!(
+                    outcome.bootstrap.exited,
+                    [NodeId(lost_ids.parse().unwrap())]
+                );
+                Impact::VoterDown
             }
             Some(line) => {
                 assert!(line.starts_with("expect working"), "{line}\n{text}");
-                Ending::Outage
+                Impact::Outage
             }
         }
     }
 }
 
 #[test]
-fn the_manual_has_the_worst_ending_of_every_subset() {
+fn the_manual_lists_the_worst_impact_for_every_subset() {
     let manual = read("docs/activation.md");
-    let seeds = if std::env::var_os("KRAFTSIM_LONG").is_some() {
-        10
-    } else {
-        1
-    };
+    let seeds = std::env::var_os("KRAFTSIM_LONG").map_or(1, |_| 10);
     let releases = [
         Release::V4_4_0,
         rules("after-commit"),
@@ -136,34 +142,41 @@ fn the_manual_has_the_worst_ending_of_every_subset() {
         rules("refuse-at-activation"),
         rules("refuse-at-start"),
     ];
-    let mut missing = Vec::new();
+    let mut missing_rows = Vec::new();
     for (quorum, name) in [
         (Quorum::Static, "static"),
         (Quorum::Dynamic, "dynamic"),
         (Quorum::DynamicWithVoters, "static"),
     ] {
-        for lost in ["1", "2", "3", "1 2", "1 3", "2 3", "1 2 3"] {
-            let [kept, deleted, after_snapshot, at_activation, at_start] =
-                releases.map(|release| {
-                    let endings = (1..=seeds).flat_map(|seed| {
-                        ["all", lost].map(|first| ending(release, quorum, lost, first, seed))
-                    });
-                    endings.max().unwrap().cell()
+        for lost_ids in ["1", "2", "3", "1 2", "1 3", "2 3", "1 2 3"] {
+            let [
+                baseline,
+                after_commit,
+                after_snapshot,
+                at_activation,
+                at_start,
+            ] = releases.map(|release| {
+                let impacts = (1..=seeds).flat_map(|seed| {
+                    ["all", lost_ids]
+                        .map(|first_ids| simulate_loss(release, quorum, lost_ids, first_ids, seed))
                 });
-            assert_eq!(deleted, after_snapshot, "{quorum:?} {lost}");
-            let count = lost.split(' ').count();
-            let row =
-                format!("| {name} | {count} | {kept} | {deleted} | {at_activation} | {at_start} |");
+                impacts.max().unwrap().table_text()
+            });
+            assert_eq!(after_commit, after_snapshot, "{quorum:?} {lost_ids}");
+            let count = lost_ids.split(' ').count();
+            let row = format!(
+                "| {name} | {count} | {baseline} | {after_commit} | {at_activation} | {at_start} |"
+            );
             if !manual.contains(&row) {
-                missing.push(format!("{quorum:?} {lost}: {row}"));
+                missing_rows.push(format!("{quorum:?} {lost_ids}: {row}"));
             }
         }
     }
-    assert!(missing.is_empty(), "{}", missing.join("\n"));
+    assert!(missing_rows.is_empty(), "{}", missing_rows.join("\n"));
 }
 
 #[test]
-fn a_refusal_spares_new_clusters_restarts_and_brokers() {
+fn refusal_rules_do_not_affect_new_clusters_restarts_or_brokers() {
     for release in ["refuse-at-activation", "refuse-at-start"].map(rules) {
         for format in ["4.3.1", "4.4.0"] {
             let text = format!(

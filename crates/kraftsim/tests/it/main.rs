@@ -1,9 +1,10 @@
-//! The integration tests. They are one program, because each further one costs a link.
+//! The integration tests. They form a single binary, because each additional one adds link time.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod broker_upgrades;
 mod campaigns;
 mod compat;
+mod custom_paths;
 mod driver_failure;
 mod edges;
 mod examples;
@@ -13,9 +14,9 @@ mod incidents;
 mod inputs;
 mod live_nodes;
 mod lost_logs;
-mod own_paths;
 mod real_nodes;
 mod real_timing;
 mod rule_sets;
 mod scenario_versions;
 mod terminal_and_signals;
+mod workdir;

@@ -1,27 +1,26 @@
-//! Commands with jars that need no JVM. `.ci/real-nodes` runs the others.
+//! Tests that commands reject missing or unusable Kafka jars. `.ci/real-nodes` runs the tests that need a JVM.
 #![cfg(feature = "cli")]
 
 use std::fs;
-use std::process::Command;
+
+use crate::workdir::Workdir;
 
 #[test]
 fn without_usable_jars_there_is_no_verdict() {
-    let folder = tempfile::tempdir().unwrap();
-    let at = folder.path();
-    fs::write(
-        at.join("real.scenario"),
+    let dir = Workdir::new();
+    dir.write(
+        "real.scenario",
         "controllers 1\nrelease 4.4.0+jars\nformat 1\nstart 1\nrun 1s\n",
-    )
-    .unwrap();
+    );
     for (directory, version) in [("old", "3.8.1"), ("libs", "4.4.0")] {
-        fs::create_dir(at.join(directory)).unwrap();
+        fs::create_dir(dir.join(directory)).unwrap();
         for module in [
             "kafka-clients",
             "kafka-raft",
             "kafka-metadata",
             "kafka_2.13",
         ] {
-            fs::write(at.join(format!("{directory}/{module}-{version}.jar")), "").unwrap();
+            dir.write(&format!("{directory}/{module}-{version}.jar"), "");
         }
     }
     for line in [
@@ -41,13 +40,8 @@ fn without_usable_jars_there_is_no_verdict() {
         "sweep real.scenario --jars 4.4.0+jars=libs",
         "exhaust real.scenario --kafka jars:libs",
     ] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-        command
-            .current_dir(at)
-            .args(line.split(' '))
-            .env("JAVA_HOME", at)
-            .env("XDG_CACHE_HOME", at);
-        let output = command.output().unwrap();
+        let variables = [("JAVA_HOME", dir.path()), ("XDG_CACHE_HOME", dir.path())];
+        let output = dir.command(line).envs(variables).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{line}");
         assert!(!output.stderr.is_empty(), "{line}");
     }

@@ -1,4 +1,5 @@
-//! What is excused as timing on real nodes. The model stands in for them.
+//! Tests `excuse_timing`, which ignores the transcript differences of real Kafka nodes that timing alone can explain.
+//! The tests use simulated nodes, so they need no JVM.
 
 use std::fs;
 
@@ -9,15 +10,15 @@ fn no_files(_: &str) -> Result<simulator::scenario::run::Files, String> {
     Err(String::new())
 }
 
-fn shipped(name: &str) -> String {
-    format!("{}/../../simulations/{name}", env!("CARGO_MANIFEST_DIR"))
+fn load_scenario(name: &str) -> Scenario {
+    let path = crate::workdir::repo_root().join(format!("simulations/{name}.scenario"));
+    parse(&fs::read_to_string(path).unwrap()).unwrap()
 }
 
 #[test]
-fn only_what_varies_between_schedules_is_excused() {
-    let text = fs::read_to_string(shipped("quorum/first-election-dynamic.scenario")).unwrap();
-    let scenario = parse(&text).unwrap();
-    for (from, to, is_excused) in [
+fn only_schedule_dependent_differences_are_ignored() {
+    let scenario = load_scenario("quorum/first-election-dynamic");
+    for (from, to, is_ignored) in [
         ("19  standby", "20  standby", true),
         (
             "kraft.version 1, voters {1, 2, 3}, observers",
@@ -28,20 +29,18 @@ fn only_what_varies_between_schedules_is_excused() {
         ("20  active", "20  standby", false),
     ] {
         let mut outcome = run(&scenario, &Options::default(), &mut no_files).unwrap();
-        outcome
-            .printed
-            .iter_mut()
-            .flatten()
-            .for_each(|line| *line = line.replace(from, to));
+        for line in outcome.printed.iter_mut().flatten() {
+            *line = line.replace(from, to);
+        }
         outcome.mismatches = mismatches(&scenario, &outcome.printed);
         assert!(!outcome.mismatches.is_empty(), "{from}");
         outcome.excuse_timing(&scenario, &mut no_files);
-        assert_eq!(outcome.mismatches.is_empty(), is_excused, "{to}");
+        assert_eq!(outcome.mismatches.is_empty(), is_ignored, "{to}");
     }
 }
 
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
-    let all = scenario
+    let candidates = scenario
         .statements()
         .zip(printed)
         .map(|(statement, printed)| Mismatch {
@@ -52,24 +51,24 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>]) -> Vec<Mismatch> {
                 .map(|line| line.trim_end().to_owned())
                 .collect(),
         });
-    all.filter(|mismatch| mismatch.expected != mismatch.printed)
+    candidates
+        .filter(|mismatch| mismatch.expected != mismatch.printed)
         .collect()
 }
 
 /// Only the transcript of these scenarios shows their bug.
 #[test]
-fn a_fix_is_not_excused() {
+fn a_difference_caused_by_a_bug_fix_is_reported() {
     for (name, bug) in [
         ("findings/old-address-of-a-leader", "OLD-LEADER-ADDRESS"),
         ("findings/refused-upgrade", "REFUSED-UPGRADE"),
         ("museum/KAFKA-18979", "KAFKA-18979"),
         ("museum/KAFKA-20380", "KAFKA-20380"),
     ] {
-        let scenario =
-            parse(&fs::read_to_string(shipped(&format!("{name}.scenario"))).unwrap()).unwrap();
-        let mut fixed = Options::default();
-        fixed.quirks.without.push(bug.to_owned());
-        let mut outcome = run(&scenario, &fixed, &mut no_files).unwrap();
+        let scenario = load_scenario(name);
+        let mut options = Options::default();
+        options.quirks.without.push(bug.to_owned());
+        let mut outcome = run(&scenario, &options, &mut no_files).unwrap();
         assert!(outcome.expectations_hold(), "{name}");
         outcome.mismatches = mismatches(&scenario, &outcome.printed);
         outcome.excuse_timing(&scenario, &mut no_files);

@@ -1,37 +1,39 @@
-//! Rule sets of the user, and the outcomes that the commands report for them.
+//! Tests user-defined rule sets, which override a release's behaviour, and the bootstrap outcomes that commands report for them.
 
 use std::fs;
 use std::process::Command;
 
 use serde_json::{Value, json};
-use tempfile::TempDir;
+
+use crate::workdir::{PROGRAM, Workdir, repo_root};
 
 const LEGACY_WINS: &str = "version = 1\nbase = \"4.4.0\"\n[rules]\nboth_files = \"LegacyFile\"\n";
-const STATE_4: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata-version 4.0-IV3\ncopy 1:bootstrap.checkpoint as old\n\
+/// Prepares a disk with both a legacy bootstrap.checkpoint and a zero checkpoint. Only the latter has the SCRAM user alice.
+const BOTH_FILES: &str = "version 2\ncontrollers 1\nformat 1 with 4.3.1 metadata-version 4.0-IV3\ncopy 1:bootstrap.checkpoint as old\n\
                        format 1 with 4.4.0 scram alice again\nput old at 1:bootstrap.checkpoint\n";
 const START: &str = "start 1\nrun 3s\n";
 
-struct Folder(TempDir);
+/// A working directory with the rule set `my.toml` and a link to the repository's `simulations`.
+struct Folder(Workdir);
 
 impl Folder {
-    fn with(files: &[(&str, &str)]) -> Self {
-        let folder = Folder(TempDir::new().unwrap());
-        let simulations = concat!(env!("CARGO_MANIFEST_DIR"), "/../../simulations");
-        std::os::unix::fs::symlink(simulations, folder.0.path().join("simulations")).unwrap();
+    fn new(files: &[(&str, &str)]) -> Self {
+        let folder = Folder(Workdir::new());
+        let simulations = repo_root().join("simulations");
+        std::os::unix::fs::symlink(simulations, folder.0.join("simulations")).unwrap();
         for (name, text) in [("my.toml", LEGACY_WINS)].iter().chain(files) {
-            let path = folder.0.path().join(name);
+            let path = folder.0.join(name);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
             fs::write(path, text).unwrap();
         }
         folder
     }
 
-    /// The exit status, and the document of `--json` if there is one.
+    /// Runs a command with `--json`, and returns its exit status and its JSON output, which is null if there is none.
     fn run(&self, line: &str) -> (i32, Value) {
-        let words = shlex::split(line.trim_start_matches("kraftsim ")).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-        let output = command
-            .args(words)
+        let arguments = shlex::split(line.trim_start_matches("kraftsim ")).unwrap();
+        let output = Command::new(PROGRAM)
+            .args(arguments)
             .arg("--json")
             .current_dir(self.0.path())
             .output()
@@ -45,10 +47,6 @@ impl Folder {
     fn outcome(&self, line: &str) -> Value {
         self.run(line).1["scenarios"][0]["outcome"].clone()
     }
-
-    fn read(&self, name: &str) -> String {
-        fs::read_to_string(self.0.path().join(name)).unwrap()
-    }
 }
 
 fn loses_alice(outcome: &Value) -> bool {
@@ -60,10 +58,10 @@ fn loses_alice(outcome: &Value) -> bool {
 
 #[test]
 fn every_way_to_name_a_rule_set_gives_the_same_outcome() {
-    let named = format!("{STATE_4}start 1 on ../my.toml\nrun 3s\n");
-    let folder = Folder::with(&[
-        ("a.scenario", &format!("{STATE_4}{START}")),
-        ("sub/b.scenario", &named),
+    let scenario = format!("{BOTH_FILES}start 1 on ../my.toml\nrun 3s\n");
+    let folder = Folder::new(&[
+        ("a.scenario", &format!("{BOTH_FILES}{START}")),
+        ("sub/b.scenario", &scenario),
     ]);
     assert!(!loses_alice(&folder.outcome("run a.scenario")));
     let expected = folder.outcome("run sub/b.scenario");
@@ -79,31 +77,23 @@ fn every_way_to_name_a_rule_set_gives_the_same_outcome() {
             expected,
             "{options}"
         );
-        assert_eq!(
-            folder
-                .run(&format!("run a.scenario --deny-warnings {options}"))
-                .0,
-            1,
-            "{options}"
-        );
+        let (status, _) = folder.run(&format!("run a.scenario --deny-warnings {options}"));
+        assert_eq!(status, 1, "{options}");
     }
     assert_eq!(folder.run("run sub/b.scenario --bless").0, 0);
-    assert!(
-        folder
-            .read("sub/b.scenario")
-            .contains("start 1 on ../my.toml\n| ")
-    );
+    let blessed_text = folder.0.read("sub/b.scenario");
+    assert!(blessed_text.contains("start 1 on ../my.toml\n| "));
 }
 
 #[test]
-fn a_credential_from_an_earlier_format_is_not_the_formatted_one() {
-    let twice = STATE_4
+fn a_stale_credential_is_reported_as_replacing_the_formatted_one() {
+    let formats = BOTH_FILES
         .replace(
             "4.3.1 metadata-version 4.0-IV3",
             "4.3.1 metadata-version 4.0-IV3 scram alice",
         )
         .replace("4.4.0 scram", "4.4.0 metadata-version 4.0-IV3 scram");
-    let folder = Folder::with(&[("a.scenario", &format!("{twice}{START}"))]);
+    let folder = Folder::new(&[("a.scenario", &format!("{formats}{START}"))]);
     assert_eq!(folder.outcome("run a.scenario")["replaced"], json!([]));
     assert_eq!(
         folder.outcome("run a.scenario --kafka my.toml")["replaced"][0]["formatted"],
@@ -112,22 +102,22 @@ fn a_credential_from_an_earlier_format_is_not_the_formatted_one() {
 }
 
 #[test]
-fn the_command_of_each_outcome_repeats_it() {
-    let three = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
-    let folder = Folder::with(&[
-        ("three.scenario", three),
-        ("a.scenario", &format!("{STATE_4}{START}")),
-        ("state.scenario", STATE_4),
+fn each_outcome_has_a_command_that_reproduces_it() {
+    let three_nodes = "version 2\ncontrollers 1 2 3\nformat 1 2 scram alice\nformat 3 scram bob\nstart all\nrun 5s\n";
+    let folder = Folder::new(&[
+        ("three.scenario", three_nodes),
+        ("a.scenario", &format!("{BOTH_FILES}{START}")),
+        ("state.scenario", BOTH_FILES),
     ]);
     let schedules =
         folder.run("run three.scenario --seeds 12").1["scenarios"][0]["schedules"].clone();
-    let others = [
+    let commands = [
         "sweep a.scenario --only crashes --kafka my.toml",
         "exhaust state.scenario --drops 0 --rule both_files=LegacyFile",
         "exhaust state.scenario --rule both_files=Refused",
     ];
     assert_eq!(schedules["outcomes"].as_array().unwrap().len(), 2);
-    for document in others
+    for document in commands
         .iter()
         .map(|line| folder.run(line).1)
         .chain([schedules])
@@ -135,18 +125,18 @@ fn the_command_of_each_outcome_repeats_it() {
         let rows = document["outcomes"].as_array().unwrap();
         assert!(!rows.is_empty());
         for row in rows {
-            let again = folder.outcome(row["again"].as_str().unwrap());
-            for (key, value) in again.as_object().unwrap() {
+            let rerun = folder.outcome(row["again"].as_str().unwrap());
+            for (key, value) in rerun.as_object().unwrap() {
                 assert_eq!(&row[key], value, "{row}");
             }
         }
     }
 }
 
-/// The matrix builds its disks without a scenario, and judges by the source alone.
+/// `kraftsim matrix` is an independent check: it builds its disks without a scenario, and looks only at the bootstrap source.
 #[test]
 fn outcomes_agree_with_the_matrix_in_every_state() {
-    let zero = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+    let zero_checkpoint = "1:__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
     let old = "version 2\ncontrollers 1\nformat 1 with 3.9.2 metadata-version 3.8-IV0\n";
     let new = "format 1 with 4.4.0 metadata-version 3.9-IV0 again\n";
     let states = [
@@ -155,7 +145,7 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
         (
             4,
             format!(
-                "{old}copy 1:bootstrap.checkpoint as old\n{new}put old at 1:bootstrap.checkpoint\nexpect file {zero}\n"
+                "{old}copy 1:bootstrap.checkpoint as old\n{new}put old at 1:bootstrap.checkpoint\nexpect file {zero_checkpoint}\n"
             ),
         ),
     ];
@@ -167,9 +157,9 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
         "4.4.0+both_files=Refused",
         "simulations/kip-1170/final.toml",
     ];
-    let mut lossy = 0;
+    let mut lossy_count = 0;
     for (state, commands) in states {
-        let folder = Folder::with(&[("a.scenario", &format!("{commands}try {START}"))]);
+        let folder = Folder::new(&[("a.scenario", &format!("{commands}try {START}"))]);
         for release in releases {
             let matrix = folder.run(&format!("matrix --kafka {release}")).1;
             let mut cells = matrix["states"].as_array().unwrap().iter();
@@ -187,17 +177,17 @@ fn outcomes_agree_with_the_matrix_in_every_state() {
                 outcome["exited"] == json!([1]),
                 "{state} {release}"
             );
-            lossy += usize::from(differs);
+            lossy_count += usize::from(differs);
         }
     }
-    assert_eq!(lossy, 5);
+    assert_eq!(lossy_count, 5);
 }
 
 #[test]
 fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
-    let folder = Folder::with(&[
-        ("a.scenario", &format!("{STATE_4}{START}")),
-        ("state.scenario", STATE_4),
+    let folder = Folder::new(&[
+        ("a.scenario", &format!("{BOTH_FILES}{START}")),
+        ("state.scenario", BOTH_FILES),
     ]);
     let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
@@ -218,13 +208,13 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
         "exhaust state.scenario --drops 0",
         path,
     ] {
-        let reported = folder
+        let report = folder
             .run(&format!(
                 "{line} --rule {redundant_rule} --rule legacy_file_deletion=AfterCommit"
             ))
             .1;
         assert_eq!(
-            reported["rules_not_consulted"],
+            report["rules_not_consulted"],
             json!([redundant_rule]),
             "{line}"
         );
@@ -233,7 +223,7 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
 
 #[test]
 fn explore_notices_a_rule_that_changes_no_hash() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::new(&[]);
     let line = "explore --profile directories --seeds 1..9 --new-only --no-failures --kafka 4.4.0";
     let plain = folder.run(line).1;
     for rule in [
@@ -249,73 +239,60 @@ fn explore_notices_a_rule_that_changes_no_hash() {
 #[test]
 fn exhaust_checks_the_last_expectations_at_the_end_of_every_path() {
     let status = |version: u32, expectation: &str, options: &str| {
-        let text = STATE_4.replace("version 2", &format!("version {version}")) + expectation;
-        Folder::with(&[("a.scenario", &text)])
+        let text = BOTH_FILES.replace("version 2", &format!("version {version}")) + expectation;
+        Folder::new(&[("a.scenario", &text)])
             .run(&format!("exhaust a.scenario --drops 0 {options}"))
             .0
     };
     let alice = "expect records UserScramCredentialRecord 1\n";
     for version in [1, 2] {
-        assert_eq!(
-            [
-                status(version, alice, ""),
-                status(version, alice, "--kafka my.toml")
-            ],
-            [0, 1]
-        );
-        // This is true at the end of the path without faults.
+        assert_eq!(status(version, alice, ""), 0);
+        assert_eq!(status(version, alice, "--kafka my.toml"), 1);
+        // This expectation holds on the fault-free path, but not on every path.
         assert_eq!(status(version, "expect epoch at-most 1\n", ""), 1);
     }
-    assert_eq!(
-        [
-            status(1, "expect down 1\n", ""),
-            status(2, "expect down 1\n", "")
-        ],
-        [0, 1]
-    );
+    assert_eq!(status(1, "expect down 1\n", ""), 0);
+    assert_eq!(status(2, "expect down 1\n", ""), 1);
 }
 
 #[test]
-fn the_node_deletes_the_legacy_file_only_at_its_moment() {
+fn the_legacy_file_is_deleted_at_the_configured_stage() {
     let has_file = |deletion: &str, commands: &str| {
         let text = format!(
             "version 2\ncontrollers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 200\nformat all with 4.3.1\n{commands}\nexpect file 1:bootstrap.checkpoint\n"
         );
-        let folder = Folder::with(&[("a.scenario", &text)]);
-        folder
-            .run(&format!(
-                "run a.scenario --with simulations/deletion/{deletion}.toml"
-            ))
-            .0
-            == 0
+        let folder = Folder::new(&[("a.scenario", &text)]);
+        let line = format!("run a.scenario --with simulations/deletion/{deletion}.toml");
+        folder.run(&line).0 == 0
     };
-    let moments = [
+    let stages = [
         "start 1\nrun 5s",
         "start all\nrun 5s",
         "start all\nrun 5s\nroll",
     ];
     assert_eq!(
-        moments.map(|commands| has_file("after-commit", commands)),
+        stages.map(|commands| has_file("after-commit", commands)),
         [true, false, false]
     );
     assert_eq!(
-        moments.map(|commands| has_file("after-snapshot", commands)),
+        stages.map(|commands| has_file("after-snapshot", commands)),
         [true, true, false]
     );
 }
 
 #[test]
 fn a_written_scenario_needs_no_rule_set_file() {
-    let failing = format!("{STATE_4}start 1 on my.toml\nrun 3s\nexpect source zero-checkpoint\n");
+    let scenario =
+        format!("{BOTH_FILES}start 1 on my.toml\nrun 3s\nexpect source zero-checkpoint\n");
     let path =
         "version 1\nconfig ../simulations/upgrades/three-controllers/node-1/server.properties\n";
-    let folder = Folder::with(&[
-        ("a.scenario", &failing),
+    let folder = Folder::new(&[
+        ("a.scenario", &scenario),
         ("sub/p.path", &format!("{path}new-cluster\non ../my.toml\n")),
     ]);
     assert_ne!(folder.run("rehearse --path sub/p.path --seeds 1").0, 2);
     folder.run("shrink a.scenario --write small.scenario");
-    fs::remove_file(folder.0.path().join("my.toml")).unwrap();
+    fs::remove_file(folder.0.join("my.toml")).unwrap();
     assert_eq!(
         folder.outcome("run small.scenario")["bootstrap_source"],
         "legacy-file"
@@ -325,8 +302,8 @@ fn a_written_scenario_needs_no_rule_set_file() {
 
 #[test]
 fn rules_that_cannot_run_are_bad_input_everywhere() {
-    let folder = Folder::with(&[
-        ("a.scenario", &format!("{STATE_4}{START}")),
+    let folder = Folder::new(&[
+        ("a.scenario", &format!("{BOTH_FILES}{START}")),
         ("bad.toml", &LEGACY_WINS.replace("4.4.0", "4.0.0")),
     ]);
     let path = "rehearse --path simulations/upgrades/to-4.4.path";
@@ -344,18 +321,15 @@ fn rules_that_cannot_run_are_bad_input_everywhere() {
             "--rule both_files=Newer",
             "--rule listener.zero_checkpoint=LoadSnapshot",
         ] {
-            assert_eq!(
-                folder.run(&format!("{command} {options}")).0,
-                2,
-                "{command} {options}"
-            );
+            let (status, _) = folder.run(&format!("{command} {options}"));
+            assert_eq!(status, 2, "{command} {options}");
         }
     }
 }
 
 #[test]
 fn explain_lists_only_the_rules_that_differ() {
-    let folder = Folder::with(&[]);
+    let folder = Folder::new(&[]);
     let rules = |line: &str| -> Vec<Value> {
         folder.run(line).1["rules"]
             .as_array()
@@ -370,11 +344,11 @@ fn explain_lists_only_the_rules_that_differ() {
     assert_eq!(rules("explain activation").len(), 15);
 }
 
-/// The table of docs/activation.md, without its crashes.
+/// Checks the table on legacy file deletion in docs/activation.md, except for its crash cases.
 #[test]
 fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
-    let folder = Folder::with(&[]);
-    let lossy_or_exiting = |options: &str| -> Vec<(String, bool)> {
+    let folder = Folder::new(&[]);
+    let affected_scenarios = |options: &str| -> Vec<(String, bool)> {
         let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
         assert_eq!(status, 0);
         let outcomes = document["scenarios"]
@@ -382,32 +356,30 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
             .unwrap()
             .iter()
             .filter_map(|scenario| {
-                let (name, exits) = (
-                    scenario["file"].as_str()?.rsplit('/').next()?,
-                    scenario["outcome"]["exited"] != json!([]),
-                );
+                let name = scenario["file"].as_str()?.rsplit('/').next()?;
+                let exits = scenario["outcome"]["exited"] != json!([]);
                 (exits || scenario["outcome"]["lost"] != json!([]))
                     .then(|| (name.to_owned(), exits))
             });
         outcomes.collect()
     };
     assert_eq!(
-        lossy_or_exiting(""),
+        affected_scenarios(""),
         [("rollback-4.0.0-stale-file.scenario".to_owned(), true)]
     );
     for rules in ["after-commit", "after-snapshot"] {
         let options = format!("--with simulations/deletion/{rules}.toml");
         assert_eq!(
-            lossy_or_exiting(&options),
+            affected_scenarios(&options),
             [("only-log-lost.scenario".to_owned(), false)]
         );
     }
 }
 
 #[test]
-fn the_outcome_is_that_of_the_last_cluster() {
+fn the_outcome_refers_to_the_latest_format() {
     let first = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nformat 1 metadata-version 4.0-IV3 scram alice again\n";
-    let folder = Folder::with(&[
+    let folder = Folder::new(&[
         ("never.scenario", first),
         (
             "older.scenario",
@@ -422,16 +394,16 @@ fn the_outcome_is_that_of_the_last_cluster() {
 }
 
 #[test]
-fn a_written_path_fails_without_any_option() {
-    let folder = Folder::with(&[(
+fn a_scenario_written_by_exhaust_fails_without_the_rule_option() {
+    let folder = Folder::new(&[(
         "a.scenario",
-        &format!("{STATE_4}expect source zero-checkpoint\nfiles 1\n"),
+        &format!("{BOTH_FILES}expect source zero-checkpoint\nfiles 1\n"),
     )]);
     for behaviour in ["Refused", "LegacyFile"] {
         assert_eq!(folder.run(&format!("exhaust a.scenario --crashes 0 --drops 0 --rule both_files={behaviour} --write {behaviour}.scenario")).0, 1);
-        let (status, again) = folder.run(&format!("run {behaviour}.scenario"));
+        let (status, rerun) = folder.run(&format!("run {behaviour}.scenario"));
         assert_eq!(
-            (status, &again["scenarios"][0]["only_output_differs"]),
+            (status, &rerun["scenarios"][0]["only_output_differs"]),
             (1, &json!(false))
         );
     }
@@ -439,7 +411,7 @@ fn a_written_path_fails_without_any_option() {
 
 #[test]
 fn bootstrap_records_that_no_log_has_are_not_committed() {
-    let lost = |nodes: &str| {
+    let source_after_loss = |nodes: &str| {
         let removals: Vec<String> = nodes
             .chars()
             .map(|id| format!("remove {id}:__cluster_metadata-0\n"))
@@ -448,20 +420,23 @@ fn bootstrap_records_that_no_log_has_are_not_committed() {
             "version 2\ncontrollers 1 2\nformat all with 4.3.1\nstart all\nrun 5s\nstop all\n{}",
             removals.concat()
         );
-        Folder::with(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        Folder::new(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
     };
-    assert_eq!((lost("1"), lost("12")), (json!("legacy-file"), Value::Null));
+    assert_eq!(
+        (source_after_loss("1"), source_after_loss("12")),
+        (json!("legacy-file"), Value::Null)
+    );
 }
 
 #[test]
 fn a_sweep_without_runs_does_not_pass() {
-    let folder = Folder::with(&[("a.scenario", &format!("{STATE_4}try start 1\nrun 1s\n"))]);
+    let folder = Folder::new(&[("a.scenario", &format!("{BOTH_FILES}try start 1\nrun 1s\n"))]);
     let (status, document) = folder.run("sweep a.scenario --rule both_files=Refused");
     assert_eq!((status, &document["rules_not_consulted"]), (1, &json!([])));
 }
 
 #[test]
-fn a_restored_log_with_another_bootstrap_is_not_as_formatted() {
+fn a_log_restored_from_an_earlier_format_has_no_bootstrap_source() {
     let source = |backup: &str| {
         let run_with_user = |user: &str| {
             format!("format 1 scram {user} again\nstart 1\nrun 2s\nstop 1\nback-up 1 as {user}\n")
@@ -471,7 +446,7 @@ fn a_restored_log_with_another_bootstrap_is_not_as_formatted() {
             run_with_user("bob"),
             run_with_user("alice")
         );
-        Folder::with(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
+        Folder::new(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
     };
     assert_eq!(
         (source("alice"), source("bob")),

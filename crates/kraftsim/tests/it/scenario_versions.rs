@@ -1,32 +1,25 @@
-//! `migrate` to versions 2 and 3, and the defaults of version 3 in the library.
-
-use std::fs;
-use std::process::Command;
+//! Tests `kraftsim migrate` to scenario format versions 2 and 3, and the defaults of version 3 in the library.
 
 use kraftsim::{Cluster, Release};
 
-const TOPIC: &str = "format all\nstart all\nrun until unfenced brokers within 30s\n\
+use crate::workdir::Workdir;
+
+const START_WITH_TOPIC: &str = "format all\nstart all\nrun until unfenced brokers within 30s\n\
                      create-topic t partitions 6 replication-factor 2\nrun 2s\nnever partitions offline at-least 1\n";
 
-/// The exit status, and the text afterwards. A migrated file must pass, and any other must be unchanged.
+/// Migrates a scenario, and returns the exit status and the resulting text. Asserts that the scenario passes after a successful
+/// migration, and is unchanged after a failed one.
 fn migrate(text: &str, options: &str) -> (i32, String) {
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("a.scenario");
-    fs::write(&file, text).unwrap();
-    let status = |line: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-        let output = command.args(line.split(' ')).arg(&file).output().unwrap();
-        output.status.code().unwrap()
-    };
-    let result = (
-        status(&format!("migrate {options}")),
-        fs::read_to_string(&file).unwrap(),
-    );
-    match result.0 {
-        0 => assert_eq!(status("run"), 0, "{}", result.1),
-        _ => assert_eq!(result.1, text),
+    let dir = Workdir::new();
+    dir.write("a.scenario", text);
+    let status = dir.run(&format!("migrate {options} a.scenario")).status;
+    let new_text = dir.read("a.scenario");
+    if status.success() {
+        dir.run_ok("run a.scenario");
+    } else {
+        assert_eq!(new_text, text);
     }
-    result
+    (status.code().unwrap(), new_text)
 }
 
 #[test]
@@ -43,19 +36,21 @@ fn each_line_keeps_its_meaning() {
 }
 
 #[test]
-fn a_failure_is_not_migrated_away() {
-    for failing in ["heal", "expect down 1", "kill 1\n| something else"] {
-        let text = format!("version 2\ncontrollers 1\nformat 1\nstart 1\n{failing}\n");
+fn migration_does_not_hide_a_failure() {
+    for failing_command in ["heal", "expect down 1", "kill 1\n| something else"] {
+        let text = format!("version 2\ncontrollers 1\nformat 1\nstart 1\n{failing_command}\n");
         assert_eq!(migrate(&text, "--to 3 --expect-violations").0, 1);
     }
-    let exits = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 2s\nupgrade 1 to 4.0.2\nrun 5s\n";
-    assert_eq!(migrate(exits, "--to 3").0, 1);
-    assert_eq!(migrate(exits, "--to 3 --expect-violations").0, 0);
+    let exit_scenario =
+        "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 2s\nupgrade 1 to 4.0.2\nrun 5s\n";
+    assert_eq!(migrate(exit_scenario, "--to 3").0, 1);
+    assert_eq!(migrate(exit_scenario, "--to 3 --expect-violations").0, 0);
 }
 
 #[test]
 fn a_migrated_roll_waits_for_the_isrs() {
-    let text = format!("version 2\ncontrollers 1\nbrokers 11 12 13\n{TOPIC}roll brokers\n");
+    let text =
+        format!("version 2\ncontrollers 1\nbrokers 11 12 13\n{START_WITH_TOPIC}roll brokers\n");
     assert_eq!(migrate(&text, "--to 2").0, 1);
     assert_eq!(migrate(&text, "--to 3").0, 0);
 }
@@ -69,7 +64,7 @@ fn the_roll_of_a_cluster_keeps_partitions_online() {
         for seed in 1..=5 {
             let mut cluster =
                 Cluster::described(&format!("seed {seed}\nrandom delays\n{nodes}")).unwrap();
-            cluster.execute(TOPIC).unwrap();
+            cluster.execute(START_WITH_TOPIC).unwrap();
             cluster
                 .execute(&format!("restart {}", cluster.nodes()[2]))
                 .unwrap();

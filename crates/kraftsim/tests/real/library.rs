@@ -1,4 +1,4 @@
-//! The library on Kafka's published jars, whose directory is in `JARS_4_4_0`.
+//! Tests the library against Kafka's published jars. The environment variable `JARS_4_4_0` names their directory.
 
 use std::num::NonZeroU8;
 use std::time::Duration;
@@ -13,17 +13,13 @@ fn a_directory_without_jars_is_an_error() {
 }
 
 #[test]
-fn jars_run_for_as_long_as_their_owner_lives() {
+fn jars_are_usable_until_dropped() {
     let open = || Jars::open(std::env::var_os("JARS_4_4_0").unwrap()).unwrap();
     let jars = open();
     let scenario = "version 3\ncontrollers 1\nformat 1\nstart 1\nrun until working within 10s\n";
     assert!(jars.judge(scenario).unwrap().passed());
-    assert!(
-        !jars
-            .judge(&format!("{scenario}expect down 1\n"))
-            .unwrap()
-            .passed()
-    );
+    let failing_scenario = format!("{scenario}expect down 1\n");
+    assert!(!jars.judge(&failing_scenario).unwrap().passed());
     assert!(jars.judge(&format!("release 4.3.1\n{scenario}")).is_err());
 
     let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic).unwrap();
@@ -41,14 +37,14 @@ fn jars_run_for_as_long_as_their_owner_lives() {
             .skipped()
             .any(|skip| skip == invariants::Skip::RealNode)
     );
-    let other = open();
-    assert!(cluster.bind(other.release()).is_err());
+    let other_jars = open();
+    assert!(cluster.bind(other_jars.release()).is_err());
     cluster
-        .bind(other.numbered(NonZeroU8::new(2).unwrap()).release())
+        .bind(other_jars.numbered(NonZeroU8::new(2).unwrap()).release())
         .unwrap();
 
     // The published jars keep the config of a deleted topic, and the random requests of some seeds delete one.
-    let failing = (1..100).find_map(|seed| {
+    let first_failure = (1..100).find_map(|seed| {
         let builder = UpgradePath::builder(Release::V4_3_1).seed(seed);
         let path = builder.roll(jars.release()).finalize().build().unwrap();
         match Checker::strict().check(&path) {
@@ -56,7 +52,7 @@ fn jars_run_for_as_long_as_their_owner_lives() {
             _ => None,
         }
     });
-    let (path, verdict) = failing.expect("some path shows the bug of 4.4.0");
+    let (path, verdict) = first_failure.expect("some path shows the bug of 4.4.0");
     let mut checker = Checker::strict().accept_signature("LOG-1/other");
     assert!(checker.check(&path).is_err());
     for failure in verdict.judgement.failures() {
@@ -64,8 +60,8 @@ fn jars_run_for_as_long_as_their_owner_lives() {
         checker = checker.accept_signature(&kraftsim::signature(&failure.violation));
     }
     assert_eq!(checker.check(&path).unwrap().steps.len(), 3);
-    let injected = checker.clone().with_bug("KAFKA-20247").check(&path);
-    assert!(matches!(injected, Err(property::Error::InvalidArgument(_))));
+    let result = checker.clone().with_bug("KAFKA-20247").check(&path);
+    assert!(matches!(result, Err(property::Error::InvalidArgument(_))));
 
     drop(jars);
     assert!(matches!(

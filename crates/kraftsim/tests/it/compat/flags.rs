@@ -1,15 +1,16 @@
-//! The command line as a list of facts, in the form in which `tests/compat/freeze.py` took them from the release.
+//! Checks that released flags still exist. The command-line interface is described as a list of facts, which are lines such as
+//! `bench --times defaults to 1`. `tests/compat/freeze.py` records the facts of each release.
 
 use std::collections::BTreeSet;
 
 use clap::{Arg, Command};
 
-/// The frozen facts that are not true of this command line. An alias is as good as a name.
-pub(crate) fn missing(frozen: &str, mut cli: Command) -> Vec<&str> {
+/// Returns the lines of `recorded_facts` that do not hold for `cli`. A released name may have become an alias.
+pub(crate) fn missing_facts(recorded_facts: &str, mut cli: Command) -> Vec<&str> {
     cli.build();
     let mut facts = BTreeSet::new();
     add_subcommands(&mut facts, "", &cli);
-    frozen
+    recorded_facts
         .lines()
         .filter(|fact| !facts.contains(*fact))
         .collect()
@@ -22,30 +23,22 @@ fn add_subcommands(facts: &mut BTreeSet<String>, prefix: &str, parent: &Command)
             facts.insert(name.clone());
             add_subcommands(facts, &format!("{name} "), command);
             for arg in command.get_arguments() {
-                let longs = arg
-                    .get_all_aliases()
-                    .into_iter()
-                    .flatten()
-                    .chain(arg.get_long());
+                let aliases = arg.get_all_aliases().unwrap_or_default();
+                let longs = aliases.into_iter().chain(arg.get_long());
                 let position = arg.get_index().map(|index| format!("#{index}"));
                 for flag in longs.map(|long| format!("--{long}")).chain(position) {
-                    facts.extend(
-                        facts_of(arg)
-                            .iter()
-                            .map(|fact| format!("{name} {flag} {fact}")),
-                    );
+                    for fact in argument_facts(arg) {
+                        facts.insert(format!("{name} {flag} {fact}"));
+                    }
                 }
             }
         }
     }
 }
 
-fn facts_of(arg: &Arg) -> Vec<String> {
-    let shorts = arg
-        .get_all_short_aliases()
-        .into_iter()
-        .flatten()
-        .chain(arg.get_short());
+fn argument_facts(arg: &Arg) -> Vec<String> {
+    let aliases = arg.get_all_short_aliases().unwrap_or_default();
+    let shorts = aliases.into_iter().chain(arg.get_short());
     let mut facts: Vec<String> = shorts.map(|short| format!("is -{short}")).collect();
     let count = arg.get_num_args().unwrap();
     facts.extend(count.takes_values().then(|| "with a value".to_owned()));
@@ -62,11 +55,8 @@ fn facts_of(arg: &Arg) -> Vec<String> {
         facts.push(format!("defaults to {default}"));
     }
     for value in arg.get_possible_values() {
-        facts.extend(
-            value
-                .get_name_and_aliases()
-                .map(|name| format!("accepts {name}")),
-        );
+        let names = value.get_name_and_aliases();
+        facts.extend(names.map(|name| format!("accepts {name}")));
     }
     facts
 }

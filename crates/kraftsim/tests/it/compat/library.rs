@@ -1,36 +1,35 @@
-//! The library returns what each release's did. That the frozen uses of its API compile is checked by building this test.
+//! Runs the test programs of past releases against the current library. Building this test also checks that the API uses recorded
+//! in `tests/compat/*/api.rs.frozen` still compile.
 
-use std::fs;
 use std::panic::catch_unwind;
 
-use crate::compat::files::frozen;
+use crate::compat::files::read_frozen;
 use crate::compat::release::RELEASES;
+use crate::workdir::Workdir;
 
 #[test]
 fn the_programs_of_each_release_pass() {
     let mut incompatibilities = Vec::new();
     for release in &RELEASES {
-        let failed = release
+        let failures = release
             .programs
             .iter()
             .filter(|(_, program)| catch_unwind(program).is_err());
-        let mut failed: Vec<&str> = failed.map(|(name, _)| *name).collect();
+        let mut failures: Vec<&str> = failures.map(|(name, _)| *name).collect();
         for (name, successor) in release.superseded_programs {
             let mut later = release.later().flat_map(|later| later.programs);
             assert!(
                 later.any(|(other, _)| other == successor),
                 "no later release has {successor}"
             );
-            let at = failed.iter().position(|program| program == name);
-            failed.remove(
-                at.unwrap_or_else(|| panic!("{name} does not fail, so it is no exception")),
+            let index = failures.iter().position(|program| program == name);
+            failures.remove(
+                index.unwrap_or_else(|| panic!("{name} passes, but is listed as superseded")),
             );
         }
-        incompatibilities.extend(
-            failed
-                .iter()
-                .map(|name| format!("{}: {name}", release.name)),
-        );
+        for name in failures {
+            incompatibilities.push(format!("{}: {name}", release.name));
+        }
     }
     assert_eq!(incompatibilities, [""; 0]);
 }
@@ -38,38 +37,26 @@ fn the_programs_of_each_release_pass() {
 /// Compiles the frozen uses of one type against changed copies of it.
 #[test]
 fn the_api_may_grow_and_move_but_not_change() {
-    const MOVED: &str = "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
+    const COMPATIBLE_API: &str =
+        "mod kraftsim { pub mod json { pub use crate::Renamed as Secrets; } }
         #[derive(Clone, Copy, Debug, PartialEq, Eq)] pub enum Renamed { Shown, Redacted, Added }
         impl Renamed { pub fn shown_if(_: bool) -> Self { loop {} } }";
-    let api = String::from_utf8(frozen("0.1.0/api.rs.frozen")).unwrap();
+    let api = String::from_utf8(read_frozen("0.1.0/api.rs.frozen")).unwrap();
     let uses = api
         .split("const _")
         .find(|block| block.contains("v: kraftsim::json::Secrets)"))
         .unwrap();
     let compiles = |library: &str| {
-        let folder = tempfile::tempdir().unwrap();
-        let source = folder.path().join("uses.rs");
-        fs::write(
-            &source,
-            format!("{library} use std::mem::forget as is; const _{uses}"),
-        )
-        .unwrap();
+        let dir = Workdir::new();
+        let source = format!("{library} use std::mem::forget as is; const _{uses}");
+        dir.write("uses.rs", &source);
         let mut rustc = std::process::Command::new("rustc");
-        rustc.args([
-            "--edition=2024",
-            "--crate-type=lib",
-            "--emit=metadata",
-            "--out-dir",
-        ]);
-        rustc
-            .arg(folder.path())
-            .arg(source)
-            .output()
-            .unwrap()
-            .status
-            .success()
+        rustc.args(["--edition=2024", "--crate-type=lib", "--emit=metadata"]);
+        rustc.arg("--out-dir").arg(dir.path());
+        rustc.arg(dir.join("uses.rs"));
+        rustc.output().unwrap().status.success()
     };
-    assert!(compiles(MOVED));
+    assert!(compiles(COMPATIBLE_API));
     for (from, to) in [
         ("Shown,", ""),
         ("Copy,", ""),
@@ -77,6 +64,6 @@ fn the_api_may_grow_and_move_but_not_change() {
         ("-> Self", ""),
         (" as Secrets", ""),
     ] {
-        assert!(!compiles(&MOVED.replace(from, to)), "{from}");
+        assert!(!compiles(&COMPATIBLE_API.replace(from, to)), "{from}");
     }
 }

@@ -1,7 +1,8 @@
-//! What the releases read, write and export keeps working. Nothing here can be blessed: see `tests/compat/README.md`.
+//! Tests backward compatibility with the files, output and API of past kraftsim releases. The fixtures are frozen, which means
+//! that they are never regenerated: see `tests/compat/README.md`.
 #![cfg(all(unix, feature = "cli", feature = "mutants", feature = "proptest"))]
 
-mod answers;
+mod commands;
 mod files;
 mod flags;
 mod json;
@@ -13,24 +14,24 @@ mod versions;
 use std::collections::BTreeMap;
 use std::fs;
 
-use answers::{Answer, incompatibilities};
 use clap::CommandFactory as _;
-use files::{Files, frozen};
+use commands::{RecordedCommand, incompatibilities};
+use files::{Fixture, read_frozen};
 use kraftsim::cli::Cli;
 use release::{RELEASES, Release};
 use sha2::{Digest as _, Sha256};
 
-const FAILURE: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
+const FAILURE_DIR: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
 const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";
 
 /// Runs the commands of a group for each release that has it, and returns the files that they leave.
-fn assert_compatible(group: &str) -> Vec<(&'static Release, Files)> {
+fn assert_compatible(group: &str) -> Vec<(&'static Release, Fixture)> {
     let mut results = Vec::new();
     for release in &RELEASES {
-        let files = Files::of(release);
-        let mut answers = Answer::all(&files);
-        answers.retain(|answer| answer.group == group);
-        if answers.is_empty() {
+        let files = Fixture::extract(release);
+        let mut records = RecordedCommand::load(&files);
+        records.retain(|record| record.group == group);
+        if records.is_empty() {
             assert!(
                 results.is_empty(),
                 "{} lacks the group {group}",
@@ -38,7 +39,7 @@ fn assert_compatible(group: &str) -> Vec<(&'static Release, Files)> {
             );
             continue;
         }
-        let incompatibilities = incompatibilities(release, &files, answers);
+        let incompatibilities = incompatibilities(release, &files, records);
         assert!(
             incompatibilities.is_empty(),
             "{}:\n{}",
@@ -59,7 +60,7 @@ fn the_frozen_files_are_unchanged() {
         .flat_map(Release::frozen_files)
         .chain([version_0])
     {
-        let digits: Vec<String> = Sha256::digest(frozen(&name))
+        let digits: Vec<String> = Sha256::digest(read_frozen(&name))
             .iter()
             .map(|byte| format!("{byte:02x}"))
             .collect();
@@ -75,15 +76,12 @@ fn scenarios_keep_their_output_and_hashes() {
 #[test]
 fn wrong_results_are_corrected() {
     for release in &RELEASES {
-        let files = Files::of(release);
+        let files = Fixture::extract(release);
         for (line, corrections) in release.corrected_commands {
             let (_, text) = files.output(line);
-            assert!(
-                corrections
-                    .iter()
-                    .all(|correction| text.contains(correction)),
-                "{text}"
-            );
+            for correction in *corrections {
+                assert!(text.contains(correction), "{text}");
+            }
         }
         for (file, correction) in release.corrected_scenarios {
             let (status, text) = files.output(&format!("run {file}"));
@@ -128,23 +126,23 @@ fn live_recordings_replay_without_a_difference() {
         // A replay that stopped early would find no difference either.
         let text = files.read("live/1.jsonl");
         let (steps, _last_hash) = text.rsplit_once(',').unwrap();
-        fs::write(files.path("live/1.jsonl"), format!("{steps},0]\n")).unwrap();
+        fs::write(files.0.join("live/1.jsonl"), format!("{steps},0]\n")).unwrap();
         assert_eq!(files.output("live --replay live/1.jsonl").0, Some(1));
     }
 }
 
 #[test]
-fn a_coverage_file_is_added_to() {
-    let counts = |files: &Files| -> BTreeMap<String, u64> {
+fn an_old_coverage_file_accumulates_new_counts() {
+    let counts = |files: &Fixture| -> BTreeMap<String, u64> {
         let text = files.read("coverage.tsv");
         let rows = text.lines().filter_map(|line| line.split_once('\t'));
-        rows.map(|(count, what)| (what.to_owned(), count.parse().unwrap()))
+        rows.map(|(count, key)| (key.to_owned(), count.parse().unwrap()))
             .collect()
     };
     for (release, files) in assert_compatible("coverage") {
-        let (before, after) = (counts(&Files::of(release)), counts(&files));
-        assert!(before.iter().all(|(what, count)| after[what] >= *count));
-        // Every seed heals the network once: three did before, and two now.
+        let (before, after) = (counts(&Fixture::extract(release)), counts(&files));
+        assert!(before.iter().all(|(key, count)| after[key] >= *count));
+        // Every seed heals the network once: the release ran three seeds, and this test adds two.
         assert_eq!((before["action\theal"], after["action\theal"]), (3, 5));
     }
 }
@@ -152,47 +150,53 @@ fn a_coverage_file_is_added_to() {
 #[test]
 fn a_failure_folder_reproduces_and_keeps_its_layout() {
     for (_, files) in assert_compatible("failures") {
-        files.run(release::ONE_FOLDER.0);
-        let old = files.path("failures").join(FAILURE);
-        let mut written = fs::read_dir(files.path("new-failures")).unwrap();
-        let new = written.next().unwrap().unwrap().path();
+        files.run(release::GROUPED_FAILURES_COMMAND.0);
+        let old = files.0.join("failures").join(FAILURE_DIR);
+        let mut entries = fs::read_dir(files.0.join("new-failures")).unwrap();
+        let new = entries.next().unwrap().unwrap().path();
         for file in fs::read_dir(&old).unwrap() {
             let new = new.join(file.unwrap().file_name());
             assert!(new.is_file(), "{}", new.display());
         }
         let [old, new] = [old, new]
             .map(|folder| json::flatten(&fs::read_to_string(folder.join("failure.json")).unwrap()));
-        assert_eq!(json::missing(&old, &new), [""; 0]);
+        assert_eq!(json::missing_paths(&old, &new), [""; 0]);
     }
 }
 
 #[test]
 fn commands_keep_their_flags() {
     for release in &RELEASES {
-        let frozen = Files::of(release).read("flags.txt");
-        assert!(frozen.contains("run --json"), "{}", release.name);
-        assert_eq!(flags::missing(&frozen, Cli::command()), [""; 0]);
+        let recorded_facts = Fixture::extract(release).read("flags.txt");
+        assert!(recorded_facts.contains("run --json"), "{}", release.name);
+        assert_eq!(
+            flags::missing_facts(&recorded_facts, Cli::command()),
+            [""; 0]
+        );
     }
 
-    let frozen = Files::of(&RELEASES[0]).read("flags.txt");
-    let changed = |change: fn(clap::Arg) -> clap::Arg| {
-        flags::missing(
-            &frozen,
+    let recorded_facts = Fixture::extract(&RELEASES[0]).read("flags.txt");
+    let missing_after = |change: fn(clap::Arg) -> clap::Arg| {
+        flags::missing_facts(
+            &recorded_facts,
             Cli::command().mut_subcommand("bench", |bench| bench.mut_arg("times", change)),
         )
     };
     assert_eq!(
-        changed(|arg| arg.default_value("2")),
+        missing_after(|arg| arg.default_value("2")),
         ["bench --times defaults to 1"]
     );
-    assert!(changed(|arg| arg.long("repeat")).contains(&"bench --times with a value"));
-    assert_eq!(changed(|arg| arg.long("repeat").alias("times")), [""; 0]);
+    assert!(missing_after(|arg| arg.long("repeat")).contains(&"bench --times with a value"));
+    assert_eq!(
+        missing_after(|arg| arg.long("repeat").alias("times")),
+        [""; 0]
+    );
 }
 
-/// A program that misreads a file answers like a correct program that reads another file.
+/// Checks that these tests can fail. Editing a fixture has the same effect as a regression in the code that parses it.
 #[test]
 fn a_misread_file_is_noticed() {
-    let shrunk = format!("failures/{FAILURE}/shrunk.scenario");
+    let shrunk_file = format!("failures/{FAILURE_DIR}/shrunk.scenario");
     for (command, file, from, to) in [
         (
             "run written",
@@ -219,17 +223,17 @@ fn a_misread_file_is_noticed() {
             "1..2",
         ),
         ("--coverage", "coverage.tsv", "\t", ","),
-        ("run failures", &shrunk, "with KAFKA", "without KAFKA"),
+        ("run failures", &shrunk_file, "with KAFKA", "without KAFKA"),
         ("--recorded", "recording.json", "epoch 1", "epoch 9"),
     ] {
-        let files = Files::of(&RELEASES[0]);
+        let files = Fixture::extract(&RELEASES[0]);
         let text = files.read(file);
         assert!(text.contains(from), "{file}");
-        fs::write(files.path(file), text.replace(from, to)).unwrap();
-        let mut answers = Answer::all(&files);
-        answers.retain(|answer| answer.line.contains(command));
+        fs::write(files.0.join(file), text.replace(from, to)).unwrap();
+        let mut records = RecordedCommand::load(&files);
+        records.retain(|record| record.line.contains(command));
         assert!(
-            !incompatibilities(&RELEASES[0], &files, answers).is_empty(),
+            !incompatibilities(&RELEASES[0], &files, records).is_empty(),
             "{file}"
         );
     }

@@ -1,18 +1,18 @@
-//! The frozen releases, and the exceptions to their compatibility.
+//! Lists the past kraftsim releases with frozen fixtures in `tests/compat`, and the intended behaviour changes since each of them.
 
 use std::sync::OnceLock;
 
 /// A function that asserts what the library returns, with its name.
 pub(crate) type Program = (&'static str, fn());
 
-/// What is frozen of one release in `tests/compat`.
+/// The fixtures of one release in `tests/compat`.
 pub(crate) struct Release {
     pub name: &'static str,
-    /// The checksum of the [frozen files](Self::frozen_files).
+    /// The checksums of the [frozen files](Self::frozen_files).
     sha256: [&'static str; 3],
-    /// Scenarios whose result was wrong, each with a text of today's answer.
+    /// Scenarios whose result was wrong, each with a substring of the corrected output.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],
-    /// Commands whose result was wrong, each with texts of today's answer.
+    /// Commands whose result was wrong, each with substrings of the corrected output.
     pub corrected_commands: &'static [(&'static str, &'static [&'static str])],
     pub programs: &'static [Program],
     /// Programs that fail today, each with the program of a later release that asserts the opposite.
@@ -21,7 +21,7 @@ pub(crate) struct Release {
     pub tar: OnceLock<Vec<u8>>,
 }
 
-/// Compiles the uses of a release's API, and gives its programs.
+/// Compiles the uses of a release's API, and evaluates to its test programs.
 macro_rules! frozen_code {
     ($name:literal) => {{
         #[allow(warnings, clippy::all, clippy::pedantic, reason = "frozen code")]
@@ -43,7 +43,7 @@ macro_rules! frozen_code {
     }};
 }
 
-/// The oldest is the first.
+/// All past releases, oldest first.
 pub(crate) static RELEASES: [Release; 3] = [
     Release {
         name: "0.1.0",
@@ -60,8 +60,8 @@ pub(crate) static RELEASES: [Release; 3] = [
                 "explore --kafka 4.4.0 --seeds 1..2 --no-failures --profile profiles/snapshot.toml --json",
                 &["DUR-3", "MISSING-EPOCHS"],
             ),
-            EXPECTATION_OF_A_DEAD_PROCESS,
-            ONE_FOLDER,
+            EXITED_NODE_COMMAND,
+            GROUPED_FAILURES_COMMAND,
         ],
         programs: frozen_code!("0.1.0"),
         superseded_programs: &SUPERSEDED_PROGRAMS_OF_0_1_0,
@@ -75,7 +75,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
-        corrected_commands: &[EXPECTATION_OF_A_DEAD_PROCESS, ONE_FOLDER],
+        corrected_commands: &[EXITED_NODE_COMMAND, GROUPED_FAILURES_COMMAND],
         programs: frozen_code!("0.1.1"),
         superseded_programs: &[],
         tar: OnceLock::new(),
@@ -94,7 +94,7 @@ pub(crate) static RELEASES: [Release; 3] = [
                 "run failures --json",
                 &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
             ),
-            ONE_FOLDER,
+            GROUPED_FAILURES_COMMAND,
         ],
         programs: frozen_code!("0.1.2"),
         superseded_programs: &[],
@@ -104,14 +104,14 @@ pub(crate) static RELEASES: [Release; 3] = [
 
 /// The manuals of 0.1.0 and 0.1.1 show this command as passing. On 4.4.0, node 3 has exited before the scenario expects that it has
 /// loaded no metadata.version, which those releases took to be true of every dead process. The run is the same, as its hash shows.
-const EXPECTATION_OF_A_DEAD_PROCESS: (&str, &[&str]) = (
+const EXITED_NODE_COMMAND: (&str, &[&str]) = (
     "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
     &["expected no metadata-version on 3", "effea1821ff8d0eb"],
 );
 
-/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its consequences now share one, with a shorter name than in any
-/// of the releases. The stored ones are still recognised.
-pub(crate) const ONE_FOLDER: (&str, &[&str]) = (
+/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its violations now share one folder, which has a shorter name.
+/// Folders that those releases wrote are still recognised.
+pub(crate) const GROUPED_FAILURES_COMMAND: (&str, &[&str]) = (
     "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
     &["new-failures/BOOT-1-", r#""grouped_with": "BOOT-1""#],
 );
@@ -141,29 +141,30 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     ),
 ];
 
-/// The manual of both releases says that `working` needs an active controller. In these, `run until working` ended while the new leader
-/// was still a standby: each frozen transcript has the line of its activation below the next command.
+/// The manuals of 0.1.0 and 0.1.1 say that `working` needs an active controller. In these scenarios, `run until working` returned
+/// while the new leader was still a standby, so each frozen transcript shows the activation under the following command.
 const CORRECTED_SCENARIOS_OF_0_1_1: [(&str, &str); 4] = [
     (
         "simulations/findings/lost-truncation.scenario",
-        ACTIVATION_MOVES,
+        TRANSCRIPT_DIFFERS,
     ),
     (
         "simulations/findings/old-address-of-a-leader.scenario",
-        ACTIVATION_MOVES,
+        TRANSCRIPT_DIFFERS,
     ),
     (
         "simulations/findings/record-after-a-checkpoint.scenario",
-        ACTIVATION_MOVES,
+        TRANSCRIPT_DIFFERS,
     ),
     (
         "simulations/museum/RECORD-AFTER-CHECKPOINT-mended.scenario",
-        ACTIVATION_MOVES,
+        TRANSCRIPT_DIFFERS,
     ),
 ];
-const ACTIVATION_MOVES: &str = "only the transcript differs";
+const TRANSCRIPT_DIFFERS: &str = "only the transcript differs";
 
-/// Both behaviours are released, and the later one stays. The changelog has an upgrade step for each.
+/// Library behaviour that changed after 0.1.0, as pairs of the old test program and its replacement. The changelog has an upgrade
+/// step for each.
 const SUPERSEDED_PROGRAMS_OF_0_1_0: [(&str, &str); 11] = [
     ("a_timeout_is_false", "a_timeout_is_an_error"),
     ("a_failed_roll_is_false", "a_failed_roll_is_an_error"),

@@ -1,15 +1,14 @@
-//! Older formats are migrated, and newer ones are refused.
+//! Tests that older file formats are migrated, and newer ones are refused.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use serde_json::Value;
 
-use crate::compat::FAILURE;
-use crate::compat::files::Files;
+use crate::compat::FAILURE_DIR;
+use crate::compat::files::Fixture;
 use crate::compat::release::RELEASES;
 
-/// Scenarios of version 0 whose expectations held only under the schedule that their seed gave then.
+/// Scenarios of version 0 whose expectations held only under the schedule that their seed produced in that version.
 const TIMING_DEPENDENT: [&str; 3] = [
     "simulations/activation/crash-4-sync.scenario",
     "simulations/lived/l5-failover-3.9.2.scenario",
@@ -23,7 +22,7 @@ const WRONGLY_PASSED: [(&str, &str); 2] = [
         "simulations/museum/KAFKA-15489-planted.scenario",
         "LDR-4 violated",
     ),
-    // See the corrected scenarios of 0.1.0.
+    // The leader commits without a majority of the voters in its log.
     (
         "simulations/museum/VOTERS-AFTER-TRUNCATION.scenario",
         "LOG-3 violated",
@@ -41,44 +40,38 @@ fn commands(text: &str) -> Vec<&str> {
 
 #[test]
 fn scenarios_of_version_0_pass_after_migration() {
-    let (old, new) = (Files::of_version_0(), Files::of_version_0());
-    let files_reported = |text: &str, words: &str| -> BTreeSet<String> {
+    let (old, new) = (Fixture::extract_version_0(), Fixture::extract_version_0());
+    let files_with_status = |text: &str, prefix: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.split_once(": "));
         lines
-            .filter(|(_, what)| what.starts_with(words))
+            .filter(|(_, message)| message.starts_with(prefix))
             .map(|(name, _)| name.to_owned())
             .collect()
     };
-    let wrong = WRONGLY_PASSED.map(|(name, _)| name);
-    let (status, first) = new.output("migrate simulations");
-    assert_eq!(status, Some(1), "{first}");
-    let unmigrated = files_reported(&first, "NOT migrated");
-    assert_eq!(
-        unmigrated,
-        TIMING_DEPENDENT
-            .into_iter()
-            .chain(wrong)
-            .map(str::to_owned)
-            .collect()
-    );
-    assert!(
-        unmigrated
-            .iter()
-            .all(|name| old.read(name) == new.read(name))
-    );
+    let violating_files = WRONGLY_PASSED.map(|(name, _)| name);
+    let (status, output) = new.output("migrate simulations");
+    assert_eq!(status, Some(1), "{output}");
+    let unmigrated = files_with_status(&output, "NOT migrated");
+    let expected = TIMING_DEPENDENT.into_iter().chain(violating_files);
+    assert_eq!(unmigrated, expected.map(str::to_owned).collect());
+    for name in &unmigrated {
+        assert_eq!(old.read(name), new.read(name));
+    }
 
-    let (_, second) = new.output(&format!(
+    let (_, output) = new.output(&format!(
         "migrate --reseed {} {}",
         TIMING_DEPENDENT.join(" "),
-        wrong.join(" ")
+        violating_files.join(" ")
     ));
     assert_eq!(
-        files_reported(&second, "NOT migrated"),
-        wrong.map(str::to_owned).into()
+        files_with_status(&output, "NOT migrated"),
+        violating_files.map(str::to_owned).into()
     );
     assert!(
-        WRONGLY_PASSED.iter().all(|(_, why)| second.contains(why)),
-        "{second}"
+        WRONGLY_PASSED
+            .iter()
+            .all(|(_, violation)| output.contains(violation)),
+        "{output}"
     );
 
     let results: Value = serde_json::from_slice(&new.run("run --json simulations").stdout).unwrap();
@@ -88,7 +81,7 @@ fn scenarios_of_version_0_pass_after_migration() {
         let name = result["file"].as_str().unwrap();
         assert_eq!(
             result["verdict"] == "held",
-            !wrong.contains(&name),
+            !violating_files.contains(&name),
             "{name}"
         );
         assert_eq!(
@@ -101,24 +94,21 @@ fn scenarios_of_version_0_pass_after_migration() {
 
 #[test]
 fn a_changed_transcript_differs_from_a_failed_expectation() {
-    let files = Files::of(&RELEASES[0]);
-    let is_reported = |end: &str| {
-        fs::write(
-            files.path("a.scenario"),
-            format!("controllers 1\nformat 1\n| other\n{end}"),
-        )
-        .unwrap();
+    let files = Fixture::extract(&RELEASES[0]);
+    let only_transcript_differs = |last_line: &str| {
+        let scenario = format!("controllers 1\nformat 1\n| other\n{last_line}");
+        files.0.write("a.scenario", &scenario);
         let (status, text) = files.output("run a.scenario");
         assert_eq!(status, Some(1));
         text.contains("only the transcript differs")
     };
-    assert!(is_reported("expect down 1\n"));
-    assert!(!is_reported("expect active\n"));
+    assert!(only_transcript_differs("expect down 1\n"));
+    assert!(!only_transcript_differs("expect active\n"));
 }
 
 #[test]
 fn a_newer_version_is_refused_and_left_alone() {
-    let failure = format!("failures/{FAILURE}/failure.json");
+    let failure = format!("failures/{FAILURE_DIR}/failure.json");
     for (file, line) in [
         ("small.scenario", "run --bless small.scenario"),
         ("small.scenario", "migrate small.scenario"),
@@ -147,21 +137,21 @@ fn a_newer_version_is_refused_and_left_alone() {
             "replay simulations/museum/KAFKA-20839.scenario --recorded recording.json",
         ),
     ] {
-        let files = Files::of(&RELEASES[0]);
+        let files = Fixture::extract(&RELEASES[0]);
         let old = files.read(file);
         let version = if file == "small.scenario" { 4 } else { 2 };
-        let newer = match file.rsplit('.').next() {
+        let newer_text = match file.rsplit('.').next() {
             Some("json") => old.replacen('{', "{\"version\": 2,", 1),
             Some("toml") => format!("version = 2\n{old}"),
             _ => format!("version {version}\n{old}"),
         };
-        fs::write(files.path(file), &newer).unwrap();
+        files.0.write(file, &newer_text);
         let (status, text) = files.output(line);
         assert_eq!(status, Some(2), "{line}: {text}");
         assert!(
             text.contains(&format!("version {version}")) && text.contains("newer kraftsim"),
             "{line}: {text}"
         );
-        assert_eq!(files.read(file), newer);
+        assert_eq!(files.read(file), newer_text);
     }
 }

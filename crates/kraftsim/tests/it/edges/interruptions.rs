@@ -1,4 +1,4 @@
-//! Every kind of run ends when it is stopped, and no command reports it as passed.
+//! Tests that every kind of run can be interrupted, and that no command reports an interrupted run as passed.
 
 use std::cell::Cell;
 
@@ -13,32 +13,32 @@ thread_local! {
     static STOP_AT: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Requests a stop after a given number of polls. A loop that outlives its run fails here, instead of blocking the tests.
+/// Requests a stop after `STOP_AT` polls. Panics if the caller keeps polling, so that the test fails instead of hanging.
 fn should_stop() -> bool {
     POLLS.set(POLLS.get() + 1);
     assert!(
         POLLS.get() < STOP_AT.get().saturating_add(5_000),
-        "the run goes on"
+        "the run ignored the stop request"
     );
     POLLS.get() > STOP_AT.get()
 }
 
-/// Stops a run at several points, with `unless_stopped` and `until_stopped`. `hash` runs it, and returns the hash of its events.
-fn assert_stoppable(name: &str, hash: impl Fn() -> u64) {
+/// Stops a run at several points, with `unless_stopped` and `until_stopped`. `run` returns the hash of the run's events.
+fn assert_stoppable(name: &str, run: impl Fn() -> u64) {
     let stop_at = |poll| {
         POLLS.set(0);
         STOP_AT.set(poll);
     };
     stop_at(u64::MAX);
-    let full_hash = unless_stopped(should_stop, &hash).unwrap();
+    let full_hash = unless_stopped(should_stop, &run).unwrap();
     let polls = POLLS.get();
     for poll in [0, 1, polls / 8, polls / 3, polls / 2] {
         stop_at(poll);
-        assert_eq!(unless_stopped(should_stop, &hash), None, "{name}, {poll}");
+        assert_eq!(unless_stopped(should_stop, &run), None, "{name}, {poll}");
         assert_eq!(POLLS.get(), poll + 1, "{name}");
         stop_at(poll);
         assert_ne!(
-            until_stopped(should_stop, &hash),
+            until_stopped(should_stop, &run),
             full_hash,
             "{name}, {poll}"
         );
@@ -68,11 +68,11 @@ mod signals {
 
     use serde_json::Value;
 
-    use super::super::Work;
+    use super::super::Workdir;
     use super::Profile;
 
-    /// Whether a process handles SIGTERM, and for how many clock ticks it has computed.
-    fn state(pid: &str) -> (bool, u64) {
+    /// Returns whether a process has installed a SIGTERM handler, and its user CPU time in clock ticks.
+    fn process_state(pid: &str) -> (bool, u64) {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
         let fields: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
         // In proc(5), field 14 is `utime` and field 34 is `sigcatch`.
@@ -83,16 +83,16 @@ mod signals {
         )
     }
 
-    /// Sends SIGTERM in the middle of a command, once it handles the signal if `is_handled`.
-    fn terminated(work: &Work, arguments: &str, is_handled: bool) -> ExitStatus {
-        // The limit of CPU time ends a process that spins.
-        let mut command = work.command_after("ulimit -t 30; exec >stdout", arguments);
+    /// Starts a command and sends it SIGTERM while it runs. With `wait_for_handler`, first waits until it handles that signal.
+    fn run_and_terminate(dir: &Workdir, arguments: &str, wait_for_handler: bool) -> ExitStatus {
+        // The CPU time limit kills a process that spins.
+        let mut command = dir.command_with_setup("ulimit -t 30; exec >stdout", arguments);
         let mut child = command.stdin(Stdio::null()).spawn().unwrap();
         let (pid, mut start_ticks) = (child.id().to_string(), None);
         loop {
             assert_eq!(child.try_wait().unwrap(), None, "{arguments}");
-            if let (handles, ticks) = state(&pid)
-                && (handles || !is_handled)
+            if let (has_handler, ticks) = process_state(&pid)
+                && (has_handler || !wait_for_handler)
                 && ticks >= *start_ticks.get_or_insert(ticks) + 10
             {
                 break;
@@ -104,20 +104,20 @@ mod signals {
     }
 
     /// Interrupts a command, and returns its JSON, if it prints any.
-    fn interrupted(work: &Work, arguments: &str) -> Value {
+    fn run_and_interrupt(dir: &Workdir, arguments: &str) -> Value {
         // The result of a shard is its file.
         let json = if arguments.contains("--shard") {
             ""
         } else {
             " --json"
         };
-        let status = terminated(work, &format!("{arguments} --jobs 1{json}"), true);
-        let printed = work.read("stdout");
-        assert_eq!(status.code(), Some(130), "{arguments}: {printed}");
-        if printed.is_empty() || json.is_empty() {
+        let status = run_and_terminate(dir, &format!("{arguments} --jobs 1{json}"), true);
+        let stdout = dir.read("stdout");
+        assert_eq!(status.code(), Some(130), "{arguments}: {stdout}");
+        if stdout.is_empty() || json.is_empty() {
             return Value::Null;
         }
-        serde_json::from_str(&printed).expect(arguments)
+        serde_json::from_str(&stdout).expect(arguments)
     }
 
     #[test]
@@ -133,57 +133,57 @@ mod signals {
             } else {
                 " --new-only"
             };
-            let summary = interrupted(&Work::new(), &(explore + new_only));
+            let summary = run_and_interrupt(&Workdir::new(), &(explore + new_only));
             assert_eq!(summary["interrupted"], true, "{profile}: {summary}");
         }
     }
 
     #[test]
-    fn tables_and_benchmarks_end() {
-        let work = Work::new();
-        interrupted(
-            &work,
+    fn tables_and_benchmarks_exit_on_a_signal() {
+        let dir = Workdir::new();
+        run_and_interrupt(
+            &dir,
             "explore --table --profile quorum --seeds 1..1000000 --new-only",
         );
-        // These have no partial result, so the signal ends them at once.
+        // These commands have no partial result, so the signal terminates them immediately.
         for command in ["matrix --jobs 1", "bench idle3 --runs 1000000"] {
-            assert_eq!(terminated(&work, command, false).signal(), Some(15));
-            assert_eq!(work.read("stdout"), "");
+            assert_eq!(run_and_terminate(&dir, command, false).signal(), Some(15));
+            assert_eq!(dir.read("stdout"), "");
         }
     }
 
     #[test]
     fn an_interrupted_rehearsal_neither_passes_nor_fails_a_step() {
-        let work = Work::new();
-        work.format("", "");
+        let dir = Workdir::new();
+        dir.format("", "");
         let rehearse = "rehearse -c server.properties --on 4.4.0 --seeds 10000 --jobs 1";
         // There is no report if the signal comes before the end of the first run.
-        let reports = (0..20).map(|_| {
-            let status = terminated(&work, &format!("{rehearse} --junit"), true);
+        let mut reports = (0..20).map(|_| {
+            let status = run_and_terminate(&dir, &format!("{rehearse} --junit"), true);
             assert_eq!(status.code(), Some(130));
-            work.read("stdout")
+            dir.read("stdout")
         });
-        let report = { reports }.find(|report| !report.is_empty()).unwrap();
+        let report = reports.find(|report| !report.is_empty()).unwrap();
         assert!(report.contains("failures=\"0\" errors=\"1\""), "{report}");
     }
 
     #[test]
-    fn a_page_has_the_result_of_its_command() {
-        let work = Work::new();
+    fn an_html_report_shows_the_result_of_its_command() {
+        let dir = Workdir::new();
         let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
-        work.write("a.scenario", start);
-        work.write("luck.scenario", &format!("{start}expect leader 1\n"));
-        work.succeeds("run a.scenario --bless");
-        work.run("run luck.scenario --bless");
+        dir.write("a.scenario", start);
+        dir.write("flaky.scenario", &format!("{start}expect leader 1\n"));
+        dir.run_ok("run a.scenario --bless");
+        dir.run("run flaky.scenario --bless");
         let has_result = |page: &str, class: &str| {
-            work.read(page)
+            dir.read(page)
                 .contains(&format!("<section id=\"result\" class=\"{class}\""))
         };
-        work.run("run luck.scenario --seeds 9 --report luck.html");
-        assert!(has_result("luck.html", "failed"));
+        dir.run("run flaky.scenario --seeds 9 --report flaky.html");
+        assert!(has_result("flaky.html", "failed"));
         let alive = "controllers 1\nformat 1\nstart 1\nrun 30ms\nexpect no running 1\n";
-        work.write("alive.scenario", alive);
-        // No run on these pages fails.
+        dir.write("alive.scenario", alive);
+        // These commands fail, although none of the runs that their HTML reports show does.
         for (command, page) in [
             ("sweep alive.scenario --only crashes", "alive.html"),
             (
@@ -191,7 +191,7 @@ mod signals {
                 "upgrade.html",
             ),
         ] {
-            let output = work.run(&format!("{command} --report {page}"));
+            let output = dir.run(&format!("{command} --report {page}"));
             assert_eq!(output.status.code(), Some(1), "{command}");
             assert!(has_result(page, "failed"), "{command}");
         }
@@ -203,56 +203,56 @@ mod signals {
                 "explore.html",
             ),
         ] {
-            interrupted(&work, &format!("{command} --report {page}"));
+            run_and_interrupt(&dir, &format!("{command} --report {page}"));
             assert!(has_result(page, "warning"), "{command}");
         }
     }
 
     #[test]
-    fn progress_files_are_continued() {
-        let work = Work::new();
+    fn interrupted_runs_resume_from_progress_files() {
+        let dir = Workdir::new();
         let explore = "explore --profile tiny --kafka 4.4.0 --seeds 1..1000000 --new-only";
         for progress in [
             "--shard 1/1 --out shard.json",
             "--resume --coverage reached.tsv",
         ] {
             for _ in 0..2 {
-                interrupted(&work, &format!("{explore} {progress}"));
+                run_and_interrupt(&dir, &format!("{explore} {progress}"));
             }
         }
-        assert!(work.read("reached.tsv").contains("\taction\t"));
-        assert!(serde_json::from_str::<Value>(&work.read("shard.json")).is_ok());
-        assert!(!work.run("merge shard.json").status.success());
+        assert!(dir.read("reached.tsv").contains("\taction\t"));
+        assert!(serde_json::from_str::<Value>(&dir.read("shard.json")).is_ok());
+        assert!(!dir.run("merge shard.json").status.success());
     }
 
     #[test]
-    fn no_long_command_passes() {
-        let work = Work::new();
+    fn an_interrupted_command_never_passes() {
+        let dir = Workdir::new();
         let start = "controllers 1 2 3\nformat all\nstart all\nrun until active within 10s\n";
-        work.write("short.scenario", start);
-        work.succeeds("run short.scenario --bless");
-        work.write("long.scenario", &format!("{start}run 15h\n"));
+        dir.write("short.scenario", start);
+        dir.run_ok("run short.scenario --bless");
+        dir.write("long.scenario", &format!("{start}run 15h\n"));
         for command in ["sweep", "shrink", "exhaust --crashes 1"] {
             assert_eq!(
-                interrupted(&work, &format!("{command} long.scenario")),
+                run_and_interrupt(&dir, &format!("{command} long.scenario")),
                 Value::Null
             );
         }
         assert_eq!(
-            interrupted(&work, "sweep short.scenario")["interrupted"],
+            run_and_interrupt(&dir, "sweep short.scenario")["interrupted"],
             true
         );
-        interrupted(
-            &work,
+        run_and_interrupt(
+            &dir,
             "exhaust short.scenario --crashes 3 --drops 3 --window 600ms",
         );
-        let run = interrupted(&work, "run short.scenario --seeds 1000000");
+        let run = run_and_interrupt(&dir, "run short.scenario --seeds 1000000");
         assert_eq!(run["held"], 0, "{run}");
         assert_eq!(run["scenarios"][0]["verdict"], "interrupted");
-        work.format("", "");
+        dir.format("", "");
         for command in ["rehearse", "diagnose"] {
-            interrupted(
-                &work,
+            run_and_interrupt(
+                &dir,
                 &format!("{command} -c server.properties --on 4.4.0 --seeds 10000"),
             );
         }

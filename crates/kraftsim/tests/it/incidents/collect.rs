@@ -1,69 +1,50 @@
-//! `kraftsim collect`: what an archive holds and leaves out, and how it is read.
+//! Tests `kraftsim collect`: which files its archives include and omit, and how other commands read them.
 
 use std::fs;
 use std::io::Read as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 use serde_json::{Value, json};
 
-use super::{Incident, list, root};
+use super::{Incident, list, repo_root};
+use crate::workdir::{PROGRAM, Workdir};
 
 const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
 const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
 const NOBODY: u32 = 65534;
 
-pub(super) fn kraftsim(folder: &Path, line: &str) -> Output {
-    Command::new(env!("CARGO_BIN_EXE_kraftsim"))
-        .args(line.split(' '))
-        .current_dir(folder)
-        .output()
-        .unwrap()
-}
-
-fn verdict(folder: &Path, nodes: &str) -> Value {
-    let output = kraftsim(folder, &format!("{REHEARSE} {nodes}"));
+fn verdict(folder: &Workdir, nodes: &str) -> Value {
+    let output = folder.run(&format!("{REHEARSE} {nodes}"));
     let mut document: Value =
         serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
     document["verdict"].take()
 }
 
-/// The healthy controllers 1 to 3 and broker 11, collected after a script.
-fn collected(script: &str) -> Incident {
+/// Runs a shell script on a healthy cluster (controllers 1 to 3 and broker 11), then collects an archive from each node.
+fn collect_after(script: &str) -> Incident {
     let incident = Incident::new("tiered-storage-without-plugin");
     incident.shell(script);
     for id in [1, 2, 3, 11] {
-        let output = kraftsim(
-            incident.0.path(),
-            &format!("collect -c {id}.properties -o host-{id}.tar.gz"),
-        );
-        assert!(
-            output.status.success() && output.stdout.is_empty(),
-            "{output:?}"
-        );
+        let line = format!("collect -c {id}.properties -o host-{id}.tar.gz");
+        assert!(incident.0.run_ok(&line).stdout.is_empty());
     }
     incident
 }
 
-fn contains(incident: &Incident, id: i32, text: &str) -> bool {
-    let (file, mut bytes) = (
-        incident.0.path().join(format!("host-{id}.tar.gz")),
-        Vec::new(),
-    );
+fn archive_contains(incident: &Incident, id: i32, text: &str) -> bool {
+    let file = incident.0.join(&format!("host-{id}.tar.gz"));
+    let mut bytes = Vec::new();
     flate2::read::GzDecoder::new(fs::File::open(file).unwrap())
         .read_to_end(&mut bytes)
         .unwrap();
     String::from_utf8_lossy(&bytes).contains(text)
 }
 
-/// The manifest of a new archive on standard output.
+/// Collects node `id` to stdout, and returns the manifest of that archive.
 fn manifest(incident: &Incident, id: i32) -> Value {
-    let output = kraftsim(
-        incident.0.path(),
-        &format!("collect -c {id}.properties -o -"),
-    );
+    let output = incident.0.run(&format!("collect -c {id}.properties -o -"));
     let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(output.stdout.as_slice()));
     let member = archive
         .entries()
@@ -74,15 +55,13 @@ fn manifest(incident: &Incident, id: i32) -> Value {
 }
 
 #[test]
-fn stored_archives_of_version_1_open_with_their_time() {
-    let (fixtures, temp) = (
-        root().join("tests/fixtures/collect-1"),
-        tempfile::tempdir().unwrap(),
-    );
-    let verdict = verdict(
-        &fixtures,
-        &format!("{ARCHIVES} --write {}/runs", temp.path().display()),
-    );
+fn version_1_archives_are_read_with_their_collection_time() {
+    let temp = Workdir::new();
+    let fixtures = repo_root().join("tests/fixtures/collect-1");
+    for name in ARCHIVES.split(' ') {
+        fs::copy(fixtures.join(name), temp.join(name)).unwrap();
+    }
+    let verdict = verdict(&temp, &format!("{ARCHIVES} --write runs"));
     assert_eq!(
         [&verdict["status"], &verdict["messages"]["state"]],
         ["passed", "kept"]
@@ -92,17 +71,13 @@ fn stored_archives_of_version_1_open_with_their_time() {
 
 #[test]
 fn an_archive_is_private_and_replaces_nothing() {
-    let incident = collected("");
-    let (folder, archive) = (incident.0.path(), incident.0.path().join("host-1.tar.gz"));
+    let incident = collect_after("");
+    let (folder, archive) = (&incident.0, incident.0.join("host-1.tar.gz"));
     let before = fs::read(&archive).unwrap();
     assert_eq!(archive.metadata().unwrap().mode() & 0o777, 0o600);
     for target in ["host-1.tar.gz", "data-2/new.tar.gz", "nowhere/new.tar.gz"] {
-        assert_eq!(
-            kraftsim(folder, &format!("collect -c 2.properties -o {target}"))
-                .status
-                .code(),
-            Some(2)
-        );
+        let output = folder.run(&format!("collect -c 2.properties -o {target}"));
+        assert_eq!(output.status.code(), Some(2));
     }
     assert_eq!(fs::read(&archive).unwrap(), before);
     assert!(!folder.join("data-2/new.tar.gz").exists());
@@ -110,18 +85,20 @@ fn an_archive_is_private_and_replaces_nothing() {
 
 #[test]
 fn no_message_is_collected_wherever_its_segment_is() {
-    let incident = collected(
+    let incident = collect_after(
         "cd data-11; set -- [a-z]*-0; for file in $1/*.log $1/*.snapshot; do echo PAYLOAD >> $file; done
          for name in $1.0f-stray $1.0f-delete $1.0f-future saved __cluster_metadata_x-0 __cluster_metadata-0-0 __cluster_metadata-0.bak __cluster_metadata-0/inner; do cp -r $1 $name; done
          cp $1/*.log .; echo PAYLOAD | tee dump.txt server.properties __cluster_metadata-0/dump.txt",
     );
-    assert!(contains(&incident, 11, "0f-stray") && !contains(&incident, 11, "PAYLOAD"));
+    assert!(
+        archive_contains(&incident, 11, "0f-stray") && !archive_contains(&incident, 11, "PAYLOAD")
+    );
 }
 
 #[test]
 fn passwords_are_left_out_and_still_compared() {
     let verdicts = ["hunter2", "hunter$id"].map(|password| {
-        let incident = collected(&format!(
+        let incident = collect_after(&format!(
             r#"echo key=hunter4 > secrets; for id in 1 2 3; do cat >> $id.properties <<END
 # hunter5
 listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT
@@ -139,29 +116,29 @@ sasl.oauthbearer.token.endpoint.url=https://user:hunter9@example.invalid/token
 END
 done"#
         ));
-        assert!(contains(&incident, 1, "ssl.key.password") && !contains(&incident, 1, "hunter"));
-        let whole = verdict(incident.0.path(), "-c 1.properties -c 2.properties -c 3.properties");
+        assert!(archive_contains(&incident, 1, "ssl.key.password") && !archive_contains(&incident, 1, "hunter"));
+        let expected = verdict(&incident.0, "-c 1.properties -c 2.properties -c 3.properties");
         for nodes in ["host-1.tar.gz host-2.tar.gz host-3.tar.gz", "host-1.tar.gz -c 2.properties -c 3.properties --data 3=host-3.tar.gz"] {
-            assert_eq!(verdict(incident.0.path(), nodes), whole);
+            assert_eq!(verdict(&incident.0, nodes), expected);
         }
-        whole
+        expected
     });
     assert_ne!(verdicts[0]["status"], verdicts[1]["status"]);
 }
 
 #[test]
 #[cfg(target_os = "linux")]
-fn a_node_runs_while_its_lock_is_held() {
-    let incident = collected("touch data-1/.lock");
+fn a_node_is_reported_as_running_while_its_lock_is_held() {
+    let incident = collect_after("touch data-1/.lock");
     assert_eq!(manifest(&incident, 1)["collection"]["was_running"], false);
-    let lock = fs::File::open(incident.0.path().join("data-1/.lock")).unwrap();
+    let lock = fs::File::open(incident.0.join("data-1/.lock")).unwrap();
     lock.lock().unwrap();
     assert_eq!(manifest(&incident, 1)["collection"]["was_running"], true);
 }
 
 #[test]
 fn a_disk_that_the_configuration_lacks_is_collected_and_a_backup_is_not() {
-    let incident = collected(
+    let incident = collect_after(
         "cp -r data-11 backup; mkdir disk; grep -v directory.id data-11/meta.properties > disk/meta.properties",
     );
     assert_eq!(
@@ -171,11 +148,11 @@ fn a_disk_that_the_configuration_lacks_is_collected_and_a_backup_is_not() {
 }
 
 #[test]
-fn unreadable_files_are_unknown() {
-    let incident = collected("");
-    let folder = incident.0.path();
-    // Root can read everything, and another user may not reach the build directory.
-    incident.shell(&format!("cp '{}' kraftsim", env!("CARGO_BIN_EXE_kraftsim")));
+fn unreadable_files_leave_messages_unchecked() {
+    let incident = collect_after("");
+    let folder = &incident.0;
+    // Root ignores permissions, so it runs the binary as `nobody`. That user may lack access to the build directory, hence the copy.
+    incident.shell(&format!("cp '{PROGRAM}' kraftsim"));
     for files in [
         "$1",
         "$1/*.log",
@@ -189,12 +166,12 @@ fn unreadable_files_are_unknown() {
             "chmod -R a+rX .; cd data-11; set -- [a-z]*-0; chmod a-r {files}"
         ));
         let mut command = Command::new(folder.join("kraftsim"));
-        if folder.metadata().unwrap().uid() == 0 {
+        if folder.path().metadata().unwrap().uid() == 0 {
             command.uid(NOBODY);
         }
         let output = command
             .args(["collect", "-c", "11.properties", "-o", "-"])
-            .current_dir(folder)
+            .current_dir(folder.path())
             .output()
             .unwrap();
         incident.shell("chmod -R a+rX .");
@@ -212,10 +189,10 @@ fn unreadable_files_are_unknown() {
 
 #[test]
 fn a_damaged_truncated_or_newer_archive_is_refused() {
-    let incident = collected("");
-    let folder = incident.0.path();
-    let refused = |expected: &str| {
-        let output = kraftsim(folder, "diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz");
+    let incident = collect_after("");
+    let folder = &incident.0;
+    let assert_refused = |expected: &str| {
+        let output = folder.run("diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz");
         let error = String::from_utf8(output.stderr).unwrap();
         assert!(
             output.status.code() == Some(2)
@@ -225,15 +202,15 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
         );
     };
     let bytes = fs::read(folder.join("host-11.tar.gz")).unwrap();
-    for at in (0..bytes.len())
+    for position in (0..bytes.len())
         .step_by(499)
         .chain([bytes.len() - 6, bytes.len() - 1])
     {
         let mut flipped = bytes.clone();
-        flipped[at] ^= 0xff;
-        for damaged in [&bytes[..at], &flipped] {
+        flipped[position] ^= 0xff;
+        for damaged in [&bytes[..position], &flipped] {
             fs::write(folder.join("bad.tar.gz"), damaged).unwrap();
-            refused("damaged or incomplete");
+            assert_refused("damaged or incomplete");
         }
     }
     for (edit, expected) in [
@@ -247,21 +224,21 @@ fn a_damaged_truncated_or_newer_archive_is_refused() {
         ("mv kraftsim-collect-version kraftsim", "--data ID=TAR"),
     ] {
         incident.shell(&format!("rm -rf edited; mkdir edited; cd edited; tar -xzf ../host-11.tar.gz; {edit}; tar -czf ../bad.tar.gz kraftsim* directories folders manifest.json"));
-        refused(expected);
+        assert_refused(expected);
     }
 }
 
 #[test]
 fn many_folders_show_progress() {
-    let incident = collected("");
+    let incident = collect_after("");
     incident.shell("cd data-11; seq -f wide-%g 4100 | xargs mkdir");
-    let output = kraftsim(incident.0.path(), "collect -c 11.properties -o -");
+    let output = incident.0.run("collect -c 11.properties -o -");
     assert!(output.stderr.starts_with(b"read 4096 of 41"));
 }
 
 #[test]
-fn archives_of_one_directory_are_refused_like_the_directory() {
-    let incident = collected("sed -i s/data-1/data-2/ 1.properties");
-    let output = kraftsim(incident.0.path(), &format!("{REHEARSE} {ARCHIVES}"));
+fn archives_of_two_nodes_that_share_a_directory_are_refused() {
+    let incident = collect_after("sed -i s/data-1/data-2/ 1.properties");
+    let output = incident.0.run(&format!("{REHEARSE} {ARCHIVES}"));
     assert_eq!(output.status.code(), Some(2));
 }

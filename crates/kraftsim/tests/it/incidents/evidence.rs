@@ -1,29 +1,30 @@
-//! No procedure rests on log ends that the given files do not show.
+//! Tests that `diagnose` neither recommends a recovery procedure nor reports messages as kept if the input files do not prove the
+//! log end offsets. In the JSON output, `ways_out` also lists the procedures.
 
 use serde_json::{Value, json};
 
-use super::brokers::healthy_after;
+use super::brokers::cluster_after;
 use super::{Incident, list, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
-/// Reduces these directories to what the `find | tar` command of earlier manuals took.
-pub(super) fn as_old_archive(incident: &Incident, directories: &str) {
+/// Deletes topic segments and clean-shutdown markers. The archive command in the manuals of earlier releases omitted both.
+pub(super) fn strip_segments(incident: &Incident, directories: &str) {
     incident.shell(&format!(
         r"find {directories} -type f ! -path '*/__cluster_metadata-0/*' \( -name '0000*' -o -name .kafka_cleanshutdown \) -delete"
     ));
 }
 
-/// Asserts that there is a cause and a backup, but no procedure, and returns the nodes whose directories are asked for.
+/// Asserts that there is a cause and a backup, but no procedure, and returns the nodes whose directories `diagnose` requests.
 fn requested_nodes(document: &Value) -> Vec<&str> {
     assert_eq!(strings_at(&document["procedures"], "do"), [""; 0]);
     assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());
-    let unread = document["unread_replicas"].as_object().unwrap();
-    unread.keys().map(String::as_str).collect()
+    let replicas = document["unread_replicas"].as_object().unwrap();
+    replicas.keys().map(String::as_str).collect()
 }
 
-/// On real 4.3.1, the procedures that the checkpoint files suggest destroyed 120 and 5 acknowledged messages, and those for the whole
-/// directories none.
+/// On real Kafka 4.3.1, procedures derived from the checkpoint files alone destroyed 120 and 5 acknowledged messages in these two
+/// incidents. Procedures derived from the complete directories destroyed none.
 #[test]
 fn elections_need_the_segments_of_every_replica() {
     for (name, node) in [
@@ -31,12 +32,12 @@ fn elections_need_the_segments_of_every_replica() {
         ("jbod-disk-replaced", "12"),
     ] {
         let incident = Incident::new(name);
-        let whole = incident.json(DIAGNOSE);
-        assert_eq!(whole["procedures"][0]["lossless"], true, "{name}");
-        assert_eq!(whole["unread_replicas"], json!({}), "{name}");
-        as_old_archive(&incident, &format!("n{node}"));
+        let document = incident.json(DIAGNOSE);
+        assert_eq!(document["procedures"][0]["lossless"], true, "{name}");
+        assert_eq!(document["unread_replicas"], json!({}), "{name}");
+        strip_segments(&incident, &format!("n{node}"));
         assert_eq!(requested_nodes(&incident.json(DIAGNOSE)), [node]);
-        as_old_archive(&incident, ".");
+        strip_segments(&incident, ".");
         for line in [DIAGNOSE, &format!("{DIAGNOSE} --live-copies")] {
             assert!(requested_nodes(&incident.json(line)).len() > 1, "{name}");
         }
@@ -47,7 +48,7 @@ fn elections_need_the_segments_of_every_replica() {
 #[test]
 fn empty_partitions_get_no_election() {
     let incident = Incident::new("empty-partitions");
-    as_old_archive(&incident, ".");
+    strip_segments(&incident, ".");
     assert_eq!(incident.json(DIAGNOSE)["procedures"], json!([]));
 }
 
@@ -63,7 +64,7 @@ fn a_live_copy_outside_the_isr_does_not_catch_up() {
 }
 
 #[test]
-fn only_changes_that_concern_partitions_are_withheld() {
+fn without_segments_only_procedures_that_affect_partitions_are_withheld() {
     for (script, is_withheld) in [
         (
             "mkdir extra; echo log.dirs=data-1,extra >> 1.properties",
@@ -76,24 +77,24 @@ fn only_changes_that_concern_partitions_are_withheld() {
         ("mkdir data-1/lost+found", false),
         ("touch data-1/__cluster_metadata-0/dump.log", false),
     ] {
-        let incident = healthy_after(script);
+        let incident = cluster_after(script);
         let has_procedure =
             || incident.json("diagnose --on 4.4.0 --seeds 1")["procedures"] != json!([]);
         assert!(has_procedure(), "{script}");
-        as_old_archive(&incident, ".");
+        strip_segments(&incident, ".");
         assert_eq!(has_procedure(), !is_withheld, "{script}");
     }
 }
 
 #[test]
-fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
-    let behind =
+fn a_lagging_live_copy_or_a_metadata_only_copy_gets_no_procedure() {
+    let lagging_replica =
         "rm data-2/orders-0/*10.* data-2/replication-offset-checkpoint data-1/meta.properties";
     let only_metadata =
         "find data-2/* -prune ! -name '__cluster*' ! -name meta.properties -exec rm -r {} +";
-    for (script, option) in [(behind, " --live-copies"), (only_metadata, "")] {
+    for (script, option) in [(lagging_replica, " --live-copies"), (only_metadata, "")] {
         let document =
-            healthy_after(script).json(&format!("diagnose --on 4.4.0 --seeds 1{option}"));
+            cluster_after(script).json(&format!("diagnose --on 4.4.0 --seeds 1{option}"));
         assert_eq!(requested_nodes(&document), ["2"], "{script}");
     }
 }
@@ -123,11 +124,11 @@ fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
     assert_eq!(procedure["then"]["messages"]["state"], "unchecked");
 }
 
-/// A power loss can leave the size of a file, but not its last pages. Equal replicas are no proof then.
+/// A power loss can preserve the size of a file but lose its last pages, so identical replicas can all be damaged.
 #[test]
 fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
     let is_kept = |damage: &str| {
-        let incident = healthy_after(&format!(
+        let incident = cluster_after(&format!(
             "for log in $(find data-*/orders-0 -name '*.log' -size +0); do {damage}; done"
         ));
         incident.json("diagnose --on 4.4.0 --seeds 1")["verdict"]["messages"]["state"] == "kept"
@@ -162,7 +163,7 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
                 "(head -c {start} $log; tail -c +{} $log) > new; mv new $log",
                 start + 312
             );
-            // A follower fetches a missing end again.
+            // If only one replica lacks the last batch, it can fetch that batch again.
             assert!(
                 start == 933 && nodes != "?" || !is_kept(nodes, &damage),
                 "{nodes}: {damage}"

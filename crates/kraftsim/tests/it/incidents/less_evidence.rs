@@ -1,5 +1,5 @@
-//! Less evidence never gives more confidence. Each recorded incident is diagnosed without one of its nodes, and without the files that
-//! old archives omit, and the results are compared with those for the whole directories.
+//! Tests that incomplete input never causes a false all-clear, a false alarm or an unsafe recovery procedure. Each incident is
+//! diagnosed without one of its nodes, and without topic segments. The results are compared with those for the complete input.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::{fs, io};
@@ -13,14 +13,13 @@ use rehearse::verdict::{Inputs, NodeInput, Status};
 use rehearse::{
     Edit, Entity, MessageState, Plan, PlannedNode, Timings, UnknownReason, rehearse_against,
 };
-use serde_json::Value;
 use terminal::{Console, Style};
 
-use super::evidence::as_old_archive;
-use super::{Incident, list, root};
+use super::evidence::strip_segments;
+use super::{Incident, read_recording, repo_root, strings};
 
 const SEEDS: u64 = 2;
-/// These have violated the property. The other recordings are left to the long tests.
+/// Incidents that always run, as regression tests. The others run only if `KRAFTSIM_LONG` is set.
 const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
     "empty-partitions",
@@ -33,7 +32,7 @@ const REGRESSIONS: [&str; 9] = [
     "seed-180",
 ];
 /// Further incidents without a `result.json`, all of Kafka 4.3.1.
-const NAMED: [&str; 4] = [
+const EXTRA_INCIDENTS: [&str; 4] = [
     "jbod-disk-replaced",
     "eligible-replica-without-disk",
     "deleted-segments",
@@ -54,23 +53,25 @@ struct Arguments {
 
 type Nodes = BTreeMap<NodeId, (PlannedNode, NodeInput)>;
 
-/// An incident with both kinds of copies of its nodes.
-struct Evidence {
+/// The nodes of an incident, loaded with and without their topic segments.
+struct IncidentInput {
     arguments: Arguments,
-    whole: Nodes,
-    old: Nodes,
+    full: Nodes,
+    without_segments: Nodes,
 }
 
 struct Outcome {
     status: Status,
-    now: Trial,
+    /// The result of starting the nodes without any repair.
+    baseline: Trial,
     procedures: Vec<Procedure>,
 }
 
 #[derive(Debug, PartialEq)]
 enum Violation {
-    BecomesKept,
+    HiddenLoss,
     FalseAlarm,
+    /// The title of a procedure, and the data that it destroys without reporting the loss.
     UnsafeProcedure(String, BTreeSet<String>),
 }
 
@@ -78,62 +79,48 @@ fn read(arguments: &Arguments) -> Option<Nodes> {
     let release: Release = arguments.on.parse().unwrap();
     let (mut out, mut err) = (io::sink(), io::sink());
     let mut console = Console::new(&mut out, &mut err, Style::Plain);
-    let subjects = arguments
+    let sources = arguments
         .nodes
         .read(&[release.rules()], &mut console)
         .ok()?;
-    let nodes = subjects.into_iter().map(|subject| {
-        let (id, mut input) = (subject.node(), NodeInput::default());
-        input.segments = subject.segments;
-        let (config, disk) = (subject.loaded.config, subject.loaded.disk);
-        (
-            id,
-            (
-                PlannedNode {
-                    config,
-                    disk,
-                    release,
-                },
-                input,
-            ),
-        )
+    let nodes = sources.into_iter().map(|source| {
+        let (id, mut input) = (source.node(), NodeInput::default());
+        input.segments = source.segments;
+        let (config, disk) = (source.loaded.config, source.loaded.disk);
+        let node = PlannedNode {
+            config,
+            disk,
+            release,
+        };
+        (id, (node, input))
     });
     Some(nodes.collect())
 }
 
-impl Evidence {
-    /// `None` if the incident is a configuration that no node accepts.
-    fn of(name: &str) -> Option<Self> {
+impl IncidentInput {
+    /// Loads an incident, or returns `None` if its configuration is invalid.
+    fn load(name: &str) -> Option<Self> {
         let incident = Incident::new(name);
         incident.shell(r#"for file in *.properties; do sed -Ei "/^(metadata\.)?log\.dirs?=/s|([=,])([^/])|\1$PWD/\2|g" "$file"; done"#);
-        let mut words = vec!["diagnose".to_owned()];
-        if let Ok(bytes) = fs::read(root().join(format!("tests/incidents/{name}/result.json"))) {
-            let recording: Value = serde_json::from_slice(&bytes).unwrap();
-            words.extend(
-                list(&recording["arguments"])
-                    .iter()
-                    .map(|word| word.as_str().unwrap().to_owned()),
-            );
+        let mut args = vec!["diagnose".to_owned()];
+        if let Some(recording) = read_recording(name) {
+            args.extend(strings(&recording["arguments"]).map(str::to_owned));
         } else {
-            words.extend(["--on=4.3.1", "--now=2026-12-29"].map(str::to_owned));
-            let files = (1..=13).map(|id| format!("{id}.properties"));
-            words.extend(
-                files
-                    .filter(|file| incident.0.path().join(file).exists())
-                    .map(|file| format!("--config={file}")),
-            );
+            args.extend(["--on=4.3.1", "--now=2026-12-29"].map(str::to_owned));
+            let files = incident.config_files();
+            args.extend(files.map(|file| format!("--config={file}")));
         }
-        let mut arguments = Arguments::try_parse_from(words).unwrap();
+        let mut arguments = Arguments::try_parse_from(args).unwrap();
         for file in &mut arguments.nodes.config {
             *file = incident.0.path().join(&file).display().to_string();
         }
-        let whole = read(&arguments)?;
-        as_old_archive(&incident, ".");
-        let old = read(&arguments).unwrap();
-        Some(Evidence {
+        let full = read(&arguments)?;
+        strip_segments(&incident, ".");
+        let without_segments = read(&arguments).unwrap();
+        Some(IncidentInput {
             arguments,
-            whole,
-            old,
+            full,
+            without_segments,
         })
     }
 
@@ -162,46 +149,54 @@ impl Evidence {
         let diagnosis = Diagnosis::of(&inputs, &timings, &files, &Sequential::default());
         Outcome {
             status: diagnosis.verdict.status(),
-            now: diagnosis.now,
+            baseline: diagnosis.now,
             procedures: diagnosis.procedures,
         }
     }
 
+    /// Returns each incomplete variant of the input, with a description.
     fn reductions(&self) -> Vec<(String, Nodes)> {
-        let mut all = vec![("old archives".to_owned(), self.old.clone())];
-        for (id, (_, input)) in self.whole.iter().filter(|_| self.whole.len() > 1) {
-            let mut nodes = self.whole.clone();
+        let mut variants = vec![("without segments".to_owned(), self.without_segments.clone())];
+        for (id, (_, input)) in self.full.iter().filter(|_| self.full.len() > 1) {
+            let mut nodes = self.full.clone();
             nodes.remove(id);
-            all.push((format!("without node {id}"), nodes.clone()));
+            variants.push((format!("without node {id}"), nodes.clone()));
             if !input.segments.is_empty() {
-                nodes.insert(*id, self.old[id].clone());
-                all.push((format!("an old archive of node {id}"), nodes));
+                nodes.insert(*id, self.without_segments[id].clone());
+                variants.push((format!("without the segments of node {id}"), nodes));
             }
         }
-        all
+        variants
     }
 
-    fn violations(&self, whole: &Outcome, less: &Outcome) -> Vec<Violation> {
+    fn violations(&self, full: &Outcome, partial: &Outcome) -> Vec<Violation> {
         let mut violations = Vec::new();
-        if !whole.now.messages.losses.is_empty() && less.now.messages.state() == MessageState::Kept
+        if !full.baseline.messages.losses.is_empty()
+            && partial.baseline.messages.state() == MessageState::Kept
         {
-            violations.push(Violation::BecomesKept);
+            violations.push(Violation::HiddenLoss);
         }
-        if whole.status < Status::Unhealthy && less.now.has_losses() {
+        if full.status < Status::Unhealthy && partial.baseline.has_losses() {
             violations.push(Violation::FalseAlarm);
         }
-        for procedure in &less.procedures {
-            let trial = replay(&self.inputs(&self.whole), &procedure.steps, SEEDS);
-            // What a plain start destroys too is not the procedure's doing.
-            let unnamed =
-                &(&destroyed(&trial) - &destroyed(&procedure.trial)) - &destroyed(&whole.now);
-            if unnamed
+        for procedure in &partial.procedures {
+            let trial = replay(&self.inputs(&self.full), &procedure.steps, SEEDS);
+            // Losses that also occur without the procedure do not count against it.
+            let unreported_losses =
+                &(&lost_data(&trial) - &lost_data(&procedure.trial)) - &lost_data(&full.baseline);
+            if unreported_losses
                 .iter()
-                .any(|name| !is_left_to_operator(procedure, name))
+                .any(|name| !warns_about(procedure, name))
             {
-                violations.push(Violation::UnsafeProcedure(procedure.title.clone(), unnamed));
-            } else if !unnamed.is_empty() {
-                println!("excused by its condition: {}: {unnamed:?}", procedure.title);
+                violations.push(Violation::UnsafeProcedure(
+                    procedure.title.clone(),
+                    unreported_losses,
+                ));
+            } else if !unreported_losses.is_empty() {
+                println!(
+                    "excused by its condition: {}: {unreported_losses:?}",
+                    procedure.title
+                );
             }
         }
         violations
@@ -209,12 +204,9 @@ impl Evidence {
 }
 
 /// The entities, and the partitions with messages, that a disk has before the runs and the cluster lacks after them.
-fn destroyed(trial: &Trial) -> BTreeSet<String> {
-    let held = trial
-        .messages
-        .losses
-        .iter()
-        .filter(|loss| !loss.held_by.is_empty());
+fn lost_data(trial: &Trial) -> BTreeSet<String> {
+    let losses = trial.messages.losses.iter();
+    let losses = losses.filter(|loss| !loss.held_by.is_empty());
     // A node that does not start keeps its folders.
     let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.left_out.contains(node));
     let entities = trial
@@ -222,14 +214,15 @@ fn destroyed(trial: &Trial) -> BTreeSet<String> {
         .iter()
         .filter(|entity| !is_untouched(entity))
         .map(|entity| format!("{entity:?}"));
-    held.map(|loss| loss.partition.clone())
+    losses
+        .map(|loss| loss.partition.clone())
         .chain(entities)
         .collect()
 }
 
-/// No repair of the quorum can rule out damage on a broker that is not given. It must then choose no leader, have a condition, and name
-/// the partition as unknown.
-fn is_left_to_operator(procedure: &Procedure, partition: &str) -> bool {
+/// Whether the procedure warns that `partition` is at risk on a broker that is missing from the input. It must elect no leader, state
+/// a precondition, and report the partition as unknown.
+fn warns_about(procedure: &Procedure, partition: &str) -> bool {
     let mut unknown = procedure.trial.messages.unknown.iter();
     procedure.only_if.is_some()
         && !procedure
@@ -241,45 +234,44 @@ fn is_left_to_operator(procedure: &Procedure, partition: &str) -> bool {
         })
 }
 
-/// Such a procedure tells the operator that it applies only if the nodes that are not given are gone for good.
+/// Whether the procedure states that it applies only if the nodes missing from the input are permanently lost.
 fn presumes_lost_nodes(procedure: &Procedure) -> bool {
     procedure.kind >= ProcedureKind::ShrinkQuorum && procedure.only_if.is_some()
 }
 
 #[test]
-fn less_evidence_never_gives_more_confidence() {
-    let folders = fs::read_dir(root().join("tests/incidents"))
+fn incomplete_input_never_gives_a_misleading_diagnosis() {
+    let folders = fs::read_dir(repo_root().join("tests/incidents"))
         .unwrap()
         .map(Result::unwrap);
     let recorded = folders.filter(|folder| folder.path().join("result.json").exists());
     let mut names = BTreeSet::from(REGRESSIONS.map(str::to_owned));
     if std::env::var_os("KRAFTSIM_LONG").is_some() {
-        names.extend(NAMED.map(str::to_owned));
+        names.extend(EXTRA_INCIDENTS.map(str::to_owned));
         names.extend(recorded.map(|folder| folder.file_name().into_string().unwrap()));
     }
-    let (mut found, mut reductions, mut procedures) = (Vec::new(), 0, 0);
+    let (mut failures, mut reductions, mut procedures) = (Vec::new(), 0, 0);
     for name in &names {
-        let Some(evidence) = Evidence::of(name) else {
+        let Some(input) = IncidentInput::load(name) else {
             continue;
         };
-        let whole = evidence.diagnose(&evidence.whole);
-        for (reduction, nodes) in evidence.reductions() {
-            let mut less = evidence.diagnose(&nodes);
-            less.procedures.retain(|procedure| {
-                nodes.len() == evidence.whole.len() || !presumes_lost_nodes(procedure)
+        let full = input.diagnose(&input.full);
+        for (reduction, nodes) in input.reductions() {
+            let mut partial = input.diagnose(&nodes);
+            partial.procedures.retain(|procedure| {
+                nodes.len() == input.full.len() || !presumes_lost_nodes(procedure)
             });
             reductions += 1;
-            procedures += less.procedures.len();
-            let violations = evidence.violations(&whole, &less).into_iter();
-            found.extend(
-                violations
-                    .map(|violation| format!("{name}, {reduction}: {violation:?}"))
-                    .inspect(|line| println!("{line}")),
-            );
+            procedures += partial.procedures.len();
+            for violation in input.violations(&full, &partial) {
+                let line = format!("{name}, {reduction}: {violation:?}");
+                println!("{line}");
+                failures.push(line);
+            }
         }
     }
     println!("{reductions} reductions, {procedures} procedures");
-    assert!(found.is_empty(), "{found:#?}");
+    assert!(failures.is_empty(), "{failures:#?}");
     assert!(reductions >= 30 && procedures >= 2);
 }
 
@@ -290,16 +282,22 @@ fn each_part_of_the_property_can_fail() {
         "empty-partitions",
         "disk-lost-while-node-down",
     ]
-    .map(|name| Evidence::of(name).unwrap());
-    let [mut lost, kept, whole, mut careless] =
-        [&damaged, &healthy, &stale, &stale].map(|evidence| evidence.diagnose(&evidence.whole));
-    lost.procedures.clear();
-    assert_eq!(damaged.violations(&lost, &kept), [Violation::BecomesKept]);
-    assert_eq!(healthy.violations(&kept, &lost), [Violation::FalseAlarm]);
+    .map(|name| IncidentInput::load(name).unwrap());
+    let [mut with_loss, without_loss, full, mut bad_repair] =
+        [&damaged, &healthy, &stale, &stale].map(|input| input.diagnose(&input.full));
+    with_loss.procedures.clear();
+    assert_eq!(
+        damaged.violations(&with_loss, &without_loss),
+        [Violation::HiddenLoss]
+    );
+    assert_eq!(
+        healthy.violations(&without_loss, &with_loss),
+        [Violation::FalseAlarm]
+    );
 
     // On real Kafka, an election while the stale broker 3 ran destroyed 30 messages of orders-2.
-    assert_eq!(stale.violations(&whole, &careless), []);
-    let steps = &mut careless.procedures[0].steps;
+    assert_eq!(stale.violations(&full, &bad_repair), []);
+    let steps = &mut bad_repair.procedures[0].steps;
     steps.retain(|step| {
         !matches!(
             step,
@@ -314,9 +312,9 @@ fn each_part_of_the_property_can_fail() {
             brokers.retain(|id| *id != NodeId(3));
         }
     }
-    let found = stale.violations(&whole, &careless);
+    let failures = stale.violations(&full, &bad_repair);
     assert!(
-        matches!(&found[..], [Violation::UnsafeProcedure(_, lost)] if lost.contains("orders-2")),
-        "{found:?}"
+        matches!(&failures[..], [Violation::UnsafeProcedure(_, losses)] if losses.contains("orders-2")),
+        "{failures:?}"
     );
 }

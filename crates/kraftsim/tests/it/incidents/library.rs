@@ -1,4 +1,4 @@
-//! A program gets from the library what the command prints.
+//! Tests that the library API returns the same diagnosis as `kraftsim diagnose`.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,9 @@ use kraftsim::simulator::rehearse::verdict::{Inputs, Status};
 use kraftsim::simulator::rehearse::{Edit, Plan, PlannedNode, Step, rehearse_against};
 use kraftsim::{NodeId, Release};
 
-use super::{Incident, strings_at};
+use super::{Incident, Workdir, strings_at};
 
-fn node(folder: &std::path::Path, release: Release) -> PlannedNode {
+fn load_node(folder: &std::path::Path, release: Release) -> PlannedNode {
     let text = std::fs::read_to_string(folder.join("server.properties")).unwrap();
     let text = text
         .replace(&format!("{}/", folder.display()), "")
@@ -39,18 +39,14 @@ fn node(folder: &std::path::Path, release: Release) -> PlannedNode {
 #[test]
 fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
     let incident = Incident::new("lost-found-no-procedure");
-    let mut plan = Plan::new(vec![node(incident.0.path(), Release::V4_2_0)]);
+    let mut plan = Plan::new(vec![load_node(incident.0.path(), Release::V4_2_0)]);
     plan.clock_ms = 1_798_243_200_000;
     let inputs = Inputs::of_stopped(vec![plan.clone()], BTreeMap::new());
     let timings = Sequential::default()
-        .run(4, &|at| {
-            rehearse_against(
-                &Plan {
-                    seed: 1 + at,
-                    ..plan.clone()
-                },
-                inputs.inventory(),
-            )
+        .run(4, &|index| {
+            let mut plan = plan.clone();
+            plan.seed = 1 + index;
+            rehearse_against(&plan, inputs.inventory())
         })
         .unwrap();
     let files = BTreeMap::from([(NodeId(1), "server.properties".to_owned())]);
@@ -60,39 +56,33 @@ fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
         (diagnosis.verdict.status(), diagnosis.findings[0].cause),
         (Status::Unhealthy, Cause::BrokerExits)
     );
-    let moved = Edit::Remove {
+    let removal = Edit::Remove {
         node: NodeId(1),
         file: "data/lost+found".to_owned(),
     };
-    assert!(
-        diagnosis.procedures[0]
-            .steps
-            .contains(&ProcedureStep::Edit(moved))
-    );
-    let (own, printed) = (
-        serde_json::json!(diagnosis),
-        incident.json("diagnose --on 4.2.0 -c server.properties"),
-    );
-    assert_eq!(own["verdict"]["problems"], printed["verdict"]["problems"]);
+    let steps = &diagnosis.procedures[0].steps;
+    assert!(steps.contains(&ProcedureStep::Edit(removal)));
+    let library_json = serde_json::json!(diagnosis);
+    let cli_json = incident.json("diagnose --on 4.2.0 -c server.properties");
     assert_eq!(
-        strings_at(&own["ways_out"][0]["commands"], "action"),
-        strings_at(&printed["ways_out"][0]["commands"], "action")
+        library_json["verdict"]["problems"],
+        cli_json["verdict"]["problems"]
+    );
+    assert_eq!(
+        strings_at(&library_json["ways_out"][0]["commands"], "action"),
+        strings_at(&cli_json["ways_out"][0]["commands"], "action")
     );
 }
 
 #[test]
 fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
-    let incident = Incident(tempfile::tempdir().unwrap());
-    // With the seed of the rehearsal, the new topic would get the id of the old one.
+    let incident = Incident(Workdir::new());
+    // The seed differs from the rehearsal's, because otherwise the recreated topic would get the id of the deleted one.
     let scenario = "version 3\nseed 77\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
                     create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 11\nstop 1\n";
-    std::fs::write(incident.0.path().join("a.scenario"), scenario).unwrap();
-    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-    command
-        .args(["run", "a.scenario", "--keep", "kept"])
-        .current_dir(&incident.0);
-    assert!(command.output().unwrap().status.success());
-    let controller = node(&incident.0.path().join("kept/a/node-1"), Release::V4_4_0);
+    incident.0.write("a.scenario", scenario);
+    incident.0.run_ok("run a.scenario --keep kept");
+    let controller = load_node(&incident.0.path().join("kept/a/node-1"), Release::V4_4_0);
     for (topic, status) in [("orders", Status::Unhealthy), ("payments", Status::Warning)] {
         let mut plan = Plan::new(vec![controller.clone()]);
         plan.clock_ms += 60_000;

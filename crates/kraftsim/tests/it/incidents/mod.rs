@@ -1,4 +1,4 @@
-//! `diagnose` and `rehearse` on the broken clusters of `tests/incidents`, against what real Kafka did with them.
+//! Runs `diagnose` and `rehearse` on the broken clusters in `tests/incidents`, and compares the results with real Kafka's behaviour.
 #![cfg(feature = "cli")]
 
 mod brokers;
@@ -13,21 +13,32 @@ mod recorded;
 mod replicas;
 
 use std::fs;
-use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
 use serde_json::Value;
-use tempfile::TempDir;
 
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
+use crate::workdir::{Workdir, repo_root};
+
+/// Reads the recorded result of real Kafka for an incident, or returns `None` if the incident has none.
+fn read_recording(name: &str) -> Option<Value> {
+    let bytes = fs::read(repo_root().join(format!("tests/incidents/{name}/result.json"))).ok()?;
+    Some(serde_json::from_slice(&bytes).unwrap())
+}
+
+fn strings(array: &Value) -> impl Iterator<Item = &str> {
+    list(array).iter().map(|item| item.as_str().unwrap())
+}
+
+/// Returns the cause of each finding in the JSON output of `diagnose`.
+fn causes(document: &Value) -> Vec<&str> {
+    strings_at(&document["findings"], "cause")
 }
 
 fn list(value: &Value) -> &[Value] {
     value.as_array().unwrap()
 }
 
-/// One key of each object in a list.
+/// Returns the string at `key` of each object in a JSON array.
 fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
@@ -35,7 +46,7 @@ fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
         .collect()
 }
 
-/// Checks the result of every recorded input: the first line is short without being cut, and no line below it is repeated.
+/// Asserts that the headline of a verdict is short without being truncated, and that no detail line below it is repeated.
 fn assert_is_brief(output: &str) {
     let document: Value = serde_json::from_str(output).unwrap_or_default();
     let headline = document["verdict"]["headline"].as_str();
@@ -55,37 +66,39 @@ fn assert_is_brief(output: &str) {
 }
 
 /// The unpacked files of an incident.
-struct Incident(TempDir);
+struct Incident(Workdir);
 
 impl Incident {
     fn new(name: &str) -> Self {
-        let (folder, archive) = (
-            TempDir::new().unwrap(),
-            root().join(format!("tests/incidents/{name}/input.tar.gz")),
-        );
-        tar::Archive::new(flate2::read::GzDecoder::new(
-            fs::File::open(archive).unwrap(),
-        ))
-        .unpack(&folder)
-        .unwrap();
-        Incident(folder)
+        let dir = Workdir::new();
+        let path = repo_root().join(format!("tests/incidents/{name}/input.tar.gz"));
+        let decoder = flate2::read::GzDecoder::new(fs::File::open(path).unwrap());
+        tar::Archive::new(decoder).unpack(dir.path()).unwrap();
+        Incident(dir)
     }
 
-    /// Without `-c`, all numbered configurations are given.
+    /// Returns the names of the nodes' `ID.properties` files.
+    fn config_files(&self) -> impl Iterator<Item = String> {
+        let names = (1..=13).map(|id| format!("{id}.properties"));
+        names.filter(|name| self.0.join(name).exists())
+    }
+
+    /// Runs `kraftsim`, adding defaults for `--now`, `--seeds` and `-c` unless `line` has these options.
     fn run(&self, line: &str) -> Output {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
-        command.args(line.split(' ')).current_dir(&self.0);
+        let mut command = self.0.command(line);
         for (option, value) in [("--now", "2026-12-26"), ("--seeds", "4")] {
             command.args([option, value].iter().filter(|_| !line.contains(option)));
         }
-        let names = (1..=13).map(|id| format!("{id}.properties"));
-        for name in names.filter(|name| !line.contains("-c ") && self.0.path().join(name).exists())
-        {
+        for name in self.config_files().filter(|_| !line.contains("-c ")) {
             command.args(["-c", &name]);
         }
         let output = command.output().unwrap();
         assert_is_brief(&String::from_utf8_lossy(&output.stdout));
         output
+    }
+
+    fn exit_code(&self, line: &str) -> Option<i32> {
+        self.run(line).status.code()
     }
 
     fn text(&self, line: &str) -> String {
@@ -106,7 +119,7 @@ impl Incident {
     fn shell(&self, script: &str) {
         let output = Command::new("sh")
             .args(["-ec", script])
-            .current_dir(&self.0)
+            .current_dir(self.0.path())
             .output()
             .unwrap();
         assert!(output.status.success(), "{script}: {output:?}");

@@ -1,49 +1,47 @@
-//! Incidents for which an obvious verdict is falsely green, or an obvious procedure is harmful.
+//! Tests incidents in which a naive check would pass wrongly, or a naive recovery procedure would do harm.
+//! In the JSON output, `ways_out` lists the recovery procedures, and `then` is the result after a procedure.
 
 use serde_json::{Value, json};
 
-use super::{Incident, list, strings_at};
+use super::{Incident, causes, list, strings_at};
 
-/// Diagnoses an incident, and checks what holds for all of them.
+/// Diagnoses an incident, and asserts that the output reports `cause`, fits on one screen and agrees with `rehearse`.
 #[track_caller]
-fn diagnosed(incident: &Incident, options: &str, cause: &str) -> Value {
+fn assert_diagnosis(incident: &Incident, options: &str, cause: &str) -> Value {
     let line = format!("diagnose {options}");
-    let (document, screen) = (incident.json(&line), incident.text(&line));
-    assert!(
-        strings_at(&document["findings"], "cause").contains(&cause),
-        "{screen}"
-    );
-    assert!(screen.lines().count() <= 25, "{screen}");
-    assert_eq!(document["verdict"]["exit_status"], 1, "{screen}");
-    let rehearsed = incident.json(&format!("rehearse {options}"));
+    let (document, text) = (incident.json(&line), incident.text(&line));
+    assert!(causes(&document).contains(&cause), "{text}");
+    assert!(text.lines().count() <= 25, "{text}");
+    assert_eq!(document["verdict"]["exit_status"], 1, "{text}");
+    let rehearsal = incident.json(&format!("rehearse {options}"));
     for key in ["status", "lossless", "missing", "messages", "problems"] {
-        assert_eq!(document["verdict"][key], rehearsed["verdict"][key], "{key}");
+        assert_eq!(document["verdict"][key], rehearsal["verdict"][key], "{key}");
     }
-    for id in strings_at(&rehearsed["violations"], "id") {
-        assert!(!screen.contains(id), "{screen}");
+    for id in strings_at(&rehearsal["violations"], "id") {
+        assert!(!text.contains(id), "{text}");
     }
     document
 }
 
-/// The partitions that a trial or a verdict loses.
-fn lost(result: &Value) -> Vec<&str> {
+/// Returns the partitions for which a result reports lost messages.
+fn lost_partitions(result: &Value) -> Vec<&str> {
     let mut names = strings_at(&result["messages"]["losses"], "partition");
     names.dedup();
     names
 }
 
 /// The nodes that a procedure starts, with an `E` for each election.
-fn starts(procedure: &Value) -> String {
+fn start_order(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    let shown = commands.filter_map(|command| match command["action"].as_str() {
+    let labels = commands.filter_map(|command| match command["action"].as_str() {
         Some("start") => Some(command["node"].to_string()),
         Some("admin") => Some("E".to_owned()),
         _ => None,
     });
-    shown.collect::<Vec<_>>().join(" ")
+    labels.collect::<Vec<_>>().join(" ")
 }
 
-/// Pastes the first procedure, which needs none of Kafka's tools, and returns the diagnosis after its edits.
+/// Executes the first procedure, which needs none of Kafka's tools, and returns the diagnosis after its edits.
 fn after_first_procedure(incident: &Incident, options: &str) -> Value {
     incident.shell(&incident.text(&format!("diagnose {options} --procedure 1")));
     incident.json(&format!("diagnose {options}"))
@@ -52,30 +50,30 @@ fn after_first_procedure(incident: &Incident, options: &str) -> Value {
 #[test]
 fn the_last_replica_without_its_folders_starts_after_an_election() {
     let incident = Incident::new("partition-folders-gone");
-    let document = diagnosed(&incident, "--on 3.9.2", "replica-behind");
-    assert_eq!(lost(&document["verdict"]).len(), 6);
+    let document = assert_diagnosis(&incident, "--on 3.9.2", "replica-behind");
+    assert_eq!(lost_partitions(&document["verdict"]).len(), 6);
     let first = json!({ "partition": "orders-0", "held_by": [2, 3], "first_offset": 0, "last_offset": 19, "certain": true });
     assert_eq!(document["verdict"]["messages"]["losses"][0], first);
     let procedure = &document["ways_out"][0];
     assert_eq!(
-        (starts(procedure).as_str(), &procedure["lossless"]),
+        (start_order(procedure).as_str(), &procedure["lossless"]),
         ("2 3 E 1", &json!(true))
     );
     assert_eq!(
-        incident
-            .run("rehearse --on 3.9.2 --require no-loss")
-            .status
-            .code(),
+        incident.exit_code("rehearse --on 3.9.2 --require no-loss"),
         Some(1)
     );
 }
 
 #[test]
-fn a_restored_last_replica_loses_only_what_nobody_has() {
+fn a_restored_last_replica_loses_only_messages_without_another_copy() {
     let incident = Incident::new("restored-last-replica");
-    let procedure = &diagnosed(&incident, "--on 3.9.2", "replica-behind")["ways_out"][0];
+    let procedure = &assert_diagnosis(&incident, "--on 3.9.2", "replica-behind")["ways_out"][0];
     assert_eq!(
-        (starts(procedure).as_str(), lost(&procedure["then"])),
+        (
+            start_order(procedure).as_str(),
+            lost_partitions(&procedure["then"])
+        ),
         ("2 3 E 1", vec!["logs-0"])
     );
     let backups = list(&procedure["commands"])
@@ -87,14 +85,14 @@ fn a_restored_last_replica_loses_only_what_nobody_has() {
 
 #[test]
 fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
-    let document = diagnosed(
+    let document = assert_diagnosis(
         &Incident::new("two-disks-lost-combined"),
         "--on 3.9.2",
         "not-formatted",
     );
     let procedure = &document["ways_out"][0];
-    assert_eq!(starts(procedure), "1 2 3 E 1 2 E");
-    assert_eq!(lost(&procedure["then"]), ["logs-0", "logs-1"]);
+    assert_eq!(start_order(procedure), "1 2 3 E 1 2 E");
+    assert_eq!(lost_partitions(&procedure["then"]), ["logs-0", "logs-1"]);
     assert_eq!(procedure["lost_brokers"], json!([1, 2]));
     let before_start = list(&procedure["commands"])
         .iter()
@@ -104,31 +102,24 @@ fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
             .as_str()
             .is_some_and(|shell| shell.contains("'process.roles=controller'"))
     });
-    assert_eq!(
-        roles
-            .map(|command| command["node"].clone())
-            .collect::<Vec<_>>(),
-        [1, 2]
-    );
+    let nodes: Vec<_> = roles.map(|command| command["node"].clone()).collect();
+    assert_eq!(nodes, [1, 2]);
 }
 
 #[test]
 fn a_clone_gets_a_directory_id_of_its_own() {
     let incident = Incident::new("cloned-disk");
-    let document = diagnosed(&incident, "--on 3.9.2", "duplicate-directory-id");
-    assert_eq!(lost(&document["verdict"]), ["logs-2"]);
+    let document = assert_diagnosis(&incident, "--on 3.9.2", "duplicate-directory-id");
+    assert_eq!(lost_partitions(&document["verdict"]), ["logs-2"]);
     assert_eq!(document["verdict"]["missing"], json!([]));
     assert_eq!(
-        strings_at(
-            &after_first_procedure(&incident, "--on 3.9.2")["findings"],
-            "cause"
-        ),
+        causes(&after_first_procedure(&incident, "--on 3.9.2")),
         ["replicas-gone"]
     );
 }
 
 #[test]
-fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
+fn executed_procedures_leave_a_healthy_cluster_with_all_messages() {
     for (name, options, cause) in [
         (
             "controllers-restored-broker-newer",
@@ -154,9 +145,9 @@ fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
         ),
     ] {
         let incident = Incident::new(name);
-        let document = diagnosed(&incident, options, cause);
+        let document = assert_diagnosis(&incident, options, cause);
         let procedures = list(&document["ways_out"]);
-        // The restored logs end before that of the broker begins, so the files cannot show that it continues them.
+        // The controllers' restored logs end before the broker's log begins, so the files cannot prove that they share a history.
         let is_comparable = name != "controllers-restored-broker-newer";
         assert!(
             procedures
@@ -175,7 +166,7 @@ fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
 
 #[test]
 fn a_second_quorum_is_the_first_cause() {
-    let document = diagnosed(
+    let document = assert_diagnosis(
         &Incident::new("standalone-among-static-voters"),
         "--on 4.0.0",
         "other-voters",
@@ -184,13 +175,11 @@ fn a_second_quorum_is_the_first_cause() {
 }
 
 #[test]
-fn no_command_has_a_cluster_id_that_the_image_draws() {
-    let (incident, options) = (
-        Incident::new("invented-cluster-id"),
-        "-c compose.yml --on 4.0.0 --unformatted 1,2,3",
-    );
+fn no_procedure_uses_a_cluster_id_generated_by_the_image() {
+    let incident = Incident::new("invented-cluster-id");
+    let options = "-c compose.yml --on 4.0.0 --unformatted 1,2,3";
     assert_eq!(
-        diagnosed(&incident, options, "other-cluster-id")["ways_out"],
+        assert_diagnosis(&incident, options, "other-cluster-id")["ways_out"],
         json!([])
     );
     assert!(
@@ -199,10 +188,7 @@ fn no_command_has_a_cluster_id_that_the_image_draws() {
             .contains("set one KAFKA_KRAFT_CLUSTER_ID")
     );
     assert_eq!(
-        incident
-            .run(&format!("diagnose {options} --procedure 1"))
-            .status
-            .code(),
+        incident.exit_code(&format!("diagnose {options} --procedure 1")),
         Some(2)
     );
 }
@@ -213,7 +199,7 @@ fn a_start_script_with_another_cluster_id_exits() {
     let id = std::fs::read_to_string(incident.0.path().join("cluster.id")).unwrap();
     let options = format!("-c server.properties --on 3.9.2 --cluster-id={}", id.trim());
     assert_eq!(
-        diagnosed(&incident, &options, "other-cluster-id")["ways_out"],
+        assert_diagnosis(&incident, &options, "other-cluster-id")["ways_out"],
         json!([])
     );
 }
@@ -224,10 +210,8 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
         ("renamed-hosts", "4.3.1", "voter-addresses", true),
         ("unadvertised-listener", "3.9.1", "machine-names", false),
     ] {
-        let (incident, line) = (
-            Incident::new(name),
-            format!("rehearse --on {release} --require healthy"),
-        );
+        let incident = Incident::new(name);
+        let line = format!("rehearse --on {release} --require healthy");
         let verdict = &incident.json(&format!("diagnose --on {release}"))["verdict"];
         assert_eq!(
             (
@@ -236,17 +220,17 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
             ),
             (&json!("warning"), vec![kind])
         );
-        let screen = incident.text(&format!("diagnose --on {release}"));
+        let text = incident.text(&format!("diagnose --on {release}"));
         assert!(
-            screen.lines().next().unwrap().ends_with(kind)
-                && screen
+            text.lines().next().unwrap().ends_with(kind)
+                && text
                     .matches(strings_at(&verdict["assumptions"], "text")[0])
                     .count()
                     == 1,
-            "{screen}"
+            "{text}"
         );
         assert_eq!(
-            incident.run(&line).status.code(),
+            incident.exit_code(&line),
             Some(fails_healthy.into()),
             "{name}"
         );
@@ -258,11 +242,9 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
 }
 
 #[test]
-fn a_new_container_loses_what_is_on_no_volume() {
-    let (incident, line) = (
-        Incident::new("log-dir-on-no-volume"),
-        "rehearse -c compose.yml --data 1=data --on 3.9.2",
-    );
+fn a_new_container_loses_data_outside_volumes() {
+    let incident = Incident::new("log-dir-on-no-volume");
+    let line = "rehearse -c compose.yml --data 1=data --on 3.9.2";
     assert_eq!(incident.json(line)["verdict"]["status"], "warning");
     let verdict = &incident.json(&format!("{line} --then 4.0.0"))["verdict"];
     assert!(
@@ -278,47 +260,41 @@ fn tiered_storage_needs_its_plug_in() {
         let line = format!(
             "rehearse --on 4.3.1 --then-config 11={file}.properties --roll-brokers 4.3.1 --require healthy"
         );
-        assert_eq!(incident.run(&line).status.code(), Some(status));
+        assert_eq!(incident.exit_code(&line), Some(status));
     }
 }
 
 #[test]
-fn only_a_touched_node_is_stopped() {
+fn a_procedure_stops_only_the_node_that_it_repairs() {
     let incident = Incident::new("tiered-storage-without-plugin");
     incident.shell("echo garbage > data-2/__cluster_metadata-0/quorum-state");
-    let document = diagnosed(&incident, "--on 4.3.1", "damaged-file");
+    let document = assert_diagnosis(&incident, "--on 4.3.1", "damaged-file");
     let stops = list(&document["ways_out"][0]["commands"])
         .iter()
         .filter(|command| command["action"] == "stop");
-    assert_eq!(
-        stops
-            .map(|command| command["node"].clone())
-            .collect::<Vec<_>>(),
-        [2]
-    );
+    let nodes: Vec<_> = stops.map(|command| command["node"].clone()).collect();
+    assert_eq!(nodes, [2]);
 }
 
-/// Replaces each log directory by what the command in the manual of earlier releases collects of it.
-fn collect(incident: &Incident) {
+/// Reduces each log directory to the files that the archive command in earlier manuals included, which excludes topic segments.
+fn reduce_to_legacy_archive(incident: &Incident) {
     let command = r"find -L data-* -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name leader-epoch-checkpoint -o -name '*-offset-checkpoint' -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
     incident.shell(&format!("{command}; rm -r data-*; tar -xzf host-1.tar.gz"));
 }
 
 #[test]
-fn collected_files_show_a_loss_and_never_that_nothing_is_lost() {
+fn a_legacy_archive_can_prove_a_loss_but_not_its_absence() {
     let broken = Incident::new("partition-folders-gone");
-    collect(&broken);
-    let document = diagnosed(&broken, "--on 3.9.2", "replica-behind");
-    assert_eq!(lost(&document["verdict"]).len(), 6);
+    reduce_to_legacy_archive(&broken);
+    let document = assert_diagnosis(&broken, "--on 3.9.2", "replica-behind");
+    assert_eq!(lost_partitions(&document["verdict"]).len(), 6);
     assert!(list(&document["ways_out"]).is_empty());
 
-    let (healthy, line) = (
-        Incident::new("tiered-storage-without-plugin"),
-        "rehearse --on 4.3.1 --require no-loss --require healthy",
-    );
-    let checked = format!("{line} --require messages");
-    assert_eq!(healthy.json(&checked)["verdict"]["status"], "passed");
-    collect(&healthy);
+    let healthy = Incident::new("tiered-storage-without-plugin");
+    let line = "rehearse --on 4.3.1 --require no-loss --require healthy";
+    let strict_line = format!("{line} --require messages");
+    assert_eq!(healthy.json(&strict_line)["verdict"]["status"], "passed");
+    reduce_to_legacy_archive(&healthy);
     let verdict = &healthy.json(line)["verdict"];
     assert!(
         verdict["status"] == "passed"
@@ -331,12 +307,12 @@ fn collected_files_show_a_loss_and_never_that_nothing_is_lost() {
             .text(line)
             .contains("the metadata is kept; messages were not checked")
     );
-    assert_eq!(healthy.run(&checked).status.code(), Some(1));
+    assert_eq!(healthy.exit_code(&strict_line), Some(1));
 }
 
 /// The logs begin at different offsets, and end in different epochs. Real 3.9.2 becomes healthy on them.
 #[test]
-fn a_catch_up_does_not_change_the_evidence() {
+fn the_live_copies_option_does_not_change_the_findings() {
     let incident = Incident::new("logs-with-different-starts");
     let [stopped, live] = ["", " --live-copies"].map(|option| {
         incident.json(&format!(

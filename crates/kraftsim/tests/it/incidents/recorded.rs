@@ -1,24 +1,25 @@
-//! The random incidents that `oracle/kafka-oracle incidents` has recorded. `oracle/README.md` has the format.
+//! Compares `diagnose` with the random incidents that `oracle/kafka-oracle incidents` recorded on real Kafka (see `oracle/README.md`).
+//! In a diagnosis, `now` predicts a start without repair, `ways_out` lists the recovery procedures, and `then` predicts their result.
 
 use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{Incident, list, root, strings_at};
+use super::{Incident, causes, list, read_recording, repo_root, strings};
 
-/// What a real run has lost, and a trial does not name. `gone` are the partitions that had no messages left before it.
-fn unreported_losses(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
+/// Returns the losses of a real run that `prediction` omits. `prior_losses` lists the partitions that had lost all messages before the run.
+fn unreported_losses(run: &Value, prior_losses: &Value, prediction: &Value) -> Vec<String> {
     let is_missing = |kind: &str, name: &str| {
-        list(&trial["missing"]).contains(&json!({ "kind": kind, "name": name }))
+        list(&prediction["missing"]).contains(&json!({ "kind": kind, "name": name }))
     };
-    let is_named = |partition: &str, offset: Option<i64>| {
+    let is_reported = |partition: &str, offset: Option<i64>| {
         let covers = |loss: &Value| {
             let range = loss["first_offset"].as_i64().unwrap_or(0)
                 ..=loss["last_offset"].as_i64().unwrap_or(i64::MAX);
             loss["partition"] == partition && offset.is_none_or(|offset| range.contains(&offset))
         };
         is_missing("topic", partition.rsplit_once('-').unwrap().0)
-            || list(&trial["messages"]["losses"]).iter().any(covers)
+            || list(&prediction["messages"]["losses"]).iter().any(covers)
     };
     let mut unreported_losses = Vec::new();
     for (key, kind) in [
@@ -26,26 +27,18 @@ fn unreported_losses(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
         ("acls", "acl"),
         ("scram_users", "scram-user"),
     ] {
-        let names = list(&run["lost"][key])
-            .iter()
-            .map(|name| name.as_str().unwrap());
-        unreported_losses.extend(
-            names
-                .filter(|name| !is_missing(kind, name))
-                .map(str::to_owned),
-        );
+        let names = strings(&run["lost"][key]).filter(|name| !is_missing(kind, name));
+        unreported_losses.extend(names.map(str::to_owned));
     }
     for (partition, range) in run["lost"]["messages"].as_object().unwrap() {
         let mut offsets =
             range["first_offset"].as_i64().unwrap()..=range["last_offset"].as_i64().unwrap();
-        unreported_losses.extend(
-            offsets
-                .any(|offset| !is_named(partition, Some(offset)))
-                .then(|| partition.clone()),
-        );
+        if offsets.any(|offset| !is_reported(partition, Some(offset))) {
+            unreported_losses.push(partition.clone());
+        }
     }
-    let gone = list(gone).iter().map(|name| name.as_str().unwrap());
-    unreported_losses.extend(gone.filter(|name| !is_named(name, None)).map(str::to_owned));
+    let names = strings(prior_losses).filter(|name| !is_reported(name, None));
+    unreported_losses.extend(names.map(str::to_owned));
     unreported_losses
 }
 
@@ -57,40 +50,31 @@ fn is_serving(run: &Value) -> bool {
         .all(|state| state == "serving")
 }
 
-/// What the commands do, without the tag in the names of their files.
-fn effects(procedure: &Value) -> String {
+/// Serializes the commands of a procedure for comparison, masking the generated suffix of backup and election file names.
+fn normalized_commands(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    let effects = commands.map(|command| {
+    let normalized_commands = commands.map(|command| {
         ["node", "action", "shell", "release", "until", "nodes"].map(|key| &command[key])
     });
-    let text = json!(effects.collect::<Vec<_>>()).to_string();
+    let text = json!(normalized_commands.collect::<Vec<_>>()).to_string();
     let tag = ["backup-", "elect-"]
         .iter()
         .find_map(|name| Some(&text.split_once(name)?.1[..8]));
     tag.map_or(text.clone(), |tag| text.replace(tag, "TAG"))
 }
 
-/// Returns, for an incident that has harmed the real cluster, whether a cause of one of its mistakes was found.
+/// Checks the diagnosis of an incident against its recording. Returns whether the diagnosis found one of the injected causes, or
+/// `None` if the real cluster was unharmed.
 fn check(name: &str) -> Option<bool> {
-    let recording: Value = serde_json::from_slice(
-        &fs::read(root().join(format!("tests/incidents/{name}/result.json"))).unwrap(),
-    )
-    .unwrap();
-    let arguments: Vec<&str> = list(&recording["arguments"])
-        .iter()
-        .map(|word| word.as_str().unwrap())
-        .collect();
-    let (incident, line) = (
-        Incident::new(name),
-        format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" ")),
-    );
-    let (plain, gone) = (&recording["plain"], &recording["held"]["gone"]);
+    let recording = read_recording(name).unwrap();
+    let arguments: Vec<&str> = strings(&recording["arguments"]).collect();
+    let incident = Incident::new(name);
+    let line = format!("diagnose --seeds 32 --jobs 1 {}", arguments.join(" "));
+    let (unrepaired_run, prior_losses) = (&recording["plain"], &recording["held"]["gone"]);
     let output = incident.run(&format!("{line} --json"));
     if output.status.code() == Some(2) {
-        let (error, nodes) = (
-            String::from_utf8(output.stderr).unwrap(),
-            plain["nodes"].as_object().unwrap(),
-        );
+        let error = String::from_utf8(output.stderr).unwrap();
+        let nodes = unrepaired_run["nodes"].as_object().unwrap();
         assert!(
             nodes
                 .iter()
@@ -102,93 +86,79 @@ fn check(name: &str) -> Option<bool> {
     }
     let document: Value = serde_json::from_slice(&output.stdout).unwrap();
     let verdict = &document["verdict"];
-    let nothing = json!({ "missing": [], "messages": { "losses": [] } });
-    let is_lossless = |run: &Value| unreported_losses(run, gone, &nothing).is_empty();
+    let no_losses = json!({ "missing": [], "messages": { "losses": [] } });
+    let is_lossless = |run: &Value| unreported_losses(run, prior_losses, &no_losses).is_empty();
     assert_eq!(
-        unreported_losses(plain, gone, &document["now"]),
+        unreported_losses(unrepaired_run, prior_losses, &document["now"]),
         [""; 0],
         "{name}"
     );
-    assert!(verdict["lossless"] == false || is_lossless(plain), "{name}");
-    let is_broken = !is_serving(plain) || !is_lossless(plain);
+    assert!(
+        verdict["lossless"] == false || is_lossless(unrepaired_run),
+        "{name}"
+    );
+    let is_broken = !is_serving(unrepaired_run) || !is_lossless(unrepaired_run);
     assert!(
         !is_broken || verdict["exit_status"] == 1,
-        "{name} is falsely green"
+        "{name} passes although the real cluster was broken"
     );
 
-    let is_diminished = recording["held"]["diminished"] != json!([]);
-    for trial in [&document["now"], &document["ways_out"][0]["then"]] {
+    let lacks_messages = recording["held"]["diminished"] != json!([]);
+    for prediction in [&document["now"], &document["ways_out"][0]["then"]] {
         assert!(
-            !is_diminished || trial["messages"]["state"] != "kept",
+            !lacks_messages || prediction["messages"]["state"] != "kept",
             "{name}"
         );
     }
 
-    let (offered, applied) = (&document["ways_out"][0], &recording["procedure"]);
+    let (procedure, real_repair) = (&document["ways_out"][0], &recording["procedure"]);
     assert_eq!(
-        offered.is_null(),
-        applied.is_null(),
+        procedure.is_null(),
+        real_repair.is_null(),
         "{name}: record it again"
     );
-    if !offered.is_null() {
+    if !procedure.is_null() {
         assert_eq!(
-            effects(offered),
-            effects(applied),
+            normalized_commands(procedure),
+            normalized_commands(real_repair),
             "{name}: record it again"
         );
         assert!(
-            applied["failure"].is_null() && is_serving(&applied["result"]),
+            real_repair["failure"].is_null() && is_serving(&real_repair["result"]),
             "{name}"
         );
-        assert_eq!(applied["result"]["offline"], json!([]), "{name}");
+        assert_eq!(real_repair["result"]["offline"], json!([]), "{name}");
         assert_eq!(
-            unreported_losses(&applied["result"], gone, &offered["then"]),
+            unreported_losses(&real_repair["result"], prior_losses, &procedure["then"]),
             [""; 0],
             "{name}"
         );
         assert!(
-            offered["lossless"] == false || is_lossless(&applied["result"]),
+            procedure["lossless"] == false || is_lossless(&real_repair["result"]),
             "{name}"
         );
     }
-    let causes = strings_at(&document["findings"], "cause");
-    is_broken.then(|| {
-        list(&recording["causes"])
-            .iter()
-            .any(|cause| causes.contains(&cause.as_str().unwrap()))
-    })
+    let causes = causes(&document);
+    is_broken.then(|| strings(&recording["causes"]).any(|cause| causes.contains(&cause)))
 }
 
 #[test]
-fn no_incident_is_falsely_green_or_loses_more_than_reported() {
-    let folders = fs::read_dir(root().join("tests/incidents")).unwrap();
+fn no_incident_passes_wrongly_or_loses_more_than_reported() {
+    let folders = fs::read_dir(repo_root().join("tests/incidents")).unwrap();
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    // Most of the consecutive seeds are left to the long tests. Each of these found a fault.
+    // Without `KRAFTSIM_LONG`, only the three-digit seeds and these regression cases run.
+    let regressions = [1023, 1045, 1117, 4013, 4018].map(|seed| format!("seed-{seed}"));
     let is_long = std::env::var_os("KRAFTSIM_LONG").is_some();
-    let explained: Vec<bool> = names
+    let results: Vec<bool> = names
         .filter(|name| name.starts_with("seed-"))
-        .filter(|name| {
-            is_long
-                || name.len() < 9
-                || [
-                    "seed-1023",
-                    "seed-1045",
-                    "seed-1117",
-                    "seed-4013",
-                    "seed-4018",
-                ]
-                .contains(&name.as_str())
-        })
+        .filter(|name| is_long || name.len() < 9 || regressions.contains(name))
         .filter_map(|name| check(&name))
         .collect();
-    let count = explained
-        .iter()
-        .filter(|is_explained| **is_explained)
-        .count();
+    let count = results.iter().filter(|found_cause| **found_cause).count();
     assert!(
-        explained.len() >= 15 && 5 * count >= 4 * explained.len(),
+        results.len() >= 15 && 5 * count >= 4 * results.len(),
         "{count} of {}",
-        explained.len()
+        results.len()
     );
 }
 

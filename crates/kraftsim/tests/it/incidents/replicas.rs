@@ -1,16 +1,17 @@
-//! A replica is kept or lost only if the files prove it. Otherwise it is unknown, with its name and the reason.
+//! Tests that the messages of a replica are reported as kept or lost only if the files prove it. Otherwise the replica is listed as
+//! unknown, with a reason.
 
 use std::collections::BTreeSet;
 
 use rehearse::{MessageState, Messages};
 use serde_json::{Value, json};
 
-use super::brokers::healthy_after;
-use super::evidence::as_old_archive;
-use super::{Incident, list, strings_at};
+use super::brokers::cluster_after;
+use super::evidence::strip_segments;
+use super::{Incident, causes, list, strings_at};
 
-const ON_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
-const ON_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
+const OPTIONS_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
+const OPTIONS_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
 const STRAY: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
 
 /// A cleanly stopped node with tiered storage. `orders`, the compacted `state` and the remote `archive` have 40 messages each, in
@@ -22,7 +23,7 @@ fn single_node(script: &str) -> Incident {
 }
 
 fn messages(incident: &Incident, options: &str) -> Value {
-    incident.json(&format!("rehearse {ON_4_4}{options}"))["verdict"]["messages"].take()
+    incident.json(&format!("rehearse {OPTIONS_4_4}{options}"))["verdict"]["messages"].take()
 }
 
 fn reasons(messages: &Value) -> BTreeSet<&str> {
@@ -36,14 +37,14 @@ fn lost_orders(last: i64, held_by: &[i32]) -> Value {
 }
 
 #[test]
-fn nothing_is_kept_without_a_comparison() {
+fn messages_are_unchecked_until_replicas_are_compared() {
     assert_eq!(Messages::default().state(), MessageState::Unchecked);
     assert_eq!(messages(&single_node("true"), "")["state"], "kept");
 }
 
 #[test]
-fn an_unknown_replica_has_its_name_and_its_reason() {
-    let replaced = format!(
+fn an_unknown_replica_is_reported_with_a_reason() {
+    let replace_folder = format!(
         "mv orders-0 {STRAY}; mkdir orders-0; touch orders-0/00000000000000000000.log; cp {STRAY}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
     );
     for (script, partition, reason) in [
@@ -58,7 +59,7 @@ fn an_unknown_replica_has_its_name_and_its_reason() {
             "orders-0",
             "wrong-log-start",
         ),
-        (&replaced, "orders-0", "stray-folder"),
+        (&replace_folder, "orders-0", "stray-folder"),
         (
             "touch state-0/00000000000000000000.log.swap",
             "state-0",
@@ -71,15 +72,15 @@ fn an_unknown_replica_has_its_name_and_its_reason() {
         ),
     ] {
         let incident = single_node(script);
-        let found = messages(&incident, "");
-        assert_eq!(found["state"], "unchecked", "{script}");
+        let report = messages(&incident, "");
+        assert_eq!(report["state"], "unchecked", "{script}");
         assert_eq!(
-            found["unknown"],
+            report["unknown"],
             json!([{ "partition": partition, "node": 1, "reason": reason }])
         );
         assert!(
             incident
-                .text(&format!("rehearse {ON_4_4}"))
+                .text(&format!("rehearse {OPTIONS_4_4}"))
                 .contains(partition),
             "{script}"
         );
@@ -89,7 +90,7 @@ fn an_unknown_replica_has_its_name_and_its_reason() {
 #[test]
 fn a_wrong_log_start_is_a_warning() {
     let incident = single_node(r"printf '0\n1\norders 0 15\n' > log-start-offset-checkpoint");
-    let document = incident.json(&format!("diagnose {ON_4_4}"));
+    let document = incident.json(&format!("diagnose {OPTIONS_4_4}"));
     assert_eq!(document["verdict"]["status"], "warning");
 }
 
@@ -107,10 +108,10 @@ fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
 }
 
 #[test]
-fn a_stray_folder_holds_the_only_copy_and_gets_its_name_back() {
+fn a_stray_folder_with_the_only_copy_is_renamed_back() {
     let incident = single_node(&format!("mv orders-0 {STRAY}"));
     assert_eq!(messages(&incident, "")["losses"], lost_orders(39, &[1]));
-    incident.shell(&incident.text(&format!("diagnose {ON_4_4} --procedure 1")));
+    incident.shell(&incident.text(&format!("diagnose {OPTIONS_4_4} --procedure 1")));
     assert_eq!(messages(&incident, "")["state"], "kept");
 }
 
@@ -122,19 +123,20 @@ fn a_missing_folder_is_no_loss_if_a_shutdown_recorded_it_as_empty() {
     assert_eq!(messages(&incident, "")["state"], "lost");
 }
 
-/// Real Kafka served all messages of the first cluster, and lost 399 of the second. Old archives cannot tell them apart.
+/// Real Kafka served all messages of the first cluster, and lost 399 of the second. Without segments and clean-shutdown markers,
+/// the two cases look the same.
 #[test]
-fn an_old_archive_does_not_show_how_a_broker_stopped() {
-    for (name, on, is_lost) in [
-        ("unclean-replica-without-folder", ON_4_4, false),
-        ("eligible-replica-without-disk", ON_4_3, true),
+fn messages_are_unchecked_if_the_input_omits_shutdown_markers() {
+    for (name, options, is_lost) in [
+        ("unclean-replica-without-folder", OPTIONS_4_4, false),
+        ("eligible-replica-without-disk", OPTIONS_4_3, true),
     ] {
-        let (incident, line) = (Incident::new(name), format!("rehearse {on}"));
+        let (incident, line) = (Incident::new(name), format!("rehearse {options}"));
         assert_eq!(
             incident.json(&line)["verdict"]["messages"]["losses"] != json!([]),
             is_lost
         );
-        as_old_archive(&incident, ".");
+        strip_segments(&incident, ".");
         let verdict = &incident.json(&line)["verdict"];
         assert_eq!(
             (&verdict["messages"]["state"], &verdict["exit_status"]),
@@ -146,10 +148,7 @@ fn an_old_archive_does_not_show_how_a_broker_stopped() {
             "{name}"
         );
         assert_eq!(
-            strings_at(
-                &incident.json(&format!("diagnose {on}"))["findings"],
-                "cause"
-            ),
+            causes(&incident.json(&format!("diagnose {options}"))),
             ["replica-behind"],
             "{name}"
         );
@@ -159,17 +158,17 @@ fn an_old_archive_does_not_show_how_a_broker_stopped() {
 #[test]
 fn a_partition_without_a_leader_is_unknown() {
     let incident = Incident::new("jbod-disk-replaced");
-    let leaderless = || {
-        let document = incident.json(&format!("rehearse {ON_4_3}"));
+    let leaderless_partitions = || {
+        let document = incident.json(&format!("rehearse {OPTIONS_4_3}"));
         let unknown = list(&document["verdict"]["messages"]["unknown"]).iter();
         unknown
             .filter(|replica| replica["reason"] == "no-leader")
             .map(|replica| replica["partition"].to_string())
             .collect::<BTreeSet<_>>()
     };
-    let whole = leaderless();
-    as_old_archive(&incident, ".");
-    assert_eq!((whole.len(), leaderless()), (1, whole));
+    let expected = leaderless_partitions();
+    strip_segments(&incident, ".");
+    assert_eq!((expected.len(), leaderless_partitions()), (1, expected));
 }
 
 #[test]
@@ -178,29 +177,33 @@ fn empty_partitions_and_deleted_topics_are_no_loss() {
         ("empty-partitions", ""),
         ("topic-deleted-while-broker-down", " --live-copies"),
     ] {
-        let (incident, line) = (Incident::new(name), format!("diagnose {ON_4_3}{option}"));
+        let (incident, line) = (
+            Incident::new(name),
+            format!("diagnose {OPTIONS_4_3}{option}"),
+        );
         assert!(incident.run(&line).status.success(), "{name}");
-        as_old_archive(&incident, ".");
+        strip_segments(&incident, ".");
         assert!(incident.run(&line).status.success(), "{name}");
     }
 }
 
 #[test]
-fn deleted_segments_are_lost_in_live_copies_and_unknown_in_old_archives() {
+fn deleted_segments_are_a_loss_unless_the_input_omits_all_segments() {
     let incident = Incident::new("deleted-segments");
-    let messages =
-        |option| incident.json(&format!("rehearse {ON_4_3}{option}"))["verdict"]["messages"].take();
+    let messages = |option| {
+        incident.json(&format!("rehearse {OPTIONS_4_3}{option}"))["verdict"]["messages"].take()
+    };
     assert_eq!(messages("")["state"], "lost");
     assert_eq!(messages(" --live-copies"), messages(""));
-    as_old_archive(&incident, ".");
+    strip_segments(&incident, ".");
     assert_eq!(reasons(&messages("")), ["segments-not-given"].into());
 }
 
 #[test]
 fn live_copies_do_not_repair_a_replica() {
     for incident in [
-        healthy_after("rm data-2/orders-0/*00.log"),
-        healthy_after("rm data-2/orders-0/leader-epoch-checkpoint"),
+        cluster_after("rm data-2/orders-0/*00.log"),
+        cluster_after("rm data-2/orders-0/leader-epoch-checkpoint"),
         single_node(
             "truncate -s -1 orders-0/*30.log; sed -i 's/orders 0 40/orders 0 30/' *-checkpoint",
         ),
@@ -214,10 +217,8 @@ fn live_copies_do_not_repair_a_replica() {
 /// The nodes were killed in turn under load. Only node 1 has its last batches, which no producer saw acknowledged.
 #[test]
 fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged() {
-    let (incident, line) = (
-        Incident::new("killed-under-load"),
-        "diagnose --on 4.4.0 --now 2026-12-30 --seeds 8",
-    );
+    let incident = Incident::new("killed-under-load");
+    let line = "diagnose --on 4.4.0 --now 2026-12-30 --seeds 8";
     let document = incident.json(line);
     assert_eq!(
         (&document["verdict"]["exit_status"], &document["procedures"]),
@@ -232,7 +233,7 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
 }
 
 #[test]
-fn emptied_segments_are_not_kept_whatever_became_of_the_high_watermarks() {
+fn emptied_segments_are_detected_even_with_damaged_checkpoints() {
     for segments in [
         "rm orders-0/0*",
         "rm orders-0/0*; touch orders-0/00000000000000000000.log",
@@ -244,11 +245,8 @@ fn emptied_segments_are_not_kept_whatever_became_of_the_high_watermarks() {
             "sed -i 's/orders 0 40/orders 0 0/' replication-offset-checkpoint",
         ] {
             let script = format!("{segments}; {checkpoints}");
-            assert_ne!(
-                messages(&single_node(&script), "")["state"],
-                "kept",
-                "{script}"
-            );
+            let report = messages(&single_node(&script), "");
+            assert_ne!(report["state"], "kept", "{script}");
         }
     }
 }

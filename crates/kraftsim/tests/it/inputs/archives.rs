@@ -1,6 +1,7 @@
-//! The variants of archives that GNU tar and bsdtar write.
+//! Tests reading the archive formats that GNU tar and bsdtar write.
 
-use crate::inputs::case::{Case, root};
+use crate::inputs::case::Case;
+use crate::workdir::repo_root;
 
 const OPTIONS: &str = "-c 1.properties --data 1=host";
 
@@ -9,7 +10,7 @@ fn case() -> Case {
 }
 
 #[test]
-fn every_variant_gives_the_result_of_the_directory() {
+fn every_tar_format_gives_the_same_result_as_the_directory() {
     let case = case();
     let expected = case.report("-c 1.properties", 0).0;
     for command in [
@@ -18,7 +19,7 @@ fn every_variant_gives_the_result_of_the_directory() {
         "tar --format=v7 -cf host data-1",
         "tar --listed-incremental=gnu.snar -cf host data-1",
         "tar --listed-incremental=pax.snar --format=pax -cf host data-1",
-        // bsdtar pads its standard output in this way.
+        // bsdtar pads its standard output with zeros.
         "{ tar -czf - data-1; head -c 9000 /dev/zero; } > host",
     ] {
         case.sh(command);
@@ -28,7 +29,7 @@ fn every_variant_gives_the_result_of_the_directory() {
 }
 
 #[test]
-fn a_later_increment_is_not_taken_for_the_whole_directory() {
+fn a_partial_incremental_archive_is_refused() {
     let case = case();
     for format in ["gnu", "pax"] {
         let pack =
@@ -42,25 +43,25 @@ fn a_later_increment_is_not_taken_for_the_whole_directory() {
 }
 
 #[test]
-fn another_compression_is_named() {
+fn an_unsupported_compression_format_is_reported() {
     let case = case();
     case.write("host", b"\x28\xb5\x2f\xfd\x04\x58");
     case.rehearse(OPTIONS, 2, &["zstd", "gzip or xz"]);
 }
 
 #[test]
-fn the_memory_limit_of_xz_is_named() {
+fn exceeding_the_xz_memory_limit_is_reported() {
     let case = case();
-    let mut packed = std::fs::read(root().join("tests/compat/scenarios-0.tar.xz")).unwrap();
+    let mut archive = std::fs::read(repo_root().join("tests/compat/scenarios-0.tar.xz")).unwrap();
     // The first block header follows the 12 bytes of the stream header. The LZMA2 filter has one property, the size of
     // the dictionary, for which 31 means 192 MiB.
-    let length = 4 * usize::from(packed[12]);
-    let (header, checksum) = packed[12..].split_at_mut(length);
+    let length = 4 * usize::from(archive[12]);
+    let (header, checksum) = archive[12..].split_at_mut(length);
     let filter = header.windows(2).position(|pair| pair == [0x21, 1]);
     header[filter.unwrap() + 2] = 31;
     let mut crc = flate2::Crc::new();
     crc.update(header);
     checksum[..4].copy_from_slice(&crc.sum().to_le_bytes());
-    case.write("host", packed);
+    case.write("host", archive);
     case.rehearse(OPTIONS, 2, &["128 MiB", "limit"]);
 }

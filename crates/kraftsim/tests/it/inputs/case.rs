@@ -7,9 +7,7 @@ use std::{env, fs};
 use serde_json::Value;
 use tempfile::TempDir;
 
-pub(super) fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
-}
+use crate::workdir::repo_root;
 
 pub(super) struct Case(TempDir);
 
@@ -24,14 +22,15 @@ impl Report {
     }
 
     /// The entries of one kind in `problems` or `not_checked`, as JSON text. It is empty if there are none.
-    pub(super) fn listed(&self, list: &str, kind: &str) -> String {
+    pub(super) fn entries(&self, list: &str, kind: &str) -> String {
         let entries = self.0["verdict"][list].as_array().unwrap().iter();
         let entries = entries.filter(|entry| entry["kind"] == kind);
         entries.map(Value::to_string).collect()
     }
 
-    pub(super) fn exit(&self) -> String {
-        self.listed("problems", "entry-point-exits")
+    /// The problems that report an exit of a container's entry point or a start script, as JSON text.
+    pub(super) fn startup_errors(&self) -> String {
+        self.entries("problems", "entry-point-exits")
     }
 }
 
@@ -43,6 +42,19 @@ impl Case {
     pub(super) fn new(name: &str) -> Self {
         let case = Case::empty();
         case.sh(&format!("cp -R \"$ROOT\"/tests/operators/{name}/. ."));
+        case
+    }
+
+    /// Creates the properties files of controllers 1 to 3. `quorum` is a `controller.quorum.` property without that prefix.
+    pub(super) fn with_controllers(quorum: &str) -> Self {
+        let case = Case::empty();
+        for id in 1..=3 {
+            let properties = format!(
+                "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
+                 controller.listener.names=CONTROLLER\ncontroller.quorum.{quorum}\n"
+            );
+            case.write(&format!("{id}.properties"), properties);
+        }
         case
     }
 
@@ -59,28 +71,32 @@ impl Case {
         self.expect(script, 0, &[])
     }
 
-    /// Checks the exit status and parts of the output, and returns the output with single spaces.
+    /// Runs a shell script, and asserts its exit status and that its output contains all `parts`. Returns the output with
+    /// whitespace collapsed.
     #[track_caller]
     pub(super) fn expect(&self, script: &str, status: i32, parts: &[&str]) -> String {
-        let programs = Path::new(env!("CARGO_BIN_EXE_kraftsim")).parent().unwrap();
+        let bin_dir = Path::new(env!("CARGO_BIN_EXE_kraftsim")).parent().unwrap();
         let output = Command::new("sh")
             .args(["-ec", script])
             .current_dir(self.0.path())
             .env_clear()
             .env(
                 "PATH",
-                format!("{}:{}", programs.display(), env::var("PATH").unwrap()),
+                format!("{}:{}", bin_dir.display(), env::var("PATH").unwrap()),
             )
-            .env("ROOT", root())
+            .env("ROOT", repo_root())
             .output()
             .unwrap();
         let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert_eq!(output.status.code(), Some(status), "{script}\n{text}");
-        let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+        let normalized_text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         for part in parts {
-            assert!(words.contains(part), "{script}: no `{part}` in\n{text}");
+            assert!(
+                normalized_text.contains(part),
+                "{script}: no `{part}` in\n{text}"
+            );
         }
-        words
+        normalized_text
     }
 
     #[track_caller]
@@ -89,7 +105,7 @@ impl Case {
         self.expect(&format!("{common} {options}"), status, parts)
     }
 
-    /// Rehearses without a requirement.
+    /// Runs `kraftsim rehearse --json`, asserts its exit status, and returns the report.
     #[track_caller]
     pub(super) fn report(&self, options: &str, status: i32) -> Report {
         let common = "kraftsim rehearse --on 4.4.0 --seeds 1 --now 2026-12-26 --json";

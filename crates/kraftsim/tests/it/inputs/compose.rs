@@ -1,8 +1,8 @@
-//! Compose files.
+//! Tests `kraftsim rehearse` with Docker Compose files as input.
 
 use crate::inputs::case::Case;
 
-/// Three controllers, each written in another way.
+/// Three controllers, each configured with different Compose syntax, and three services that are skipped.
 const CLUSTER: &str = "
 x-env: &env
   KAFKA_PROCESS_ROLES: controller
@@ -49,7 +49,7 @@ fn cluster() -> Case {
 }
 
 #[test]
-fn one_service() {
+fn a_single_service_is_rehearsed() {
     let case = Case::new("compose-file");
     let options = "-c compose.yml --data 1=data-1";
     case.rehearse(options, 0, &["apache/kafka", "on no volume"]);
@@ -75,14 +75,14 @@ fn controllers_are_read_and_skipped_services_are_reported() {
         2,
         &["Docker volume project_third", "--data 3="],
     );
-    let named = [
+    let messages = [
         "services (broker)",
         "process.roles: topics",
         "service app",
         "(TAG)",
         "drei reaches service three",
     ];
-    case.rehearse("-c project/compose.yml --data 3=data-3", 0, &named);
+    case.rehearse("-c project/compose.yml --data 3=data-3", 0, &messages);
     case.rehearse("-c project/compose.yml#one", 1, &["1 of 3 voters"]);
     case.rehearse(
         "-c project/compose.yml#broker",
@@ -92,7 +92,7 @@ fn controllers_are_read_and_skipped_services_are_reported() {
 }
 
 #[test]
-fn the_environment_wins_over_dot_env_and_nothing_is_guessed() {
+fn the_environment_overrides_dot_env_and_missing_values_are_errors() {
     let case = cluster();
     case.sh("VOTERS=1@one:9093 kraftsim rehearse -c project/compose.yml#one --on 4.4.0 --seeds 1 --require active");
     case.sh("rm project/.env");
@@ -108,11 +108,11 @@ fn the_environment_wins_over_dot_env_and_nothing_is_guessed() {
 #[test]
 fn two_clusters_are_not_rehearsed_as_one() {
     let case = cluster();
-    let other =
+    let other_cluster =
         "KAFKA_NODE_ID=2\n      - CLUSTER_ID=b\n      - KAFKA_CONTROLLER_QUORUM_VOTERS=2@two:9093";
     for (line, message) in [
         ("KAFKA_NODE_ID=1", "the same node.id"),
-        (other, "different cluster ids"),
+        (other_cluster, "different cluster ids"),
     ] {
         case.write(
             "project/compose.yml",
@@ -130,7 +130,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
 fn volumes_and_addresses_that_cannot_work_do_not_pass() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3";
-    for (right, wrong, status, message) in [
+    for (from, to, status, message) in [
         (
             "source: data-2",
             "source: data-1",
@@ -170,7 +170,7 @@ fn volumes_and_addresses_that_cannot_work_do_not_pass() {
         ),
     ] {
         case.sh("mkdir -p project/data-1/__cluster_metadata-0");
-        case.write("project/compose.yml", CLUSTER.replace(right, wrong));
+        case.write("project/compose.yml", CLUSTER.replace(from, to));
         case.rehearse(options, status, &[message]);
     }
     let on_host = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
@@ -227,7 +227,7 @@ fn images_with_defaults_need_no_variables() {
 }
 
 #[test]
-fn other_yaml_is_refused_with_its_cause() {
+fn unsupported_yaml_is_refused_with_a_reason() {
     let case = Case::new("compose-file");
     for (text, message) in [
         ("apiVersion: v1\nkind: ConfigMap", "Kubernetes manifest"),
@@ -249,12 +249,12 @@ fn other_yaml_is_refused_with_its_cause() {
 
 #[test]
 fn unverified_addresses_and_commands_are_reported() {
-    let project = |voter: &str, advertised: &str, more: &str| {
+    let project = |voter: &str, advertised: &str, extra_keys: &str| {
         let case = Case::empty();
         let services = [1, 2, 3].map(|id| {
             let advertised = advertised.replace('N', &id.to_string());
             format!(
-                "  k{id}:\n    image: apache/kafka:4.1.0\n{more}    environment:
+                "  k{id}:\n    image: apache/kafka:4.1.0\n{extra_keys}    environment:
       KAFKA_NODE_ID: {id}
       KAFKA_PROCESS_ROLES: broker,controller
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
@@ -269,20 +269,15 @@ fn unverified_addresses_and_commands_are_reported() {
     let options = "-c compose.yml --new-cluster --require healthy";
     project("k", "kN:919N", "").report(options, 0);
     project("k", "localhost:919N", "").report(options, 1);
-    let foreign = project("k", "kN:919N", "");
-    foreign.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
-    assert!(
-        foreign
-            .report(options, 0)
-            .listed("not_checked", "bind-address")
-            .contains("203.0.113.7")
-    );
-    let misspelt = project("k", "kafkaN:919N", "").report(options, 0);
-    assert!(
-        misspelt
-            .listed("not_checked", "service-host-name")
-            .contains("kafka2")
-    );
+    let foreign_address = project("k", "kN:919N", "");
+    foreign_address.sh("sed -i s,//:9191,//203.0.113.7:9191, compose.yml");
+    let notes = foreign_address
+        .report(options, 0)
+        .entries("not_checked", "bind-address");
+    assert!(notes.contains("203.0.113.7"));
+    let report = project("k", "kafkaN:919N", "").report(options, 0);
+    let notes = report.entries("not_checked", "service-host-name");
+    assert!(notes.contains("kafka2"));
     for case in [
         project("kafka.example", "kN:919N", ""),
         project("k", "kN:919N", "    command: sleep infinity\n"),

@@ -1,14 +1,14 @@
-//! The other files of a Compose project, and the keys that decide whether a container starts, is reached and finds its data.
+//! Tests Compose projects: environment and override files, and the keys for commands, networks and volumes.
 //!
-//! `tests/compose-sweep` compares the reader with Compose. These tests check that its result reaches the verdict.
+//! `tests/compose-sweep` compares the parser with Docker Compose. These tests check the effect on the verdict of `rehearse`.
 
 use std::fmt::Write as _;
 
 use crate::inputs::case::Case;
 
-const NEW: &str = "-c compose.yml --new-cluster";
+const NEW_CLUSTER: &str = "-c compose.yml --new-cluster";
 /// The images refuse this variable on a controller.
-const REFUSED: &str = "KAFKA_ADVERTISED_LISTENERS";
+const FORBIDDEN_VAR: &str = "KAFKA_ADVERTISED_LISTENERS";
 
 /// A service of a static quorum with the ids from 1 to `voters`. Higher ids are brokers.
 fn service(id: i32, voters: i32, keys: &str) -> String {
@@ -34,7 +34,7 @@ fn service(id: i32, voters: i32, keys: &str) -> String {
     )
 }
 
-/// A project that begins with a sole controller. `rest` follows its variables.
+/// Creates a project with one controller that has the extra service `keys`. `rest` is appended to the Compose file.
 fn project(keys: &str, rest: &str) -> Case {
     let case = Case::empty();
     let first = service(1, 1, keys);
@@ -43,10 +43,10 @@ fn project(keys: &str, rest: &str) -> Case {
 }
 
 #[test]
-fn a_broker_only_service_takes_part() {
+fn a_broker_only_service_is_simulated() {
     let case = project("", &service(2, 1, ""));
     for options in [
-        NEW,
+        NEW_CLUSTER,
         "-c compose.yml --unformatted 1,2",
         "-c compose.yml -c compose.yml#n2 --unformatted 1,2",
     ] {
@@ -55,11 +55,8 @@ fn a_broker_only_service_takes_part() {
         assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
     }
     let report = case.report("-c compose.yml --unformatted 1", 0);
-    assert!(
-        report
-            .listed("not_checked", "broker-services")
-            .contains("n2")
-    );
+    let notes = report.entries("not_checked", "broker-services");
+    assert!(notes.contains("n2"));
 }
 
 #[test]
@@ -73,43 +70,47 @@ fn environment_files_are_not_read_as_a_shell_would() {
         "k.env",
         "KAFKA_BROKER_RACK=${COMPOSE_PROJECT_NAME}-${KAFKA_NODE_ID}\nD=C:\\\n",
     );
-    let report = case.report(NEW, 0);
+    let report = case.report(NEW_CLUSTER, 0);
     assert!(report.is_active());
-    assert_eq!(report.listed("not_checked", "unset-variables"), "");
+    assert_eq!(report.entries("not_checked", "unset-variables"), "");
+    let notes = report.entries("not_checked", "directory-without-volume");
+    assert!(notes.contains("/a$(b)"));
+    case.sh(&format!(
+        "echo {FORBIDDEN_VAR}=CONTROLLER://n1:9093 >> k.env"
+    ));
     assert!(
-        report
-            .listed("not_checked", "directory-without-volume")
-            .contains("/a$(b)")
+        case.report(NEW_CLUSTER, 1)
+            .startup_errors()
+            .contains("k.env:3")
     );
-    case.sh(&format!("echo {REFUSED}=CONTROLLER://n1:9093 >> k.env"));
-    assert!(case.report(NEW, 1).exit().contains("k.env:3"));
 }
 
 #[test]
 fn an_override_file_of_any_usual_name_is_merged() {
     let case = project("", "");
-    let text = format!("services:\n  n1:\n    environment: [{REFUSED}=CONTROLLER://n1:9093]");
+    let text = format!("services:\n  n1:\n    environment: [{FORBIDDEN_VAR}=CONTROLLER://n1:9093]");
     case.write("docker-compose.override.yaml", text);
-    assert!(case.report(NEW, 1).exit().contains("override.yaml:3"));
+    assert!(
+        case.report(NEW_CLUSTER, 1)
+            .startup_errors()
+            .contains("override.yaml:3")
+    );
 }
 
 #[test]
-fn a_command_formats_if_it_ends_in_the_script_of_the_image() {
+fn a_custom_command_formats_storage_if_it_ends_with_the_image_run_script() {
     let options = "-c compose.yml --unformatted 1";
     let base = "  base: {command: [sleep, '9']}";
     let case = project("extends: base\n    command: [/etc/kafka/docker/run]", base);
     let report = case.report(options, 0);
     assert!(report.is_active());
-    assert_eq!(report.listed("not_checked", "custom-command"), "");
+    assert_eq!(report.entries("not_checked", "custom-command"), "");
 
     let case = project("command: sh -c 'date && /etc/kafka/docker/run'", "");
     let report = case.report(options, 0);
     assert!(report.is_active());
-    assert!(
-        report
-            .listed("not_checked", "custom-command")
-            .contains("n1")
-    );
+    let notes = report.entries("not_checked", "custom-command");
+    assert!(notes.contains("n1"));
 
     let case = project("command: /start.sh", "");
     case.rehearse(options, 2, &["--cluster-id", "--new-cluster"]);
@@ -126,33 +127,39 @@ fn a_voter_that_cannot_start_or_be_reached_leaves_no_quorum() {
         );
     };
     write("networks: [default, own]");
-    assert!(case.report(NEW, 0).is_active());
+    assert!(case.report(NEW_CLUSTER, 0).is_active());
     write("networks: [own]");
-    case.rehearse(NEW, 2, &["`networks`"]);
+    case.rehearse(NEW_CLUSTER, 2, &["`networks`"]);
     write("read_only: true");
-    assert!(case.report(NEW, 1).exit().contains("read_only"));
+    assert!(
+        case.report(NEW_CLUSTER, 1)
+            .startup_errors()
+            .contains("read_only")
+    );
     write("deploy: {replicas: 0}");
-    case.rehearse(NEW, 1, &[]);
+    case.rehearse(NEW_CLUSTER, 1, &[]);
     write("deploy: {replicas: 2}");
-    case.rehearse(NEW, 2, &["same node.id"]);
+    case.rehearse(NEW_CLUSTER, 2, &["same node.id"]);
     write("volumes_from: [n1]");
-    let parts = case.report(NEW, 0).listed("not_checked", "compose-parts");
+    let parts = case
+        .report(NEW_CLUSTER, 0)
+        .entries("not_checked", "compose-parts");
     assert!(parts.contains("volumes_from"), "{parts}");
 }
 
 #[test]
 fn only_what_is_mounted_is_read_from_the_host() {
     let volume = "volumes: [{type: volume, source: v, target: /data, volume: {subpath: inner}}]";
-    let declared = "volumes:\n  v: {driver_opts: {type: none, o: bind, device: ./host}}";
-    let case = project(volume, declared);
+    let volumes = "volumes:\n  v: {driver_opts: {type: none, o: bind, device: ./host}}";
+    let case = project(volume, volumes);
     case.write(
         "c",
         "node.id=1\nprocess.roles=controller\nlisteners=CONTROLLER://n1:9093\ncontroller.listener.names=CONTROLLER\n\
          controller.quorum.voters=1@n1:9093\nlog.dirs=host/inner",
     );
     case.sh("kraftsim format --kafka 4.4.0 -c c -t 5L6g3nShT-eMCtK--X86sw");
-    let found = case.report("-c compose.yml", 0).0["found"]["1"]["files"].to_string();
-    assert!(found.contains("meta.properties"), "{found}");
+    let files = case.report("-c compose.yml", 0).0["found"]["1"]["files"].to_string();
+    assert!(files.contains("meta.properties"), "{files}");
     for dir in ["host/inner".into(), case.path("host/inner")] {
         case.write(".env", format!("DIR={}", dir.display()));
         case.rehearse("-c compose.yml", 2, &["--data 1=", "--unformatted 1"]);
@@ -162,9 +169,9 @@ fn only_what_is_mounted_is_read_from_the_host() {
 #[test]
 fn a_long_chain_of_extends_is_not_called_a_cycle() {
     let mut rest = "  s0: {}\n".to_owned();
-    for at in 1..=40 {
-        writeln!(rest, "  s{at}: {{extends: s{}}}", at - 1).unwrap();
+    for index in 1..=40 {
+        writeln!(rest, "  s{index}: {{extends: s{}}}", index - 1).unwrap();
     }
-    let output = project("extends: s40", &rest).rehearse(NEW, 2, &["32", "limit"]);
+    let output = project("extends: s40", &rest).rehearse(NEW_CLUSTER, 2, &["32", "limit"]);
     assert!(!output.contains("cycle"), "{output}");
 }

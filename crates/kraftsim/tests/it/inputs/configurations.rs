@@ -1,4 +1,4 @@
-//! Properties and environment files, the rules of images, and other typed input.
+//! Tests hand-written input: properties files, the environment variables of Docker images, `drive` schedules and release names.
 
 use crate::inputs::case::Case;
 
@@ -22,7 +22,7 @@ fn a_byte_order_mark_is_skipped() {
 #[test]
 fn a_byte_order_mark_hides_the_first_property_from_kafka() {
     let case = Case::new("strimzi-secret-provider");
-    for (first, status, message) in [
+    for (first_line, status, message) in [
         (
             "",
             2,
@@ -35,7 +35,7 @@ fn a_byte_order_mark_hides_the_first_property_from_kafka() {
         ),
         ("# comment\n", 0, "active"),
     ] {
-        case.write("marked", format!("\u{feff}{first}"));
+        case.write("marked", format!("\u{feff}{first_line}"));
         case.sh("cat 1.properties >> marked");
         case.rehearse("-c marked", status, &[message]);
     }
@@ -47,11 +47,8 @@ fn no_line_of_an_environment_is_dropped() {
     case.rehearse("-c mixed.env", 2, &["elsewhere: no such directory"]);
     case.rehearse("-c all.env", 0, &[]);
     case.sh("echo KAFKA_OPTS=-Dsecret >> all.env");
-    assert!(
-        !case
-            .rehearse("-c all.env", 0, &["KAFKA_OPTS"])
-            .contains("-Dsecret")
-    );
+    let output = case.rehearse("-c all.env", 0, &["KAFKA_OPTS"]);
+    assert!(!output.contains("-Dsecret"));
     case.sh("printf 'KAFKA_SSL_KEYSTORE_FILENAME=k\\nKAFKA_NUM_IO_THREDS=1\\n' | cat all.env - > typo.env");
     let text = case.rehearse("-c typo.env", 0, &["did you mean `KAFKA_NUM_IO_THREADS`"]);
     assert_eq!(text.matches("did you mean").count(), 1);
@@ -65,7 +62,7 @@ fn no_line_of_an_environment_is_dropped() {
 }
 
 #[test]
-fn the_rules_of_apache() {
+fn the_apache_image_entry_point_is_modelled() {
     let case = Case::new("image-environment");
     for (name, status, message) in [
         ("base", 0, "CLUSTER_ID=a3JhZnRzaW0tb3JhY2xlMQ"),
@@ -104,7 +101,7 @@ fn the_rules_of_apache() {
 }
 
 #[test]
-fn the_rules_of_confluent() {
+fn the_confluent_image_entry_point_is_modelled() {
     let case = Case::new("image-environment");
     case.sh("grep -v LOG_DIRS base.env > c.env; mkdir -p host/var/lib/kafka; mv data host/var/lib/kafka");
     let options = "-c c.env --data 1=host --image confluent";
@@ -124,7 +121,7 @@ fn the_rules_of_confluent() {
 }
 
 #[test]
-fn the_rules_of_bitnami() {
+fn the_bitnami_image_entry_point_is_modelled() {
     let case = Case::new("image-environment");
     case.sh(
         "grep -v LOG_DIRS controller-advertises.env | sed s/KAFKA_/KAFKA_CFG_/ > b.env
@@ -173,26 +170,23 @@ fn values_of_unavailable_providers_stay_unresolved() {
 }
 
 #[test]
-fn a_bad_line_of_a_schedule_is_bad_input() {
+fn an_invalid_schedule_line_is_rejected() {
     let case = Case::new("drive-bad-line");
     let drive = "kraftsim drive --kafka 4.4.0 < s.jsonl";
-    assert!(
-        !case
-            .expect(
-                drive,
-                2,
-                &["line 1: invalid JSON", "line 2: no valid `init`"]
-            )
-            .contains("jackson")
+    let output = case.expect(
+        drive,
+        2,
+        &["line 1: invalid JSON", "line 2: no valid `init`"],
     );
+    assert!(!output.contains("jackson"));
     let init = "\u{feff}{\"cmd\":\"init\",\"nodes\":[1]}\r\n\n";
-    for bad in [
+    for bad_line in [
         "[]",
         r#"{"cmd":"advanse"}"#,
         r#"{"cmd":"advance"}"#,
         r#"{"cmd":"advance","ms":"x"}"#,
     ] {
-        case.write("s.jsonl", format!("{init}{bad}"));
+        case.write("s.jsonl", format!("{init}{bad_line}"));
         case.expect(drive, 2, &["in 1 of its lines", "line 3:"]);
     }
     case.write("s.jsonl", format!("{init}{}", r#"{"cmd":"poll","node":2}"#));
@@ -200,7 +194,7 @@ fn a_bad_line_of_a_schedule_is_bad_input() {
 }
 
 #[test]
-fn no_neighbour_is_suggested_for_another_release() {
+fn an_unmodelled_release_is_not_treated_as_a_typo() {
     let case = Case::new("release-outside-range");
     for command in [
         "rehearse -c 1.properties --on",

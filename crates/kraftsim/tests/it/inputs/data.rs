@@ -1,4 +1,4 @@
-//! Directories and archives.
+//! Tests how log directories and archives are loaded: file selection, size limits and compressed batches.
 
 use std::fs;
 
@@ -6,12 +6,13 @@ use disk::tree::{Budget, Want};
 use kraftsim::archive;
 use raft_log::batch::read_batches;
 
-use crate::inputs::case::{Case, root};
+use crate::inputs::case::Case;
+use crate::workdir::repo_root;
 
 const SEGMENT: &str = "data/__cluster_metadata-0/00000000000000000000.log";
 
 /// A combined node with the topic `orders`.
-fn combined() -> Case {
+fn combined_node() -> Case {
     let case = Case::new("moved-metadata-dir");
     case.sh("grep -v metadata.log.dir 1.properties > c");
     case
@@ -33,16 +34,16 @@ fn sparse_files_and_hard_links_have_their_content() {
         "pax -z",
     ] {
         case.sh(&format!("tar -S --format={format} -cf t ./a ./b ./a"));
-        for wanted in ["a", "b", "ab"] {
-            let read = archive::open(&case.path("t"), &mut Budget::default(), &mut |found| {
-                if wanted.contains(found.path) {
+        for names in ["a", "b", "ab"] {
+            let result = archive::open(&case.path("t"), &mut Budget::default(), &mut |entry| {
+                if names.contains(entry.path) {
                     Want::File
                 } else {
                     Want::Nothing
                 }
             });
-            let files = read.unwrap().unwrap().1.whole().unwrap();
-            assert_eq!(files.len(), wanted.len());
+            let files = result.unwrap().unwrap().1.whole().unwrap();
+            assert_eq!(files.len(), names.len());
             assert!(
                 files
                     .iter()
@@ -55,36 +56,36 @@ fn sparse_files_and_hard_links_have_their_content() {
 
 #[test]
 fn the_documented_commands_collect_what_is_needed() {
-    let page = fs::read_to_string(root().join("docs/upgrades.md")).unwrap();
+    let page = fs::read_to_string(repo_root().join("docs/upgrades.md")).unwrap();
     let line = |start: &str| page.lines().find(|line| line.starts_with(start)).unwrap();
-    let case = combined();
+    let case = combined_node();
     let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;
-    let whole = report("data-1");
+    let expected = report("data-1");
     for start in ["kraftsim collect ", "kubectl exec ", "docker exec "] {
         let (_, arguments) = line(start).split_once("kraftsim collect -c ").unwrap();
         let (_config, output) = arguments.split_once(' ').unwrap();
         let program = env!("CARGO_BIN_EXE_kraftsim");
         case.sh(&format!("'{program}' collect -c c {output}"));
-        let collected = report("host-1.tar.gz");
-        assert_eq!(collected["verdict"], whole["verdict"]);
-        assert_eq!(collected["verdict"]["messages"]["state"], "kept");
+        let actual = report("host-1.tar.gz");
+        assert_eq!(actual["verdict"], expected["verdict"]);
+        assert_eq!(actual["verdict"]["messages"]["state"], "kept");
         case.sh("rm host-1.tar.gz");
     }
 }
 
 #[test]
 fn topic_data_is_neither_loaded_nor_counted() {
-    let case = combined();
+    let case = combined_node();
     case.sh("rm -f data-1/.kafka_cleanshutdown; truncate -s 20G data-1/orders-0/00000000000000000000.log; tar -Sczf t data-1");
-    for (at, data) in ["data-1", "t"].into_iter().enumerate() {
+    for (index, data) in ["data-1", "t"].into_iter().enumerate() {
         case.expect(
             &format!("kraftsim inspect {data}"),
             0,
             &["not inspected: 1", "no damage"],
         );
-        case.rehearse(&format!("-c c --data 1={data} --keep kept-{at}"), 0, &[]);
+        case.rehearse(&format!("-c c --data 1={data} --keep kept-{index}"), 0, &[]);
         assert_eq!(
-            case.sh(&format!("ls $(find kept-{at} -name orders-0)")),
+            case.sh(&format!("ls $(find kept-{index} -name orders-0)")),
             "leader-epoch-checkpoint partition.metadata"
         );
     }
@@ -92,7 +93,7 @@ fn topic_data_is_neither_loaded_nor_counted() {
 
 #[test]
 fn a_metadata_log_in_a_folder_named_like_a_partition_is_inspected() {
-    let case = combined();
+    let case = combined_node();
     case.sh(
         "mkdir -p logs/node-1; echo garbage > logs/node-1/00000000000000000000.log; tar -cf t logs",
     );
@@ -101,8 +102,8 @@ fn a_metadata_log_in_a_folder_named_like_a_partition_is_inspected() {
 }
 
 #[test]
-fn a_metadata_log_outside_the_configured_directories_counts_as_given() {
-    let case = combined();
+fn a_metadata_log_outside_the_configured_directories_is_checked_for_losses() {
+    let case = combined_node();
     case.sh("mkdir host; mv data-1 host/old; kraftsim format --kafka 4.4.0 -c c -t id; mv data-1 host; tar -C host -cf t .");
     case.rehearse("-c c --data 1=host", 1, &["orders"]);
     case.rehearse("-c c --data 1=t", 1, &["orders"]);
@@ -111,17 +112,17 @@ fn a_metadata_log_outside_the_configured_directories_counts_as_given() {
 }
 
 #[test]
-fn a_nested_or_renamed_metadata_log_counts_as_given() {
-    for place in ["data/__cluster_metadata-0", "__cluster_metadata-0.bak"] {
-        let case = combined();
-        case.sh(&format!("cd data-1; rm -r orders-0; mkdir -p $(dirname {place}); mv __cluster_metadata-0 {place}; tar -cf ../t ."));
+fn a_nested_or_renamed_metadata_log_is_checked_for_losses() {
+    for log_dir in ["data/__cluster_metadata-0", "__cluster_metadata-0.bak"] {
+        let case = combined_node();
+        case.sh(&format!("cd data-1; rm -r orders-0; mkdir -p $(dirname {log_dir}); mv __cluster_metadata-0 {log_dir}; tar -cf ../t ."));
         case.rehearse("-c c", 1, &["orders"]);
         case.rehearse("-c c --data 1=t", 1, &["orders"]);
     }
 }
 
 #[test]
-fn five_nodes_with_full_segments_fit() {
+fn five_nodes_with_full_segments_fit_the_size_budget() {
     let mut budget = Budget::default();
     for size in [1 << 30, 400 << 20, 400 << 20, 400 << 20].repeat(5) {
         assert_eq!(budget.file(size), Ok(()));
@@ -129,7 +130,7 @@ fn five_nodes_with_full_segments_fit() {
 }
 
 #[test]
-fn too_much_is_refused_before_anything_is_loaded() {
+fn oversized_input_is_refused_before_loading() {
     let case = Case::new("release-outside-range");
     case.sh("for d in data-?; do mkdir $d/__cluster_metadata-0; for i in 1 2 3; do truncate -s 2G $d/__cluster_metadata-0/$i.log; done; done
         tar -Sczf t data-?");

@@ -1,11 +1,11 @@
-//! Server logs, and the errors in them.
+//! Tests that Kafka errors are recognised in server logs and by `kraftsim explain`.
 
 use serde_json::Value;
 
 use crate::inputs::case::Case;
 
 #[test]
-fn a_server_log_gets_its_errors_and_the_collection_command() {
+fn a_server_log_as_input_lists_its_errors_and_suggests_collect() {
     let case = Case::empty();
     case.write(
         "server.log",
@@ -30,7 +30,7 @@ fn a_server_log_gets_its_errors_and_the_collection_command() {
 #[test]
 fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
     let case = Case::empty();
-    for subject in [
+    for query in [
         "INCONSISTENT_CLUSTER_ID",
         "inconsistent_cluster_id",
         "104",
@@ -38,10 +38,10 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
         "java.lang.RuntimeException: Invalid cluster.id in: /data/meta.properties",
         "other-cluster-id",
     ] {
-        let output = case.sh(&format!("kraftsim explain --json '{subject}'"));
+        let output = case.sh(&format!("kraftsim explain --json '{query}'"));
         let error = &serde_json::from_str::<Value>(&output).unwrap()["errors"][0];
-        assert_eq!(error["code"], 104, "{subject}");
-        assert_eq!(error["causes"][0], "other-cluster-id", "{subject}");
+        assert_eq!(error["code"], 104, "{query}");
+        assert_eq!(error["causes"][0], "other-cluster-id", "{query}");
     }
     case.expect(
         "kraftsim explain INCONSISTENT_CLUSTER",
@@ -72,6 +72,6 @@ fn a_known_message_overrides_its_exception() {
         assert_eq!(errors.as_array().unwrap().len(), 1, "{line}");
         assert_eq!(errors[0]["causes"][0], cause, "{line}");
     }
-    let unknown = case.expect("kraftsim explain 'a line that nobody logs'", 2, &[]);
-    assert!(!unknown.contains("such as"), "{unknown}");
+    let output = case.expect("kraftsim explain 'a line that nobody logs'", 2, &[]);
+    assert!(!output.contains("such as"), "{output}");
 }

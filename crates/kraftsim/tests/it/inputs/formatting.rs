@@ -1,11 +1,11 @@
-//! Nodes that an option, a start script or an image formats.
+//! Tests storage formatting by `--new-cluster`, by a start script and by the entry point of a Docker image.
 
 use std::fmt::Write as _;
 
 use crate::inputs::case::Case;
 
-const STORED: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
-const OTHER: &str = "b3RoZXItY2x1c3Rlci1pZA";
+const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
+const OTHER_ID: &str = "b3RoZXItY2x1c3Rlci1pZA";
 
 fn controller(id: i32, quorum: &str) -> String {
     format!(
@@ -42,22 +42,29 @@ fn a_new_cluster_needs_no_directory_and_writes_none() {
 fn a_start_script_exits_on_the_volume_of_another_cluster() {
     let case = Case::empty();
     case.write("c", controller(1, "controller.quorum.voters=1@c1:9093"));
-    case.sh(&format!("kraftsim format --kafka 4.4.0 -c c -t {STORED}"));
+    case.sh(&format!(
+        "kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}"
+    ));
     assert!(
-        case.report(&format!("-c c --cluster-id {STORED}"), 0)
+        case.report(&format!("-c c --cluster-id {CLUSTER_ID}"), 0)
             .is_active()
     );
-    let exit = case.report(&format!("-c c --cluster-id {OTHER}"), 1).exit();
-    assert!(exit.contains(STORED) && exit.contains(OTHER), "{exit}");
-    let diagnose = format!("kraftsim diagnose --on 4.4.0 -c c --cluster-id {OTHER}");
-    case.expect(&diagnose, 1, &[STORED, OTHER]);
+    let errors = case
+        .report(&format!("-c c --cluster-id {OTHER_ID}"), 1)
+        .startup_errors();
+    assert!(
+        errors.contains(CLUSTER_ID) && errors.contains(OTHER_ID),
+        "{errors}"
+    );
+    let diagnose = format!("kraftsim diagnose --on 4.4.0 -c c --cluster-id {OTHER_ID}");
+    case.expect(&diagnose, 1, &[CLUSTER_ID, OTHER_ID]);
     case.rehearse("-c c --cluster-id ./cluster.id", 2, &["the id itself"]);
 }
 
 #[test]
 fn an_image_formats_a_broker_without_static_voters() {
     let case = Case::empty();
-    let common = format!("CLUSTER_ID={STORED}\nKAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\n");
+    let common = format!("CLUSTER_ID={CLUSTER_ID}\nKAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER\n");
     let voters = "KAFKA_CONTROLLER_QUORUM_VOTERS=1@c1:9093";
     let bootstrap = "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=c1:9093";
     let controller =
@@ -69,11 +76,14 @@ fn an_image_formats_a_broker_without_static_voters() {
         case.write("1.env", format!("{common}{controller}\n{voters}"));
         let report = case.report(&options, 0);
         assert_eq!(report.0["phases"][0]["nodes"]["2"]["exited"], false);
-        assert_eq!(report.exit(), "");
-        // The storage tool asks only a controller for a quorum flag, which the images do not pass.
+        assert_eq!(report.startup_errors(), "");
+        // The storage tool requires a flag such as `--standalone` only for controllers, and the images pass none.
         case.write("1.env", format!("{common}{controller}\n{bootstrap}"));
-        let exit = case.report(&options, 1).exit();
-        assert!(exit.contains("KAFKA_CONTROLLER_QUORUM_VOTERS"), "{exit}");
+        let errors = case.report(&options, 1).startup_errors();
+        assert!(
+            errors.contains("KAFKA_CONTROLLER_QUORUM_VOTERS"),
+            "{errors}"
+        );
     }
 }
 
@@ -85,7 +95,7 @@ fn a_variable_outside_the_allowlist_of_a_provider_stays_unresolved() {
          config.providers.env.param.allowlist.pattern=";
     for (pattern, status) in [("KAFKA_.*", 1), ("MY_.*", 0)] {
         case.write("c", controller(1, &format!("{providers}{pattern}")));
-        let format = format!("MY_ID=1 kraftsim format --kafka 4.4.0 -c c -t {STORED}");
+        let format = format!("MY_ID=1 kraftsim format --kafka 4.4.0 -c c -t {CLUSTER_ID}");
         case.expect(&format, status, &[]);
     }
 }

@@ -1,4 +1,4 @@
-//! Common mistakes of operators, each with a healthy counterpart.
+//! Tests that `diagnose` reports common operator mistakes, and accepts the corrected setups.
 
 use std::fmt::Write as _;
 
@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::inputs::case::Case;
 
 const DIAGNOSE: &str = "kraftsim diagnose --seeds 2";
-const THREE: &str = "-c 1.properties -c 2.properties -c 3.properties";
+const CONFIGS: &str = "-c 1.properties -c 2.properties -c 3.properties";
 
 /// Checks the status of the verdict, and returns the text of the diagnosis.
 #[track_caller]
@@ -24,8 +24,8 @@ fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String 
     text
 }
 
-/// The services `c1` to `c3`. In the arguments, `#` stands for the node id.
-fn project(voter: &str, more: &str) -> Case {
+/// Creates a Compose project with the services `c1` to `c3`. In the arguments, `#` stands for the node id.
+fn project(voter: &str, extra_yaml: &str) -> Case {
     let voters = [1, 2, 3]
         .map(|id| format!("#@{voter}:9093").replace('#', &id.to_string()))
         .join(",");
@@ -38,7 +38,7 @@ fn project(voter: &str, more: &str) -> Case {
       KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093
       KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
       KAFKA_CONTROLLER_QUORUM_VOTERS: {voters}
-{more}\n"
+{extra_yaml}\n"
     );
     let case = Case::empty();
     let services = ["1", "2", "3"].map(|id| service.replace('#', id));
@@ -46,48 +46,31 @@ fn project(voter: &str, more: &str) -> Case {
     case
 }
 
-fn controllers(quorum: &str) -> Case {
-    let case = Case::empty();
-    for id in 1..=3 {
-        let properties = format!(
-            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
-             controller.listener.names=CONTROLLER\ncontroller.quorum.{quorum}\n"
-        );
-        case.write(&format!("{id}.properties"), properties);
-    }
-    case
-}
-
 #[test]
-fn an_advertised_loopback_address_is_named_and_repaired() {
+fn an_advertised_loopback_address_is_reported_with_a_fix() {
     for release in ["3.9.0", "4.4.0"] {
         let options = format!("--on {release} --new-cluster -c compose.yml");
-        let with = |host| {
-            project(
-                "c#",
-                &format!(
-                    "      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://c#:9092,CONTROLLER://{host}:9093"
-                ),
-            )
+        let project_with_host = |host| {
+            let listeners = format!("PLAINTEXT://c#:9092,CONTROLLER://{host}:9093");
+            let variable = format!("      KAFKA_ADVERTISED_LISTENERS: {listeners}");
+            project("c#", &variable)
         };
         for host in ["localhost", "127.0.0.1"] {
             diagnose(
-                &with(host),
+                &project_with_host(host),
                 &options,
                 "unhealthy",
                 &["connect to themselves", "advertise CONTROLLER://c3:9093"],
             );
         }
-        diagnose(&with("c#"), &options, "passed", &[]);
+        diagnose(&project_with_host("c#"), &options, "passed", &[]);
     }
 }
 
 #[test]
-fn a_host_name_of_no_service_needs_its_own_confirmation() {
-    let (options, case) = (
-        "--on 4.4.0 --new-cluster -c compose.yml",
-        project("kafka-#", ""),
-    );
+fn an_unknown_host_name_needs_assume_host_names() {
+    let options = "--on 4.4.0 --new-cluster -c compose.yml";
+    let case = project("kafka-#", "");
     let text = diagnose(
         &case,
         &format!("{options} --assume deployment"),
@@ -101,7 +84,7 @@ fn a_host_name_of_no_service_needs_its_own_confirmation() {
         "passed",
         &[],
     );
-    for (voter, more, status) in [
+    for (voter, extra_yaml, status) in [
         ("kafka-#", "    hostname: kafka-#", "passed"),
         (
             "kafka-#",
@@ -116,7 +99,7 @@ fn a_host_name_of_no_service_needs_its_own_confirmation() {
         ("proxy-#", "  proxy-#: {image: haproxy}", "warning"),
         ("kafka-#.example.org", "", "warning"),
     ] {
-        diagnose(&project(voter, more), options, status, &[]);
+        diagnose(&project(voter, extra_yaml), options, status, &[]);
     }
 }
 
@@ -137,8 +120,8 @@ fn an_ignored_property_gets_one_warning_for_all_services() {
 }
 
 #[test]
-fn controllers_that_nobody_adds_are_a_warning() {
-    let case = controllers("bootstrap.servers=c1:9093,c2:9093,c3:9093");
+fn controllers_never_added_as_voters_cause_a_warning() {
+    let case = Case::with_controllers("bootstrap.servers=c1:9093,c2:9093,c3:9093");
     for (id, flag) in (1..).zip([
         "standalone",
         "no-initial-controllers",
@@ -148,7 +131,7 @@ fn controllers_that_nobody_adds_are_a_warning() {
             "kraftsim format --kafka 4.1.1 -t a3JhZnRzaW0tb3JhY2xlMQ -c {id}.properties --{flag}"
         ));
     }
-    let options = format!("--on 4.1.1 {THREE}");
+    let options = format!("--on 4.1.1 {CONFIGS}");
     diagnose(
         &case,
         &options,
@@ -169,15 +152,15 @@ fn controllers_that_nobody_adds_are_a_warning() {
         ("--add-voter 3", false),
         ("--add-voter 3 --remove-voter 3", false),
     ] {
-        let report = case.report(&format!("{THREE} --add-voter 2 {steps}"), 0);
+        let report = case.report(&format!("{CONFIGS} --add-voter 2 {steps}"), 0);
         assert_ne!(
-            report.listed("problems", "irregularity").is_empty(),
+            report.entries("problems", "irregularity").is_empty(),
             is_reported,
             "{steps}"
         );
     }
     case.sh("for n in 2 3; do echo controller.quorum.auto.join.enable=true >> $n.properties; done");
-    diagnose(&case, &format!("--on 4.4.0 {THREE}"), "passed", &[]);
+    diagnose(&case, &format!("--on 4.4.0 {CONFIGS}"), "passed", &[]);
     diagnose(&case, &options, "warning", &["are not voters"]);
 }
 
@@ -186,18 +169,21 @@ fn only_the_first_format_asks_for_a_new_cluster_id() {
     for quorum in ["bootstrap.servers=c1:9093", "voters=1@c1:9093"] {
         let command =
             format!("{DIAGNOSE} --on 4.0.0 -c 1.properties --unformatted 1 --procedure 1");
-        let text =
-            controllers(quorum).expect(&command, 1, &["was ever formatted", "random-uuid once"]);
+        let text = Case::with_controllers(quorum).expect(
+            &command,
+            1,
+            &["was ever formatted", "random-uuid once"],
+        );
         assert!(
             !text.contains("aside") && !text.contains("of a broker"),
             "{text}"
         );
     }
-    let case = controllers("voters=1@c1:9093,2@c2:9093,3@c3:9093");
+    let case = Case::with_controllers("voters=1@c1:9093,2@c2:9093,3@c3:9093");
     case.sh("for n in 1 2; do kraftsim format --kafka 4.0.0 -t a3JhZnRzaW0tb3JhY2xlMQ -c $n.properties; done");
     let text = diagnose(
         &case,
-        &format!("--on 4.0.0 {THREE} --unformatted 3 --verbose"),
+        &format!("--on 4.0.0 {CONFIGS} --unformatted 3 --verbose"),
         "unhealthy",
         &["--cluster-id=a3Jh"],
     );

@@ -1,4 +1,4 @@
-//! Runs the program on inputs as operators have them.
+//! Tests the binary on the inputs that operators supply: configuration files, Compose projects, log directories and archives.
 
 #![cfg(feature = "cli")]
 

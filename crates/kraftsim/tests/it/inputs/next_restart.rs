@@ -1,4 +1,5 @@
-//! `diagnose` warns exactly of the logs that the next restart replays wrongly.
+//! Tests that `diagnose` warns if and only if the next restart would replay the metadata log incorrectly, for example by restoring
+//! the config of a deleted topic.
 
 use determinism::Rng;
 use serde_json::Value;
@@ -7,12 +8,12 @@ use crate::inputs::case::Case;
 
 const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
-const CONFIGURED: &str = "create-topic orders config retention.ms 1000";
-const PLAIN: &str = "create-topic orders";
+const CREATE_WITH_CONFIG: &str = "create-topic orders config retention.ms 1000";
+const CREATE: &str = "create-topic orders";
 const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
-/// Keeps the directories after these requests. `after.scenario` continues with a restart.
+/// Runs the requests and saves the nodes' directories in `kept/before`. Also writes `after.scenario`, which adds a restart.
 fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     let (case, requests) = (Case::empty(), requests.join("\nrun 200ms\ntry "));
     let scenario = format!(
@@ -25,7 +26,7 @@ fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     case
 }
 
-fn is_warned(case: &Case, release: &str) -> bool {
+fn has_warning(case: &Case, release: &str) -> bool {
     let output = case.sh(&format!(
         "kraftsim diagnose --on {release} {NODES} --json 2>/dev/null || [ $? = 1 ]"
     ));
@@ -38,16 +39,16 @@ fn is_warned(case: &Case, release: &str) -> bool {
 }
 
 #[test]
-fn a_returning_config_fails_only_if_its_topic_exists_again() {
+fn a_resurrected_config_fails_only_if_its_topic_was_recreated() {
     let workaround = "set-topic-config orders retention.ms 604800000";
     for (requests, warns, status) in [
-        (&[CONFIGURED, DELETE, PLAIN][..], true, 1),
-        (&[CONFIGURED, DELETE], true, 0),
-        (&[CONFIGURED, DELETE, PLAIN, workaround], false, 0),
-        (&[PLAIN, DELETE, CONFIGURED], false, 0),
+        (&[CREATE_WITH_CONFIG, DELETE, CREATE][..], true, 1),
+        (&[CREATE_WITH_CONFIG, DELETE], true, 0),
+        (&[CREATE_WITH_CONFIG, DELETE, CREATE, workaround], false, 0),
+        (&[CREATE, DELETE, CREATE_WITH_CONFIG], false, 0),
     ] {
         let case = cluster("4.4.0", 1_000_000, requests);
-        assert_eq!(is_warned(&case, "4.4.0"), warns, "{requests:?}");
+        assert_eq!(has_warning(&case, "4.4.0"), warns, "{requests:?}");
         case.expect(
             &format!("kraftsim rehearse --on 4.4.0 {NODES} --require no-loss"),
             status,
@@ -57,9 +58,9 @@ fn a_returning_config_fails_only_if_its_topic_exists_again() {
 }
 
 #[test]
-fn an_upgrade_can_bring_the_bug() {
-    let case = cluster("3.7.2", 1_000_000, &[CONFIGURED, DELETE, PLAIN]);
-    assert!(!is_warned(&case, "3.7.2"));
+fn an_upgrade_can_introduce_the_replay_bug() {
+    let case = cluster("3.7.2", 1_000_000, &[CREATE_WITH_CONFIG, DELETE, CREATE]);
+    assert!(!has_warning(&case, "3.7.2"));
     case.expect(
         &format!("kraftsim rehearse --on 3.7.2 --roll 3.9.2 {NODES} --require no-loss"),
         1,
@@ -68,8 +69,12 @@ fn an_upgrade_can_bring_the_bug() {
 }
 
 #[test]
-fn an_upgrade_can_bring_the_bug_to_a_broker_that_is_not_given() {
-    let case = cluster("3.7.2", 1_000_000, &[RESTART, CONFIGURED, DELETE, PLAIN]);
+fn an_upgrade_warns_about_a_broker_missing_from_the_input() {
+    let case = cluster(
+        "3.7.2",
+        1_000_000,
+        &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
+    );
     let status = |steps: &str| {
         let command = format!(
             "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/before/node-1/server.properties --json 2>/dev/null"
@@ -82,8 +87,8 @@ fn an_upgrade_can_bring_the_bug_to_a_broker_that_is_not_given() {
 #[test]
 fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
     let requests = [
-        CONFIGURED,
-        PLAIN,
+        CREATE_WITH_CONFIG,
+        CREATE,
         DELETE,
         DELETE,
         "alter-config cluster set min.insync.replicas 1",
@@ -91,7 +96,7 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
         "set-credential bob SCRAM-SHA-256",
         "delete-credential bob SCRAM-SHA-256",
     ];
-    let warned = (1..=16).filter(|seed| {
+    let seeds_with_warning = (1..=16).filter(|seed| {
         let mut rng = Rng::from_seed(*seed);
         let mut history: Vec<&str> = (0..9).map(|_| *rng.pick(&requests).unwrap()).collect();
         if seed % 2 == 0 {
@@ -99,47 +104,51 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
         }
         let release = *rng.pick(&["4.1.2", "4.4.0"]).unwrap();
         let case = cluster(release, *rng.pick(&[1_500, 1_000_000]).unwrap(), &history);
-        let warns = is_warned(&case, release);
+        let warns = has_warning(&case, release);
         case.expect("kraftsim run after.scenario", warns.into(), &[]);
         warns
     });
-    assert!((2..=14).contains(&warned.count()));
+    assert!((2..=14).contains(&seeds_with_warning.count()));
 }
 
 #[test]
-fn a_config_in_the_snapshots_and_a_broker_that_is_not_given_are_named() {
+fn stale_snapshot_configs_and_unchecked_brokers_are_reported() {
     const CONTROLLER: &str =
         "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties --json";
-    let kept = cluster(
+    let case = cluster(
         "4.4.0",
         1_000_000,
         &[
-            CONFIGURED,
+            CREATE_WITH_CONFIG,
             DELETE,
             &format!("{RESTART}\nexpect violation SNAP-3"),
         ],
     );
-    kept.expect(CONTROLLER, 1, &["\"unsafe-restart\""]);
-    let unseen = cluster("4.4.0", 1_000_000, &[RESTART, CONFIGURED, DELETE, PLAIN]);
-    unseen.expect(CONTROLLER, 0, &["\"unsafe-restart\""]);
+    case.expect(CONTROLLER, 1, &["\"unsafe-restart\""]);
+    let case = cluster(
+        "4.4.0",
+        1_000_000,
+        &[RESTART, CREATE_WITH_CONFIG, DELETE, CREATE],
+    );
+    case.expect(CONTROLLER, 0, &["\"unsafe-restart\""]);
 }
 
 #[test]
-fn damage_in_a_snapshot_has_its_cause() {
+fn damage_already_in_a_snapshot_is_reported() {
     let restart = format!("{RESTART}\nexpect violation SNAP-3");
     for (history, _) in REPAIRS {
         let case = cluster("4.4.0", 1_000_000, &[&history[..], &[&restart]].concat());
         let command =
             "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
         case.expect(command, 1, &["already"]);
-        assert!(!is_warned(&cluster("4.4.0", 1, &history), "4.4.0"));
+        assert!(!has_warning(&cluster("4.4.0", 1, &history), "4.4.0"));
     }
 }
 
 /// Each history that triggers a bug, with the request that `diagnose` recommends for it.
 const REPAIRS: [([&str; 3], &str); 2] = [
     (
-        [CONFIGURED, DELETE, PLAIN],
+        [CREATE_WITH_CONFIG, DELETE, CREATE],
         "set-topic-config orders retention.ms 604800000",
     ),
     (
@@ -161,7 +170,7 @@ fn a_damaged_broker_passes_after_the_recommended_request() {
             for (last, status) in [("create-topic last", 1), (repair, 0)] {
                 let requests = [&[RESTART, settings], &history[..], &[restart, last]].concat();
                 let case = cluster("4.4.0", 1_000_000, &requests);
-                assert_eq!(is_warned(&case, "4.4.0"), status == 1, "{requests:?}");
+                assert_eq!(has_warning(&case, "4.4.0"), status == 1, "{requests:?}");
                 case.expect(
                     &format!("kraftsim diagnose --on 4.4.0 {NODES}"),
                     status,

@@ -1,4 +1,4 @@
-//! A step passes only if it has its effect, and a step that cannot be planned names its line.
+//! Tests that a `rehearse` step fails if it has no effect, and that errors in a path file include the line number.
 
 use serde_json::Value;
 
@@ -8,24 +8,16 @@ const REHEARSE: &str =
     "kraftsim rehearse --seeds 1 --new-cluster -c 1.properties -c 2.properties -c 3.properties";
 
 fn static_quorum() -> Case {
-    let case = Case::empty();
-    for id in 1..=3 {
-        let properties = format!(
-            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
-             controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\n"
-        );
-        case.write(&format!("{id}.properties"), properties);
-    }
-    case
+    Case::with_controllers("voters=1@c1:9093,2@c2:9093,3@c3:9093")
 }
 
 #[track_caller]
-fn check(case: &Case, steps: &str, has_effect: bool) {
+fn assert_effect(case: &Case, steps: &str, has_effect: bool) {
     let command = format!("{REHEARSE} {steps} --require healthy --json 2>/dev/null");
     let output = case.expect(&command, i32::from(!has_effect), &[]);
     let report = Report(serde_json::from_str::<Value>(&output).unwrap());
     assert_eq!(
-        report.listed("problems", "no-effect").is_empty(),
+        report.entries("problems", "no-effect").is_empty(),
         has_effect,
         "{steps}"
     );
@@ -47,18 +39,18 @@ fn a_generated_roll_passes_exactly_if_its_node_ends_on_the_release() {
                 (format!("{stop} {roll} {start}"), true),
                 (format!("{stop} {roll} {start}=4.3.1"), false),
             ] {
-                check(&case, &format!("--on 4.3.1 {steps}"), has_effect);
+                assert_effect(&case, &format!("--on 4.3.1 {steps}"), has_effect);
             }
         }
     }
-    check(&case, "--on 4.3.1 --stop 3 --roll 4.4.0", true);
-    check(&case, "--on 4.3.1 --stop 3 --roll 4.4.0 --roll 4.4.0", true);
-    check(
+    assert_effect(&case, "--on 4.3.1 --stop 3 --roll 4.4.0", true);
+    assert_effect(&case, "--on 4.3.1 --stop 3 --roll 4.4.0 --roll 4.4.0", true);
+    assert_effect(
         &case,
         "--on 4.3.1 --roll 4.4.0 1 --stop 3 --roll 3=4.4.0",
         false,
     );
-    check(&case, "--on 4.3.1 --roll 3=4.4.0 1", false);
+    assert_effect(&case, "--on 4.3.1 --roll 3=4.4.0 1", false);
 }
 
 #[test]
@@ -66,7 +58,7 @@ fn a_configuration_that_no_process_reads_has_no_effect() {
     let case = static_quorum();
     case.sh("(cat 1.properties; echo num.io.threads=4) > new.properties");
     for id in 1..=2 {
-        check(
+        assert_effect(
             &case,
             &format!("--on 4.4.0 --then-config 1=new.properties --roll 4.4.0 {id}"),
             id == 1,
@@ -78,12 +70,12 @@ fn a_configuration_that_no_process_reads_has_no_effect() {
 fn an_accepted_update_must_change_the_level() {
     let case = static_quorum();
     for (release, has_effect) in [("4.0.2", false), ("4.1.2", true), ("4.4.0", true)] {
-        check(
+        assert_effect(
             &case,
             &format!("--on 3.9.2 --roll {release} --upgrade-feature kraft.version=1"),
             has_effect,
         );
-        check(
+        assert_effect(
             &case,
             &format!("--on 3.9.2 --roll {release} --release-version 4.0"),
             true,
@@ -92,7 +84,7 @@ fn an_accepted_update_must_change_the_level() {
 }
 
 #[test]
-fn a_path_file_gets_places_and_names_of_levels() {
+fn path_file_errors_show_line_numbers_and_version_names() {
     let case = static_quorum();
     let command = format!("{REHEARSE} --require healthy --path plan");
     case.write("plan", "on 4.3.1\nroll brokers to 4.4.0\n");
@@ -104,9 +96,6 @@ fn a_path_file_gets_places_and_names_of_levels() {
         "on 4.3.1\nroll 4.4.0\nupgrade --release-version 4.4 # last\n",
     );
     case.sh(&command);
-    assert!(
-        !case
-            .expect(&format!("{command} --kill 9"), 2, &[])
-            .contains("plan:")
-    );
+    let output = case.expect(&format!("{command} --kill 9"), 2, &[]);
+    assert!(!output.contains("plan:"));
 }

@@ -1,13 +1,13 @@
-//! `kraftsim live` on loopback, without Java.
+//! Tests `kraftsim live`, which runs a modelled controller on real sockets and files. The tests use loopback and need no JVM.
 #![cfg(feature = "cli")]
 
-mod lab;
+mod cluster;
 mod properties;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
-use lab::{LOG, Lab, exchange, is_written, wait_for};
+use cluster::{LOG, LiveCluster, exchange, try_write, wait_for};
 use live::limits::{MAX_CONNECTIONS, MAX_REQUEST_BYTES};
 
 fn contains(log: &[u8], value: &str) -> bool {
@@ -17,41 +17,38 @@ fn contains(log: &[u8], value: &str) -> bool {
 
 #[test]
 fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
-    let mut lab = Lab::of(3);
+    let mut cluster = LiveCluster::new(3);
     for node in 1..=3 {
-        lab.start(node, &format!("--record {node}.jsonl"));
+        cluster.start(node, &format!("--record {node}.jsonl"));
     }
     assert!(
-        lab.output(1).contains("laboratory tool") && lab.output(1).contains("address=127.0.0.1:")
+        cluster.output(1).contains("laboratory tool")
+            && cluster.output(1).contains("address=127.0.0.1:")
     );
     let values = ["7000001", "7000002", "7000003"];
-    let killed = lab.write(values[0]);
-    assert_eq!(lab.end(killed, "KILL"), None);
-    lab.write(values[1]);
-    lab.start(killed, "--record again.jsonl");
+    let killed_node = cluster.write(values[0]);
+    assert_eq!(cluster.kill(killed_node, "KILL"), None);
+    cluster.write(values[1]);
+    cluster.start(killed_node, "--record again.jsonl");
     wait_for("the restarted node", || {
-        contains(&lab.log(killed), values[1]).then_some(())
+        contains(&cluster.log(killed_node), values[1]).then_some(())
     });
-    let stopped = lab.write(values[1]);
-    assert_eq!(lab.end(stopped, "TERM"), Some(0));
-    assert!(
-        lab.output(stopped)
-            .split("shuts down")
-            .nth(1)
-            .unwrap()
-            .contains("role=Resigned")
-    );
-    let leader = lab.write(values[2]);
-    let committed = lab.log(leader);
-    assert!(values.iter().all(|value| contains(&committed, value)));
-    lab.start(stopped, "");
+    let stopped_node = cluster.write(values[1]);
+    assert_eq!(cluster.kill(stopped_node, "TERM"), Some(0));
+    let output = cluster.output(stopped_node);
+    let shutdown_log = output.split("shuts down").nth(1).unwrap();
+    assert!(shutdown_log.contains("role=Resigned"));
+    let leader = cluster.write(values[2]);
+    let committed_log = cluster.log(leader);
+    assert!(values.iter().all(|value| contains(&committed_log, value)));
+    cluster.start(stopped_node, "");
     wait_for("equal logs", || {
         (1..=3)
-            .all(|node| lab.log(node).starts_with(&committed))
+            .all(|node| cluster.log(node).starts_with(&committed_log))
             .then_some(())
     });
     for recording in ["1", "2", "3", "again"] {
-        let (code, output) = lab.run(&format!("live --replay {recording}.jsonl"));
+        let (code, output) = cluster.run(&format!("live --replay {recording}.jsonl"));
         assert!(
             code == 0 && output.starts_with("the same outputs"),
             "{output}"
@@ -60,40 +57,31 @@ fn three_nodes_keep_their_writes_through_a_kill_and_a_shutdown() {
 }
 
 #[test]
-fn a_replay_notices_any_other_input_or_rule() {
-    let mut lab = Lab::of(1);
-    lab.start(1, "--record a.jsonl");
-    lab.write("7000001");
-    lab.end(1, "INT");
-    assert_eq!(
-        fs::metadata(lab.path("a.jsonl"))
-            .unwrap()
-            .permissions()
-            .mode()
-            & 0o777,
-        0o600
-    );
-    let (code, output) = lab.run("live --replay a.jsonl --report a.html");
+fn a_replay_detects_changed_inputs_and_rules() {
+    let mut cluster = LiveCluster::new(1);
+    cluster.start(1, "--record a.jsonl");
+    cluster.write("7000001");
+    cluster.kill(1, "INT");
+    let metadata = fs::metadata(cluster.path("a.jsonl")).unwrap();
+    assert_eq!(metadata.permissions().mode() & 0o777, 0o600);
+    let (code, output) = cluster.run("live --replay a.jsonl --report a.html");
     assert!(
         code == 0 && output.contains("node 1 exits: stopped"),
         "{output}"
     );
-    assert!(
-        fs::read_to_string(lab.path("a.html"))
-            .unwrap()
-            .contains("Passed</strong> the same outputs")
-    );
-    let (code, output) = lab.run("live --replay a.jsonl --kafka 4.3.1");
+    let report = fs::read_to_string(cluster.path("a.html")).unwrap();
+    assert!(report.contains("Passed</strong> the same outputs"));
+    let (code, output) = cluster.run("live --replay a.jsonl --kafka 4.3.1");
     assert!(
         code == 1 && output.contains("other outputs at line"),
         "{output}"
     );
-    let text = fs::read_to_string(lab.path("a.jsonl")).unwrap();
+    let text = fs::read_to_string(cluster.path("a.jsonl")).unwrap();
     let without_requests: String = text
         .split_inclusive('\n')
         .filter(|line| !line.contains("\"request\""))
         .collect();
-    for (edited, code, words) in [
+    for (recording, code, message) in [
         (without_requests, 1, "other outputs"),
         (
             text.replacen("\"wall_clock_ms\":1", "\"wall_clock_ms\":2", 1),
@@ -118,74 +106,75 @@ fn a_replay_notices_any_other_input_or_rule() {
         ),
         (String::new(), 2, "line 1"),
     ] {
-        fs::write(lab.path("b.jsonl"), edited).unwrap();
-        let result = lab.run("live --replay b.jsonl");
+        fs::write(cluster.path("b.jsonl"), recording).unwrap();
+        let result = cluster.run("live --replay b.jsonl");
         assert!(
-            result.0 == code && result.1.contains(words),
-            "{words}: {result:?}"
+            result.0 == code && result.1.contains(message),
+            "{message}: {result:?}"
         );
     }
 }
 
 #[test]
 fn a_bad_frame_closes_only_its_connection() {
-    let mut lab = Lab::of(1);
-    lab.start(1, "");
-    lab.write("7000001");
-    let mut bystander = lab.connect(1);
+    let mut cluster = LiveCluster::new(1);
+    cluster.start(1, "");
+    cluster.write("7000001");
+    let mut good_connection = cluster.connect(1);
     let too_large = (MAX_REQUEST_BYTES as u32 + 1).to_be_bytes();
-    let (metadata, cut_vote) = (
-        b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff",
-        b"\0\0\0\x0c\0\x34\0\0\0\0\0\x01\xff\xff\0\x7f",
-    );
+    let metadata = b"\0\0\0\x0a\0\x03\0\x01\0\0\0\x01\xff\xff";
+    let truncated_vote = b"\0\0\0\x0c\0\x34\0\0\0\0\0\x01\xff\xff\0\x7f";
     for frame in [
         &too_large[..],
         &[0xff; 4],
         &[0; 4],
         b"GET / HTTP/1.1\r\n",
         metadata,
-        cut_vote,
+        truncated_vote,
     ] {
-        assert_eq!(exchange(&mut lab.connect(1), frame), None, "{frame:?}");
-        assert!(is_written(&mut bystander, "7000002"));
+        assert_eq!(exchange(&mut cluster.connect(1), frame), None, "{frame:?}");
+        assert!(try_write(&mut good_connection, "7000002"));
     }
-    let crowd: Vec<_> = (0..MAX_CONNECTIONS).map(|_| lab.connect(1)).collect();
-    assert!(!is_written(&mut lab.connect(1), "7000003"));
-    assert!(is_written(&mut bystander, "7000004"));
-    drop(crowd);
-    lab.write("7000005");
+    let idle_connections: Vec<_> = (0..MAX_CONNECTIONS).map(|_| cluster.connect(1)).collect();
+    assert!(!try_write(&mut cluster.connect(1), "7000003"));
+    assert!(try_write(&mut good_connection, "7000004"));
+    drop(idle_connections);
+    cluster.write("7000005");
 }
 
 #[test]
 fn a_directory_in_use_or_with_a_foreign_log_is_refused() {
-    let mut lab = Lab::of(1);
-    let refuses = |lab: &Lab, words: &str| {
-        let (code, output) = lab.run("live -c 1.properties --kafka 4.4.0");
-        assert!(code == 2 && output.contains(words), "{output}");
+    let mut cluster = LiveCluster::new(1);
+    let assert_refused = |cluster: &LiveCluster, message: &str| {
+        let (code, output) = cluster.run("live -c 1.properties --kafka 4.4.0");
+        assert!(code == 2 && output.contains(message), "{output}");
     };
-    lab.start(1, "--record a.jsonl");
-    lab.write("7000001");
-    refuses(&lab, "data-1/.lock: another process holds it");
-    lab.end(1, "KILL");
-    let mark = lab.path("data-1/__cluster_metadata-0/kraftsim-live");
-    let older = fs::read(&mark).unwrap();
-    lab.start(1, "");
-    lab.write("7000002");
-    lab.end(1, "KILL");
-    let log = lab.log(1);
-    fs::write(&mark, older).unwrap();
-    refuses(&lab, "--allow-foreign-log");
-    fs::remove_file(&mark).unwrap();
-    refuses(&lab, "--allow-foreign-log");
-    assert_eq!(fs::read(lab.path(&format!("data-1/{LOG}"))).unwrap(), log);
-    lab.start(1, "--allow-foreign-log");
-    lab.write("7000003");
+    cluster.start(1, "--record a.jsonl");
+    cluster.write("7000001");
+    assert_refused(&cluster, "data-1/.lock: another process holds it");
+    cluster.kill(1, "KILL");
+    let marker_file = cluster.path("data-1/__cluster_metadata-0/kraftsim-live");
+    let stale_marker = fs::read(&marker_file).unwrap();
+    cluster.start(1, "");
+    cluster.write("7000002");
+    cluster.kill(1, "KILL");
+    let log = cluster.log(1);
+    fs::write(&marker_file, stale_marker).unwrap();
+    assert_refused(&cluster, "--allow-foreign-log");
+    fs::remove_file(&marker_file).unwrap();
+    assert_refused(&cluster, "--allow-foreign-log");
+    assert_eq!(
+        fs::read(cluster.path(&format!("data-1/{LOG}"))).unwrap(),
+        log
+    );
+    cluster.start(1, "--allow-foreign-log");
+    cluster.write("7000003");
 }
 
 #[test]
 fn unsafe_setups_are_refused_before_anything_is_written() {
-    let lab = Lab::of(1);
-    for (lines, words) in [
+    let cluster = LiveCluster::new(1);
+    for (lines, message) in [
         (
             "listeners=CONTROLLER://192.0.2.1:9093",
             "192.0.2.1 is not a loopback address",
@@ -212,9 +201,9 @@ fn unsafe_setups_are_refused_before_anything_is_written() {
         ),
         ("log.dirs=elsewhere", "is not formatted"),
     ] {
-        lab.configure(1, lines);
-        let (code, output) = lab.run("live -c 1.properties --kafka 4.4.0 --record a.jsonl");
-        assert!(code == 2 && output.contains(words), "{output}");
-        assert!(!lab.path("a.jsonl").exists() && !lab.path("data-1/.lock").exists());
+        cluster.configure(1, lines);
+        let (code, output) = cluster.run("live -c 1.properties --kafka 4.4.0 --record a.jsonl");
+        assert!(code == 2 && output.contains(message), "{output}");
+        assert!(!cluster.path("a.jsonl").exists() && !cluster.path("data-1/.lock").exists());
     }
 }

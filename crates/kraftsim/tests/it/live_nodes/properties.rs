@@ -1,8 +1,8 @@
-//! A property has its effect, or is reported.
+//! Tests that a live node either applies a server property or reports it as ignored.
 
-use super::lab::{Lab, exchange};
+use super::cluster::{LiveCluster, exchange};
 
-/// `ApiVersions` in version 0, padded to a size.
+/// Builds an `ApiVersions` v0 request, padded to `size` bytes.
 fn request(size: u8) -> Vec<u8> {
     let mut frame = vec![0, 0, 0, size, 0, 18];
     frame.resize(4 + usize::from(size), 0);
@@ -10,16 +10,16 @@ fn request(size: u8) -> Vec<u8> {
 }
 
 #[test]
-fn a_request_above_the_configured_size_is_refused_and_other_properties_are_named() {
-    let mut lab = Lab::of(1);
-    lab.configure(
+fn oversized_requests_are_refused_and_ignored_properties_are_reported() {
+    let mut cluster = LiveCluster::new(1);
+    cluster.configure(
         1,
         "socket.request.max.bytes=200\nssl.key.password=MARKER\nMARKER.continued",
     );
-    lab.start(1, "");
-    assert!(exchange(&mut lab.connect(1), &request(200)).is_some());
-    assert_eq!(exchange(&mut lab.connect(1), &request(201)), None);
-    let output = lab.output(1);
+    cluster.start(1, "");
+    assert!(exchange(&mut cluster.connect(1), &request(200)).is_some());
+    assert_eq!(exchange(&mut cluster.connect(1), &request(201)), None);
+    let output = cluster.output(1);
     assert!(output.contains("ssl.key.password"), "{output}");
     assert!(
         !output.contains("MARKER") && !output.contains("socket.request"),
@@ -29,8 +29,8 @@ fn a_request_above_the_configured_size_is_refused_and_other_properties_are_named
 
 #[test]
 fn an_idle_connection_is_closed() {
-    let mut lab = Lab::of(1);
-    lab.configure(1, "connections.max.idle.ms=200");
-    lab.start(1, "");
-    assert_eq!(exchange(&mut lab.connect(1), &[]), None);
+    let mut cluster = LiveCluster::new(1);
+    cluster.configure(1, "connections.max.idle.ms=200");
+    cluster.start(1, "");
+    assert_eq!(exchange(&mut cluster.connect(1), &[]), None);
 }

@@ -1,4 +1,4 @@
-//! Live nodes as processes in one folder, and a client for them.
+//! Runs `kraftsim live` controllers as child processes in a temporary directory, and sends requests to them.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -23,24 +23,24 @@ const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
 const TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
 
-pub(super) struct Lab {
+pub(super) struct LiveCluster {
     folder: TempDir,
     pub ports: BTreeMap<i32, u16>,
     children: BTreeMap<i32, Child>,
 }
 
-pub(super) fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
-    let began = Instant::now();
+pub(super) fn wait_for<T>(description: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
+    let started_at = Instant::now();
     loop {
-        if let Some(found) = attempt() {
-            return found;
+        if let Some(value) = attempt() {
+            return value;
         }
-        assert!(began.elapsed() < TIMEOUT, "waited for {what}");
+        assert!(started_at.elapsed() < TIMEOUT, "waited for {description}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
 
-/// Below the range of ephemeral ports, so that no connection of another test takes it before its node starts.
+/// Returns a free port below the ephemeral range, so that no outgoing connection takes the port before the node binds it.
 fn free_port() -> u16 {
     static NEXT: AtomicU8 = AtomicU8::new(0);
     let first = 10_000 + (std::process::id() % 70) as u16 * 256;
@@ -52,29 +52,25 @@ fn free_port() -> u16 {
     })
 }
 
-impl Lab {
-    /// Formatted directories of a static quorum.
-    pub(super) fn of(nodes: i32) -> Self {
+impl LiveCluster {
+    /// Configures and formats a static quorum of `nodes` controllers, without starting them.
+    pub(super) fn new(nodes: i32) -> Self {
         let ports = (1..=nodes).map(|node| (node, free_port())).collect();
-        let lab = Lab {
+        let cluster = LiveCluster {
             folder: tempfile::tempdir().unwrap(),
             ports,
             children: BTreeMap::new(),
         };
         for node in 1..=nodes {
-            lab.configure(node, "");
-            assert_eq!(
-                lab.run(&format!(
-                    "format --kafka 4.4.0 -c {node}.properties -t a3JhZnRzaW0tdGVzdHMtMQ"
-                ))
-                .0,
-                0
-            );
+            cluster.configure(node, "");
+            let line =
+                format!("format --kafka 4.4.0 -c {node}.properties -t a3JhZnRzaW0tdGVzdHMtMQ");
+            assert_eq!(cluster.run(&line).0, 0);
         }
-        lab
+        cluster
     }
 
-    pub(super) fn configure(&self, node: i32, last_lines: &str) {
+    pub(super) fn configure(&self, node: i32, extra_properties: &str) {
         let voters: Vec<String> = self
             .ports
             .iter()
@@ -82,7 +78,7 @@ impl Lab {
             .collect();
         let text = format!(
             "process.roles=controller\nnode.id={node}\ncontroller.listener.names=CONTROLLER\nlisteners=CONTROLLER://:{}\n\
-             controller.quorum.voters={}\nlog.dirs=data-{node}\n{last_lines}\n",
+             controller.quorum.voters={}\nlog.dirs=data-{node}\n{extra_properties}\n",
             self.ports[&node],
             voters.join(",")
         );
@@ -110,16 +106,16 @@ impl Lab {
             .unwrap()
     }
 
-    /// The exit status, and both outputs.
+    /// Runs a command, and returns its exit status (-1 if it was killed) and its combined stdout and stderr.
     pub(super) fn run(&self, line: &str) -> (i32, String) {
         let mut child = self.spawn(line, "out");
-        let began = Instant::now();
+        let started_at = Instant::now();
         wait_for(line, || {
             child
                 .try_wait()
                 .unwrap()
                 .map(drop)
-                .or_else(|| (began.elapsed() > TIMEOUT / 2).then(|| child.kill().unwrap()))
+                .or_else(|| (started_at.elapsed() > TIMEOUT / 2).then(|| child.kill().unwrap()))
         });
         (
             child.wait().unwrap().code().unwrap_or(-1),
@@ -145,7 +141,7 @@ impl Lab {
     }
 
     /// Sends a signal, and returns the exit status.
-    pub(super) fn end(&mut self, node: i32, signal: &str) -> Option<i32> {
+    pub(super) fn kill(&mut self, node: i32, signal: &str) -> Option<i32> {
         let mut child = self.children.remove(&node).unwrap();
         Command::new("sh")
             .args(["-c", &format!("kill -{signal} {}", child.id())])
@@ -166,12 +162,12 @@ impl Lab {
             self.children
                 .keys()
                 .copied()
-                .find(|node| is_written(&mut self.connect(*node), value))
+                .find(|node| try_write(&mut self.connect(*node), value))
         })
     }
 }
 
-impl Drop for Lab {
+impl Drop for LiveCluster {
     fn drop(&mut self) {
         for child in self.children.values_mut() {
             child.kill().unwrap();
@@ -180,7 +176,7 @@ impl Drop for Lab {
     }
 }
 
-/// The next frame; `None` if the node has closed the connection.
+/// Sends a request and returns the response frame, or `None` if the node has closed the connection.
 pub(super) fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> {
     let mut size = [0; 4];
     if let Err(error) = stream
@@ -190,7 +186,7 @@ pub(super) fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> 
         assert_ne!(
             error.kind(),
             std::io::ErrorKind::WouldBlock,
-            "neither a response nor an end"
+            "the node neither responded nor closed the connection"
         );
         return None;
     }
@@ -199,7 +195,8 @@ pub(super) fn exchange(stream: &mut TcpStream, request: &[u8]) -> Option<Bytes> 
     Some(frame.into())
 }
 
-pub(super) fn is_written(stream: &mut TcpStream, value: &str) -> bool {
+/// Sets the cluster-wide `log.retention.ms` to `value`, and returns whether the node acknowledged the write.
+pub(super) fn try_write(stream: &mut TcpStream, value: &str) -> bool {
     let request = ControllerRequest::SetConfigs(SetConfigs {
         resource: ConfigResource {
             kind: ResourceKind::Broker,
@@ -207,15 +204,10 @@ pub(super) fn is_written(stream: &mut TcpStream, value: &str) -> bool {
         },
         values: vec![("log.retention.ms".to_owned(), value.to_owned())],
     });
-    let (api, message) = (
-        ControllerApi::IncrementalAlterConfigs.into(),
-        ControllerMessage::of_request(&request, 1).unwrap(),
-    );
-    let response = exchange(
-        stream,
-        &request_frame(api, 1, 7, Message::Controller(message)).unwrap(),
-    );
-    response.is_some_and(|frame| {
+    let api = ControllerApi::IncrementalAlterConfigs.into();
+    let message = ControllerMessage::of_request(&request, 1).unwrap();
+    let request = request_frame(api, 1, 7, Message::Controller(message)).unwrap();
+    exchange(stream, &request).is_some_and(|frame| {
         match Frame::<ResponseHeader>::decode(api, 1, &frame)
             .unwrap()
             .message

@@ -1,4 +1,4 @@
-//! Upgrade paths with the faults and invariants of a caller, through the documented API alone.
+//! Tests upgrade paths with custom faults and invariants, using only the documented API.
 
 use kraftsim::metadata::MetadataRecord;
 use kraftsim::upgrade::{
@@ -12,7 +12,7 @@ fn roll() -> PathBuilder {
 }
 
 /// The number of crashes at disk operations, from a replay of the exported scenario.
-fn crashes(outcome: &Outcome) -> usize {
+fn crash_count(outcome: &Outcome) -> usize {
     let replay = kraftsim::play(&outcome.scenario().to_string()).unwrap();
     let lines = replay.printed.iter().flatten();
     lines
@@ -21,22 +21,25 @@ fn crashes(outcome: &Outcome) -> usize {
 }
 
 #[test]
-fn a_crash_either_happens_or_is_listed() {
-    let starts: [fn() -> PathBuilder; 3] = [
+fn a_crash_either_happens_or_is_reported_as_unfired() {
+    let builders: [fn() -> PathBuilder; 3] = [
         || Path::builder(Release::V4_4_0),
         roll,
         || Path::builder(Release::V4_4_0).step(Step::Reformat(NodeId(2))),
     ];
-    let mut listed = [0, 0];
-    for start in starts {
+    let mut runs_by_unfired_count = [0, 0];
+    for builder in builders {
         for point in CRASH_POINTS {
-            let outcome = run(&start().with_crash(NodeId(2), point).build().unwrap(), 1);
+            let outcome = run(&builder().with_crash(NodeId(2), point).build().unwrap(), 1);
             let unfired = outcome.unfired_faults().len();
-            assert_eq!(unfired + crashes(&outcome), 1, "{outcome}");
-            listed[unfired] += 1;
+            assert_eq!(unfired + crash_count(&outcome), 1, "{outcome}");
+            runs_by_unfired_count[unfired] += 1;
         }
     }
-    assert!(listed.iter().all(|count| *count > 3), "{listed:?}");
+    assert!(
+        runs_by_unfired_count.iter().all(|count| *count > 3),
+        "{runs_by_unfired_count:?}"
+    );
 }
 
 #[test]
@@ -48,17 +51,17 @@ fn the_text_and_the_scenario_name_a_crash_that_did_not_happen() {
         panic!("{outcome}");
     };
     for text in [outcome.to_string(), outcome.scenario().to_string()] {
-        let names =
+        let reports_fault =
             |line: &str| line.contains("did not happen") && line.ends_with(&fault.to_string());
-        assert!(text.lines().any(names), "{text}");
+        assert!(text.lines().any(reports_fault), "{text}");
     }
 }
 
 /// Limits the number of committed records that set metadata.version.
 #[derive(Clone, Debug)]
-struct FewLevels(u32);
+struct MaxUpdates(u32);
 
-impl Invariant for FewLevels {
+impl Invariant for MaxUpdates {
     fn id(&self) -> &'static str {
         "LEVEL-1"
     }
@@ -71,15 +74,15 @@ impl Invariant for FewLevels {
         "this test"
     }
 
-    fn observe(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
-        let Observed::Committed(batch) = seen.what else {
+    fn observe(&mut self, _logs: &Logs, observation: &Observation<'_>) -> Result<(), String> {
+        let Observed::Committed(batch) = observation.what else {
             return Ok(());
         };
         for record in batch.metadata() {
             if let MetadataRecord::FeatureLevel(feature) = &record.record
                 && feature.name == "metadata.version"
             {
-                self.0 = self.0.checked_sub(1).ok_or("one more is committed")?;
+                self.0 = self.0.checked_sub(1).ok_or("too many records")?;
             }
         }
         Ok(())
@@ -87,21 +90,21 @@ impl Invariant for FewLevels {
 }
 
 #[test]
-fn an_invariant_of_the_caller_judges_the_records_of_a_path() {
+fn a_custom_invariant_checks_the_committed_records() {
     let path = roll().upgrade_metadata_version("4.4-IV2").build().unwrap();
-    let quirks = BugOverrides::default();
-    let passed = run_with_invariants(&path, 1, &quirks, &[&FewLevels(2)]);
-    assert!(passed.is_as_requested(), "{passed}");
-    assert_eq!(passed.rehearsal.hash, run(&path, 1).rehearsal.hash);
+    let bugs = BugOverrides::default();
+    let outcome = run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2)]);
+    assert!(outcome.is_as_requested(), "{outcome}");
+    assert_eq!(outcome.rehearsal.hash, run(&path, 1).rehearsal.hash);
 
     let with_brokers = BrokerPath::new(path.clone(), Topology::default());
-    for failed in [
-        run_with_invariants(&path, 1, &quirks, &[&FewLevels(2), &FewLevels(1)]),
-        with_brokers.run_with_invariants(1, &quirks, &[&FewLevels(1)]),
+    for outcome in [
+        run_with_invariants(&path, 1, &bugs, &[&MaxUpdates(2), &MaxUpdates(1)]),
+        with_brokers.run_with_invariants(1, &bugs, &[&MaxUpdates(1)]),
     ] {
-        assert_eq!(failed.ending, OutcomeKind::Violated, "{failed}");
-        assert_eq!(failed.violations()[0].id, "LEVEL-1");
-        assert!(!failed.is_expected() && failed.causes().is_empty());
-        assert!(failed.scenario().to_string().contains("LEVEL-1"));
+        assert_eq!(outcome.ending, OutcomeKind::Violated, "{outcome}");
+        assert_eq!(outcome.violations()[0].id, "LEVEL-1");
+        assert!(!outcome.is_expected() && outcome.causes().is_empty());
+        assert!(outcome.scenario().to_string().contains("LEVEL-1"));
     }
 }

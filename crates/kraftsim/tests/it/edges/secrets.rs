@@ -1,0 +1,326 @@
+//! Tests that secrets are redacted. Every password in the input is set to a marker string, and no output may contain a part of it.
+
+use std::fmt::Write as _;
+use std::io::Read as _;
+
+use super::{CONTROLLER, Workdir};
+
+const MARKER_PARTS: [&str; 3] = ["ZQXJ", "WVKY", "JXQZ"];
+const ALL_LOGS: &str = "raft=trace,quorum_controller=trace,image=trace,node=trace";
+const MARKER: &str = "ZQXJ-$WVKY JXQZ";
+
+/// The keys that some release defines with the type PASSWORD, plus one with a listener prefix.
+fn password_keys() -> Vec<&'static str> {
+    let rows = include_str!("../../../../releases/data/definitions.tsv").lines();
+    let mut password_keys: Vec<&str> = rows
+        .filter_map(|row| Some(row.split_once("\tPASSWORD\t")?.0))
+        .collect();
+    assert!(password_keys.contains(&"sasl.jaas.config"));
+    password_keys.push("listener.name.x.ssl.key.password");
+    password_keys.sort_unstable();
+    password_keys.dedup();
+    password_keys
+}
+
+fn for_each_key(line: impl Fn(&str) -> String) -> String {
+    password_keys().into_iter().map(line).collect()
+}
+
+fn from_base64(text: &str) -> Vec<u8> {
+    const DIGITS: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    let (mut bytes, mut pending, mut bits) = (Vec::new(), 0_usize, 0);
+    for ch in text.bytes() {
+        pending = ((pending << 6) | DIGITS.iter().position(|digit| *digit == ch).unwrap()) & 0xffff;
+        bits += 6;
+        if bits >= 8 {
+            bits -= 8;
+            bytes.push((pending >> bits).to_le_bytes()[0]);
+        }
+    }
+    bytes
+}
+
+/// Searches for any part of the marker, through up to `depth` layers of base64 and gzip. Returns the match and the text before it.
+fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
+    let mut unpacked = Vec::new();
+    let is_gzip = flate2::read::GzDecoder::new(bytes)
+        .read_to_end(&mut unpacked)
+        .is_ok();
+    let text = String::from_utf8_lossy(if is_gzip { &unpacked } else { bytes });
+    let is_encoded = |word: &&str| word.len() >= 16;
+    let words = || text.split(|ch: char| !ch.is_ascii_alphanumeric() && !"+/".contains(ch));
+    // Long words are skipped: HTML reports embed an encoded trace player, which could contain a marker part by chance.
+    if let Some(word) =
+        words().find(|word| word.len() < 200 && MARKER_PARTS.iter().any(|part| word.contains(part)))
+    {
+        let position = text.find(word).unwrap();
+        return Some(
+            text[text.floor_char_boundary(position.saturating_sub(120))..position + word.len()]
+                .to_owned(),
+        );
+    }
+    let depth = depth.checked_sub(1)?;
+    words()
+        .filter(is_encoded)
+        .find_map(|word| find_marker(&from_base64(word), depth))
+}
+
+#[track_caller]
+fn assert_no_marker(output: std::process::Output) {
+    let bytes = [output.stdout, output.stderr].concat();
+    assert_eq!(find_marker(&bytes, 3), None);
+}
+
+/// Runs a command, and searches its stdout, stderr and HTML report for the marker.
+fn find_leak(dir: &Workdir, arguments: &str) -> Option<String> {
+    let output = dir.run(&arguments.replace("ALL", ALL_LOGS));
+    assert!(
+        matches!(output.status.code(), Some(0 | 1)),
+        "{arguments}: {output:?}"
+    );
+    let mut bytes = [output.stdout, output.stderr].concat();
+    if arguments.contains("--report page.html") {
+        bytes.extend(dir.read("page.html").into_bytes());
+        std::fs::remove_file(dir.join("page.html")).unwrap();
+    }
+    find_marker(&bytes, 3)
+}
+
+fn assert_hidden(dir: &Workdir, command: &str, flag_sets: &[&str]) {
+    for flags in flag_sets {
+        let arguments = format!("{command} {flags}");
+        assert_eq!(find_leak(dir, arguments.trim_end()), None, "{arguments}");
+    }
+}
+
+fn assert_shown_on_demand(dir: &Workdir, arguments: &str) {
+    assert_hidden(dir, arguments, &[""]);
+    assert!(
+        find_leak(dir, &format!("{arguments} --show-secrets")).is_some(),
+        "{arguments}"
+    );
+}
+
+const REHEARSE_OUTPUT_FLAGS: [&str; 4] = [
+    "-v --log ALL --report page.html",
+    "--json",
+    "--junit",
+    "--markdown",
+];
+
+#[test]
+fn scenario_commands_are_redacted() {
+    let dir = Workdir::new();
+    let settings = for_each_key(|key| format!("set {key} \"{MARKER}\"\n"));
+    let requests = for_each_key(|key| {
+        let pair = format!("{key} \"{MARKER}\"");
+        format!(
+            "alter-config broker 11 set {pair}\nalter-config cluster append {pair}\nset-topic-config t {pair}\n\
+             create-topic u config {pair}\nwhen active alter-config broker 11 set {pair}\nrun 100ms\n"
+        )
+    });
+    let start =
+        "format all\nstart all\nrun until unfenced brokers within 30s\ncreate-topic t\nrun 1s\n";
+    let late_request = format!("at 1h alter-config broker 11 set ssl.key.password \"{MARKER}\"\n");
+    dir.write(
+        "a.scenario",
+        &format!(
+            "controllers 1\nbrokers 11\n{settings}{start}{requests}{late_request}log 1\nimage 1\n"
+        ),
+    );
+    for flags in [
+        "",
+        " --json --trace",
+        " --trace --log ALL",
+        " --kafka 4.4.0 --report page.html",
+    ] {
+        assert_shown_on_demand(&dir, &format!("run a.scenario{flags}"));
+    }
+    assert_hidden(&dir, "replay a.scenario --kafka 4.3.1", &["", "--json"]);
+
+    // The saved metadata log contains the config records that the requests wrote.
+    dir.run_ok("run a.scenario --kafka 4.4.0 --keep kept");
+    let config = "kept/a/node-1/server.properties";
+    assert_shown_on_demand(&dir, "inspect kept/a/node-1");
+    assert_shown_on_demand(&dir, "inspect kept/a/node-1 --json");
+    assert_hidden(
+        &dir,
+        &format!("rehearse -c {config} --on 4.4.0 --seeds 1"),
+        &REHEARSE_OUTPUT_FLAGS,
+    );
+}
+
+#[test]
+fn an_html_report_shows_passwords_only_with_show_secrets() {
+    let dir = Workdir::new();
+    let text = "controllers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+                alter-config broker 11 set listener.name.x.ssl.key.password ZQXJ\nrun 1s\n";
+    dir.write("a.scenario", text);
+    for (page, flag) in [("masked.html", ""), ("shown.html", " --show-secrets")] {
+        dir.run_ok(&format!(
+            "run a.scenario --kafka 4.4.0 --report {page}{flag}"
+        ));
+        assert_eq!(
+            find_marker(dir.read(page).as_bytes(), 3).is_some(),
+            !flag.is_empty()
+        );
+    }
+}
+
+#[test]
+fn sweep_and_shrink_redact_scenarios() {
+    let dir = Workdir::new();
+    let settings = format!("set ssl.key.password \"{MARKER}\"\n");
+    dir.write(
+        "a.scenario",
+        &format!("controllers 1\n{settings}format 1\nstart 1\nrun until active within 10s\n"),
+    );
+    assert_shown_on_demand(&dir, "sweep a.scenario --report page.html");
+    let loss = "format all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
+                crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 10s\n";
+    dir.write(
+        "b.scenario",
+        &format!("controllers 1 2 3 4\n{settings}{loss}"),
+    );
+    assert_shown_on_demand(&dir, "shrink b.scenario --effort 1");
+}
+
+#[test]
+fn properties_and_scram_credentials_are_redacted() {
+    let dir = Workdir::new();
+    let lines = for_each_key(|key| format!("{key}={MARKER}\n"));
+    let output = dir.format(
+        &lines,
+        " --add-scram SCRAM-SHA-256=[name=a,password=ZQXJ,salt=WlFYSi1XVktZLUpYUVo=]",
+    );
+    assert_no_marker(output);
+    assert_shown_on_demand(&dir, "inspect server.properties");
+    assert_shown_on_demand(&dir, "inspect data --json");
+    let input = "-c server.properties --on 4.4.0 --seeds 1";
+    assert_shown_on_demand(&dir, &format!("rehearse {input} --report page.html"));
+    assert_hidden(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
+    assert_hidden(
+        &dir,
+        &format!("diagnose {input}"),
+        &["-v --log ALL", "--json"],
+    );
+}
+
+#[test]
+fn environment_and_compose_files_are_redacted() {
+    let dir = Workdir::new();
+    dir.format("", "");
+    let data = dir.join("data");
+    let properties = CONTROLLER.replace("=data", &format!("={}", data.display()));
+    let base_config = properties.lines().map(|line| line.split_once('=').unwrap());
+    let values = [MARKER, "$WVKY", "ZQXJ-${WVKY}"].into_iter().cycle();
+    let (mut lines, mut map, mut list) = (String::new(), String::new(), String::new());
+    for (key, value) in base_config.chain(password_keys().into_iter().zip(values)) {
+        let name = format!("KAFKA_{}", key.to_uppercase().replace('.', "_"));
+        writeln!(lines, "{name}={value}").unwrap();
+        writeln!(map, "      {name}: \"{value}\"").unwrap();
+        writeln!(list, "      - \"{name}={value}\"").unwrap();
+    }
+    let service = format!(
+        "services:\n  c1:\n    image: apache/kafka\n    volumes: [\"./data:{}\"]\n    environment:\n",
+        data.display()
+    );
+    for (file, text) in [
+        ("kafka.env", lines),
+        ("map.yml", format!("{service}{map}")),
+        ("list.yml", format!("{service}{list}")),
+    ] {
+        dir.write(file, &text);
+        let input = format!("-c {file} --on 4.4.0 --seeds 1");
+        assert_hidden(&dir, &format!("rehearse {input}"), &REHEARSE_OUTPUT_FLAGS);
+        assert_hidden(&dir, &format!("diagnose {input}"), &["-v", "--json"]);
+    }
+}
+
+#[test]
+fn mistyped_lines_are_redacted() {
+    let dir = Workdir::new();
+    dir.format("", "");
+    let properties = dir.read("server.properties");
+    let variable = |line: &str| {
+        let (key, value) = line.split_once('=').unwrap();
+        format!("KAFKA_{}={value}\n", key.to_uppercase().replace('.', "_"))
+    };
+    let variables: String = properties.lines().map(variable).collect();
+    let entry = |line| {
+        format!(
+            "      {}\"\n",
+            variable(line).trim_end().replacen('=', ": \"", 1)
+        )
+    };
+    let service = "services:\n  c1:\n    image: apache/kafka\n    environment:\n".to_owned()
+        + &properties.lines().map(entry).collect::<String>();
+    let property_lines = [
+        "ssl.key.passwordZQXJ",
+        "ssl.key.password-ZQXJ",
+        "num.io.threads=8 ssl.key.password=ZQXJ",
+        "num.io.threads=8\\\nssl.key.password=ZQXJ",
+        "ssl.key.password=a\\uZQXJ",
+        "log.dirs=d ssl.key.password=ZQXJ",
+        "log.dirs=d ssl.key.pasword=ZQXJ",
+        "num.io.threads=8ssl.kye.password=ZQXJ",
+        "num.io.threads=8 ssl.key.password\\n:ZQXJ",
+        "ssl.key.password=\nZQXJ.a",
+        "log.dirs=d ssl.key.password ZQXJ",
+    ];
+    let env_lines = [
+        "KAFKA_SSL_KEY_PASSWORD=\nZQXJ==",
+        "KAFKA_SSL_KEY_PASSWORDZQXJ=a",
+        "CLUSTER_ID=\"a KAFKA_SSL_KEY_PASSWORD=ZQXJ\"",
+        "KAFKA_NUM_IO_THREADS=\"8 DB_PASSWORD=ZQXJ\"",
+        "KAFKA_NUM_IO_THREADS=\"8 KAFKA_SSL_KEY_PASSWORD=ZQXJ\"",
+    ];
+    let mut cases = vec![("a.yml", &service, "      KAFKA_SSL_KEY_PASSWORD:ZQXJ: WVKY")];
+    cases.extend(property_lines.map(|line| ("a.properties", &properties, line)));
+    cases.extend(env_lines.map(|line| ("a.env", &variables, line)));
+    for (file, start, line) in cases {
+        dir.write(file, &format!("{start}{line}\n"));
+        let rehearse = "rehearse --kafka 4.4.0 --seeds 1";
+        for command in [
+            &format!("{rehearse} -v -c"),
+            &format!("{rehearse} --json -c"),
+            "info --kafka 4.4.0 -c",
+            "inspect",
+        ]
+        .into_iter()
+        // The other commands do not read Compose files.
+        .filter(|command| file != "a.yml" || command.starts_with(rehearse))
+        {
+            let output = dir.run(&format!("{command} {file}"));
+            let bytes = [output.stdout, output.stderr].concat();
+            assert_eq!(find_marker(&bytes, 3), None, "{command}: {line}");
+        }
+    }
+}
+
+#[test]
+fn a_credential_passed_to_the_wrong_option_is_redacted() {
+    let dir = Workdir::new();
+    dir.write("server.properties", CONTROLLER);
+    for option in ["-f", "-r", "-I", "-t", "-c"] {
+        let output = dir.run(&format!(
+            "format -c server.properties -t {} {option} SCRAM-SHA-256=[name=a,password=ZQXJ]",
+            super::CLUSTER_ID
+        ));
+        assert!(!output.status.success(), "{option}");
+        assert_no_marker(output);
+    }
+}
+
+#[test]
+fn a_password_inside_another_scenario_setting_is_redacted() {
+    let dir = Workdir::new();
+    let set = "set num.io.threads \"8 ssl.key.password=ZQXJ\"";
+    dir.write(
+        "a.scenario",
+        &format!("controllers 1\n{set}\nformat 1\nstart 1\n"),
+    );
+    let output = dir.run("run a.scenario");
+    assert_eq!(output.status.code(), Some(2));
+    assert_no_marker(output);
+}
