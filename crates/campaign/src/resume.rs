@@ -170,7 +170,7 @@ mod tests {
             let remaining = resume_file(ranges).remaining(parse("1..9"));
             assert_eq!(
                 remaining,
-                Vec::from_iter(expected.iter().copied().map(parse))
+                expected.iter().copied().map(parse).collect::<Vec<_>>()
             );
         }
         let mut seeds = Vec::new();

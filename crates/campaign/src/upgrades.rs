@@ -51,7 +51,12 @@ impl Upgrades {
             scenario: verdict.scenario(),
             violations: violations.map(|entry| entry.violation.clone()).collect(),
             description: format!("{verdict}\n"),
-            steps: Vec::from_iter(verdict.path.steps().iter().map(ToString::to_string)),
+            steps: verdict
+                .path
+                .steps()
+                .iter()
+                .map(ToString::to_string)
+                .collect(),
         }
     }
 

@@ -28,8 +28,8 @@ where
     let mut err = Guard::new(&mut *console.err, Stream::Diagnostics, console.style);
     let mut guarded = Console::new(&mut out, &mut err, console.style);
     let args: Vec<OsString> = args.into_iter().map(Into::into).collect();
-    let argv = args.iter().map(|word| word.to_string_lossy().into_owned());
-    guarded.typed = argv.collect();
+    let command_line = args.iter().map(|word| word.to_string_lossy().into_owned());
+    guarded.typed = command_line.collect();
     let mut unused = Vec::new();
     let args = match command::rehearse::path_file::expand(args, &mut unused) {
         Ok(args) => args,

@@ -4,7 +4,7 @@ use std::fmt;
 
 /// Whether a checker has made at least one comparison.
 #[derive(Clone, Copy, Default)]
-pub struct Coverage(bool);
+pub(crate) struct Coverage(bool);
 
 impl Coverage {
     #[inline]

@@ -144,7 +144,7 @@ impl ImageReplays {
                 }
             }
             Observed::CheckpointContent { .. } => {
-                self.plain_history.catch_up(committed, shared_end)
+                self.plain_history.catch_up(committed, shared_end);
             }
             _ => {}
         }
@@ -260,7 +260,7 @@ impl ImageReplay {
             self.has_had_tokens |= matches!(record.record, MetadataRecord::DelegationToken(_));
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => {
-                    self.pre_transaction = Some(self.image.clone())
+                    self.pre_transaction = Some(self.image.clone());
                 }
                 MetadataRecord::EndTransaction(_) => self.pre_transaction = None,
                 MetadataRecord::AbortTransaction(_) => {

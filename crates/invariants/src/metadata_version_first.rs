@@ -148,7 +148,7 @@ impl MetadataVersionFirst {
     ) -> Result<(), Breach> {
         match &record.record {
             MetadataRecord::BeginTransaction(_) => {
-                self.transaction = Some(OpenTransaction::default())
+                self.transaction = Some(OpenTransaction::default());
             }
             MetadataRecord::AbortTransaction(_) => self.transaction = None,
             MetadataRecord::EndTransaction(_) => {

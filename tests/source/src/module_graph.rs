@@ -205,10 +205,10 @@ impl Source {
                 }
             }
             UseTree::Name(name) => {
-                self.add_import(&name.ident, &name.ident, prefix, is_re_exported)
+                self.add_import(&name.ident, &name.ident, prefix, is_re_exported);
             }
             UseTree::Rename(name) => {
-                self.add_import(&name.ident, &name.rename, prefix, is_re_exported)
+                self.add_import(&name.ident, &name.rename, prefix, is_re_exported);
             }
             UseTree::Glob(_) => self.used.extend(self.absolute(prefix)),
         }

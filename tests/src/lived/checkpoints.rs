@@ -84,7 +84,7 @@ impl Checkpoints {
                 // Offsets can differ: Kafka counts bytes from its first publication, and publishes several batches at
                 // once.
                 None if replay::is_snapshot_due(recording, since, *offset) => {
-                    verdict.shifted_count += 1
+                    verdict.shifted_count += 1;
                 }
                 None => verdict.differences.push(format!(
                     "node {node}: a checkpoint of offset {offset} there, which was not due"

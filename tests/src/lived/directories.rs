@@ -16,7 +16,7 @@ use crate::recorded::lived::SavedFile;
 #[derive(Debug, Default)]
 struct Files {
     /// The contents of small files by name.
-    small_files: BTreeMap<String, String>,
+    small_contents: BTreeMap<String, String>,
     /// The base offsets of the segments.
     segments: BTreeSet<i64>,
     /// The offsets and epochs of the checkpoints.
@@ -42,7 +42,7 @@ impl Files {
 
     /// All parts as text, by name.
     fn describe(&self) -> BTreeMap<String, String> {
-        let mut parts = self.small_files.clone();
+        let mut parts = self.small_contents.clone();
         for base in &self.segments {
             parts.insert(format!("segment from {base}"), String::new());
         }
@@ -186,7 +186,7 @@ fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
             return;
         }
     };
-    files.small_files.insert(file.to_owned(), content);
+    files.small_contents.insert(file.to_owned(), content);
 }
 
 /// The number of an epoch among the epochs that began in the log.

@@ -50,8 +50,8 @@ fn the_printed_command_reproduces_a_failing_seed() {
         .lines()
         .find(|line| line.starts_with("  hash "))
         .expect("a failing seed prints its hash");
-    let argv: Vec<&str> = again.split(' ').collect();
-    let (exit, shown) = explore(&argv);
+    let command_line: Vec<&str> = again.split(' ').collect();
+    let (exit, shown) = explore(&command_line);
     assert_eq!(exit, Exit::Failed, "{shown}");
     assert!(shown.lines().any(|line| line == hash), "{shown}");
 }
@@ -116,8 +116,8 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
 fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
-    let argv = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
-    let (exit, printed) = run_without_warnings(&[&argv[..], &["1"], &WITH_BUG].concat());
+    let command_line = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
+    let (exit, printed) = run_without_warnings(&[&command_line[..], &["1"], &WITH_BUG].concat());
     assert_eq!(exit, Exit::Failed);
     assert_contains(
         &printed,
@@ -141,7 +141,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = run_without_warnings(&[&argv[..], &["2"], &WITH_BUG].concat());
+    let (_, again) = run_without_warnings(&[&command_line[..], &["2"], &WITH_BUG].concat());
     assert_contains(&again, "exists already and was not changed");
     assert_eq!(read("shrunk.scenario"), shrunk);
 }
@@ -161,9 +161,13 @@ fn table(args: &[&str]) -> (Exit, Vec<String>) {
     let common = ["--profile", "quorum", "--table", "--seeds", "1..3"];
     let (exit, printed) = explore(&[&common, args].concat());
     let lines_without_durations = printed.lines().map(|line| {
-        let argv: Vec<&str> = line.split_whitespace().collect();
-        let times = if argv.last() == Some(&"s") { 2 } else { 0 };
-        argv[..argv.len() - times].join(" ")
+        let command_line: Vec<&str> = line.split_whitespace().collect();
+        let times = if command_line.last() == Some(&"s") {
+            2
+        } else {
+            0
+        };
+        command_line[..command_line.len() - times].join(" ")
     });
     (exit, lines_without_durations.collect())
 }
@@ -334,9 +338,9 @@ fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
     let coverage_tsv = ["1", "2"].map(|jobs| {
         let file = tmp.path().join(jobs);
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
-        let mut argv: Vec<&str> = line.split(' ').collect();
-        argv.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
-        let (exit, printed, stderr) = run_captured(&argv);
+        let mut command_line: Vec<&str> = line.split(' ').collect();
+        command_line.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
+        let (exit, printed, stderr) = run_captured(&command_line);
         assert_eq!(exit, Exit::Held, "{stderr}");
         assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
         assert!(!printed.contains("raft.pre_vote = "), "{printed}");
@@ -353,9 +357,9 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
     let file = format!("{folder}/reached.tsv");
     let is_counted_once = ["--resume", "--resume --rules", "--rules"].map(|options| {
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
-        let mut argv: Vec<&str> = line.split(' ').collect();
-        argv.extend(["--failures", folder, "--coverage", &file]);
-        let (exit, _, printed) = run_captured(&argv);
+        let mut command_line: Vec<&str> = line.split(' ').collect();
+        command_line.extend(["--failures", folder, "--coverage", &file]);
+        let (exit, _, printed) = run_captured(&command_line);
         assert_eq!(exit, Exit::Held, "{printed}");
         let coverage_tsv = std::fs::read_to_string(&file).expect("the file was written");
         coverage_tsv.contains("\n1\trule\traft.pre_vote = ")

@@ -13,8 +13,11 @@ use snapbox::{Data, assert_data_eq};
 /// Runs kraftsim in this process. Returns the exit status, stdout and stderr. Panics if the output is not UTF-8.
 pub(crate) fn run_captured(args: &[&str]) -> (Exit, String, String) {
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let argv = ["kraftsim"].iter().chain(args);
-    let exit = kraftsim::run(argv, &mut Console::new(&mut out, &mut err, Style::Plain));
+    let command_line = ["kraftsim"].iter().chain(args);
+    let exit = kraftsim::run(
+        command_line,
+        &mut Console::new(&mut out, &mut err, Style::Plain),
+    );
     let text = |bytes| String::from_utf8(bytes).expect("the output is UTF-8");
     (exit, text(out), text(err))
 }

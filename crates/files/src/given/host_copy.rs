@@ -339,7 +339,7 @@ fn read_archive(
         }
     }
     for unread in not_read {
-        let Ok(path) = path::subpath(&unread.path) else {
+        let Ok(path) = path::below(&unread.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
             readings[0].leave_out(unread.path, unread.why);
             continue;

@@ -7,8 +7,8 @@ use protocol::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, ElectLeaders, ElectionKind, FactorChange,
     IsrChange, PartitionState, Reassign,
 };
-use record_count::Uuid;
-use record_count::feature::Capability;
+use records::Uuid;
+use records::feature::Capability;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
 use super::metadata::Partition;

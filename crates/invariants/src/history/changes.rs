@@ -17,7 +17,7 @@ pub(super) struct Changes {
     /// Requests without a response.
     pending: BTreeMap<u32, PendingRequest>,
     /// Changes that were confirmed, or whose response was inconclusive.
-    permitted_changes: BTreeSet<AdminChange>,
+    permitted: BTreeSet<AdminChange>,
     /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
     refused: Vec<(AdminChange, usize)>,
     /// The committed changes, in log order.
@@ -90,7 +90,7 @@ impl Changes {
             || pending.was_in_effect
             || was_committed
             || is_in_effect(&change, metadata);
-        self.permitted_changes.insert(change.clone());
+        self.permitted.insert(change.clone());
         if is_valid {
             Ok(())
         } else {
@@ -115,14 +115,14 @@ impl Changes {
         });
         let mut pending = self.pending.values();
         if !was_refused
-            || self.permitted_changes.contains(change)
+            || self.permitted.contains(change)
             || pending.any(|request| request.change == *change)
         {
             return Ok(());
         }
         if let AdminChange::SetTopicConfig(topic, key, _) = change
             && self
-                .permitted_changes
+                .permitted
                 .contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone()))
         {
             return Ok(());

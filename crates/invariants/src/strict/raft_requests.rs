@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 
 use node::HandledRequest;
 use raft::message::{ApiKey, Errors};
-use records::{NodeId, OffsetAndEpoch, ReplicaKey};
+use records::{OffsetAndEpoch, ReplicaKey};
 
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context};
@@ -141,6 +141,7 @@ fn expected_error(request: &HandledRequest, receiver: Receiver) -> Option<(Error
 
 #[cfg(test)]
 mod tests {
+    use records::NodeId;
     use records::Uuid;
 
     use super::*;

@@ -115,7 +115,7 @@ impl CrossCheck {
             configs.extend(changed);
             let all: Vec<_> = configs.values().map(NodeConfig::server).collect();
             self.faults.extend(connections::faults(&all, isolated));
-            let nodes = Vec::from_iter(configs.values());
+            let nodes: Vec<_> = configs.values().collect();
             self.warnings
                 .extend(connections::unreachable_bootstrap_servers(&nodes));
             let new = connections::port_forwarding_assumption(&all)

@@ -4,11 +4,11 @@ use records::NodeId;
 
 use super::execution::execute;
 use super::step::{Condition, ProcedureStep};
+use crate::Timings;
 use crate::diagnose::{RecoveryProcedure, Trial};
 use crate::messages::Placement;
 use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
-use crate::{Plan, Timings};
 
 /// Executes the steps with each seed until one step fails. Nodes that no step starts run from the beginning.
 ///

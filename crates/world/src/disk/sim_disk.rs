@@ -188,7 +188,7 @@ impl SimDisk {
         let changes = std::mem::take(&mut self.unsynced_names);
         let mut all_names_survive = changes.is_empty();
         if let Some(rng) = &mut rng {
-            let written = rng.descendants(changes.len() as u64 + 1) as usize;
+            let written = rng.below(changes.len() as u64 + 1) as usize;
             all_names_survive = written == changes.len();
             self.persist_names(changes.into_iter().take(written));
         }

@@ -96,7 +96,7 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
         1 => {
             _ = history
                 .create_topic(10 + id as u8)
-                .append_filler(below(300))
+                .append_filler(below(300));
         }
         2 | 3 => {
             history.epoch += id;
@@ -107,7 +107,7 @@ fn random_node(id: i32, mut history: History, rng: &mut Rng) -> PlannedNode {
         4 => {
             _ = history
                 .append(&[isr_change(0, 77, vec![11])])
-                .append_filler(5)
+                .append_filler(5);
         }
         5 => _ = history.abort_transaction().append_filler(below(3)),
         _ => {}

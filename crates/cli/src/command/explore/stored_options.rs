@@ -118,10 +118,10 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
             Ok(format!("--{key}={value}"))
         })
     });
-    let argv = std::iter::once("explore".to_owned())
+    let command_line = std::iter::once("explore".to_owned())
         .chain(flags)
         .chain(values.collect::<Result<Vec<_>, String>>()?);
-    let mut args = StoredCommand::try_parse_from(argv)
+    let mut args = StoredCommand::try_parse_from(command_line)
         .map_err(|error| error.to_string().lines().take(1).collect::<String>())?
         .args;
     let name = options["profile"].as_str().unwrap_or_default();

@@ -196,11 +196,11 @@ mod tests {
     #[test]
     fn an_explicit_seed_count_is_distinguished_from_the_default() {
         for (extra_arg, is_explicit) in [(None, false), (Some("--seeds=32"), true)] {
-            let argv = ["rehearse", "-c", "file", "--on", "4.4.0"]
+            let command_line = ["rehearse", "-c", "file", "--on", "4.4.0"]
                 .into_iter()
                 .chain(extra_arg);
-            let matches =
-                CopiesArgs::augment_args(Command::new("rehearse")).try_get_matches_from(argv);
+            let matches = CopiesArgs::augment_args(Command::new("rehearse"))
+                .try_get_matches_from(command_line);
             let args = CopiesArgs::from_arg_matches(&matches.expect("the words are valid"))
                 .expect("they are complete");
             assert_eq!(!args.defaulted.contains("seeds"), is_explicit);

@@ -44,14 +44,14 @@ pub(super) fn print(
     let logs = logs(sources, before, phase);
     let leader_log = logs
         .iter()
-        .find(|log| phase.leader == Some(log.subject.node()));
+        .find(|log| phase.leader == Some(log.source.node()));
     let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.batches.len())) else {
         return Ok(());
     };
     print_log(console, shown)?;
     for other in logs
         .iter()
-        .filter(|log| log.subject.node() != shown.subject.node())
+        .filter(|log| log.source.node() != shown.source.node())
     {
         let common = other.batches.common_len(0, &shown.batches, 0);
         if common < other.batches.len() {
@@ -63,7 +63,7 @@ pub(super) fn print(
             Some(last) => format!("the same, up to offset {}", last.last_offset()),
             None => "empty".to_owned(),
         };
-        let node = other.subject.node();
+        let node = other.source.node();
         writeln!(console.out, "  log of node {node}: {description}")?;
     }
     Ok(())
@@ -72,7 +72,7 @@ pub(super) fn print(
 fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
     let (batches, before) = (&log.batches, &log.before);
     let common = batches.common_len(0, before, 0);
-    let node = log.subject.node();
+    let node = log.source.node();
     let last_common = common
         .checked_sub(1)
         .and_then(|last| Some(batches.get(last)?.last_offset()));

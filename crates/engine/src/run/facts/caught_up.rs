@@ -58,11 +58,11 @@ impl Run {
         else {
             return Some("it does not follow the leader");
         };
-        let loader = node.loader()?;
-        if loader.leader != current {
+        let image_loader = node.loader()?;
+        if image_loader.leader != current {
             return Some("its listeners do not know the leader");
         }
-        if loader.offset + 1 < committed || loader.is_catching_up {
+        if image_loader.offset + 1 < committed || image_loader.is_catching_up {
             return Some("it has not loaded the committed records");
         }
         if !node.has_controller() {
@@ -70,7 +70,7 @@ impl Run {
         }
         if node.next_at(Thread::Controller) <= self.now()
             || (!node.is_active()
-                && node.newest_image().hash() != loader.image.hash()
+                && node.newest_image().hash() != image_loader.image.hash()
                 && !self.has_wrong_delta(node))
         {
             return Some("its controller has not replayed the committed records");
