@@ -83,11 +83,19 @@ impl History {
     }
 
     pub(super) fn start(&mut self) {
-        self.add("start all\nrun 5s\nrun until quiet within 60s");
+        self.add("start all\nrun 5s\nrun until quiet within 60s\nexpect running 1 2 3");
     }
 
     pub(super) fn restart(&mut self) {
         self.add("kill all");
+        self.start();
+    }
+
+    /// The other voters start first and elect a leader. A wiped node would exit if they still named it as their leader.
+    pub(super) fn replace_disk(&mut self, node: usize) {
+        let others = ["2 3", "1 3", "1 2"][node - 1];
+        self.add(format!("kill all\nformat {node} again\nstart {others}"));
+        self.add("run until writable within 30s");
         self.start();
     }
 

@@ -97,10 +97,7 @@ impl Sampler {
         for _ in 0..=self.below(5) {
             match self.below(10) {
                 0 => history.restart(),
-                1 if !is_dynamic(seed) => {
-                    history.add(format!("kill all\nformat {} again", 1 + self.below(3)));
-                    history.start();
-                }
+                1 if !is_dynamic(seed) => history.replace_disk(1 + self.below(3)),
                 1..4 => history.add(format!("run {}s", 55 + self.below(30))),
                 _ => history.change(KINDS[self.below(KINDS.len())]),
             }
