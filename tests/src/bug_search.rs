@@ -5,9 +5,9 @@ use std::fs;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use kraftsim::command::explore::shipped;
+use kraftsim::command::explore::bundled_recipe;
 use rayon::prelude::*;
-use releases::mutant::Damage;
+use releases::mutant::MutantCategory;
 use releases::{KNOWN_BUGS, KnownBug, Mutant, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
@@ -88,8 +88,7 @@ pub struct Search {
     pub needs: BTreeSet<String>,
     /// Hits that violate exactly one invariant, keyed by that invariant.
     #[serde(rename = "alone")]
-    #[deprecated = "RENAME single_violations"]
-    pub alone: BTreeMap<String, Hit>,
+    pub single_violations: BTreeMap<String, Hit>,
 }
 
 /// The results of searches, by the id of the bug.
@@ -113,7 +112,7 @@ impl Bug {
         let other_bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| {
-                !bug.is_outside_the_contract() && (profile == "limits" || !bug.is_pedantic())
+                !bug.is_outside_fault_model() && (profile == "limits" || !bug.is_pedantic())
             })
             .filter(|bug| {
                 releases.iter().any(|release| bug.affects.contains(release))
@@ -125,7 +124,7 @@ impl Bug {
         };
         let runs = match profile.parse::<Profile>() {
             Ok(profile) => Exploration::new(profile, &releases, overrides).map_err(Into::into),
-            Err(_) => Exploration::of_recipe(shipped(profile), &releases, overrides),
+            Err(_) => Exploration::from_recipe(bundled_recipe(profile), &releases, overrides),
         };
         runs.expect("the bug and the profile are known")
     }
@@ -165,7 +164,7 @@ impl Bug {
     /// The profiles to search. Only the brokers profile can detect a broker mutant.
     fn profiles(self) -> &'static [&'static str] {
         match Mutant::named(self.id).map(Mutant::damage) {
-            Some(Damage::Brokers) => &[BROKERS_PROFILE],
+            Some(MutantCategory::Brokers) => &[BROKERS_PROFILE],
             _ => &PROFILES,
         }
     }
@@ -216,7 +215,7 @@ impl Bug {
             ranges,
             limit,
             needs: needs.unwrap_or_default(),
-            alone: single_violations
+            single_violations: single_violations
                 .map(|hit| (hit.invariants[0].clone(), hit.clone()))
                 .collect(),
         }

@@ -7,24 +7,23 @@ use std::path::Path;
 use kraftsim::{Console, Style};
 use tempfile::TempDir;
 
-use crate::agree::{UnpackedCell, cells_in, node_folders, relocate_config};
+use crate::agree::{UnpackedCase, cases_in, node_folders, relocate_config};
 use crate::kafka_files::in_archive;
 use crate::repository::{golden, root};
 
 /// The directories of one recorded case in a temporary folder.
-#[deprecated = "RENAME GoldenDir"]
-pub struct Work {
-    case: UnpackedCell,
+pub struct GoldenDir {
+    case: UnpackedCase,
 }
 
 /// Unpacks a case of `tests/golden`.
-pub fn unpack_golden(id: &str) -> Work {
-    let cases = cells_in(&golden().join(id)).expect("the repository carries its cells");
+pub fn unpack_golden(id: &str) -> GoldenDir {
+    let cases = cases_in(&golden().join(id)).expect("the repository carries its cells");
     let case = cases
         .first()
         .unwrap_or_else(|| panic!("there is no cell {id}"));
     let case = case.unpack().expect("a recorded case can be unpacked");
-    Work { case }
+    GoldenDir { case }
 }
 
 /// Unpacks the controllers of a cluster history, as they were saved with this label, to a temporary folder. Returns the folder and the
@@ -53,9 +52,9 @@ pub fn unpack_saved(case: &Path, label: &str) -> (TempDir, Vec<String>) {
     (work, configs)
 }
 
-impl Work {
+impl GoldenDir {
     pub fn path(&self) -> &Path {
-        self.case.work()
+        self.case.work_dir()
     }
 
     /// The path of a node's `server.properties`, which refers to the node's unpacked directories.
@@ -75,21 +74,19 @@ impl Work {
 
 /// The result of a command line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME CliOutput"]
-pub struct Answer {
+pub struct CliOutput {
     pub code: u8,
     pub out: String,
     pub err: String,
 }
 
 /// Runs one command line, without the name of the program.
-#[deprecated = "RENAME run_cli"]
-pub fn ask<A: AsRef<str>>(args: &[A]) -> Answer {
+pub fn run_cli<A: AsRef<str>>(args: &[A]) -> CliOutput {
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let line = std::iter::once("kraftsim").chain(args.iter().map(AsRef::as_ref));
     let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-    Answer {
+    CliOutput {
         code: exit.code(),
         out: text(&out),
         err: text(&err),
@@ -97,8 +94,8 @@ pub fn ask<A: AsRef<str>>(args: &[A]) -> Answer {
 }
 
 /// Runs a command line whose arguments are separated by single spaces.
-pub fn run_line(line: &str) -> Answer {
-    ask(&line.split(' ').collect::<Vec<_>>())
+pub fn run_line(line: &str) -> CliOutput {
+    run_cli(&line.split(' ').collect::<Vec<_>>())
 }
 
 /// Several command lines with their output and their exit status.
@@ -110,7 +107,7 @@ pub struct Session {
 
 impl Session {
     /// A session whose text contains `<work>` instead of the path of a folder.
-    pub fn in_folder(work: &Work) -> Self {
+    pub fn in_folder(work: &GoldenDir) -> Self {
         Session {
             text: String::new(),
             folder: Some(work.path().display().to_string()),
@@ -119,7 +116,7 @@ impl Session {
 
     /// Runs one command line, without the name of the program.
     pub fn run(&mut self, args: &[&str]) {
-        let Answer { code, out, err } = ask(args);
+        let CliOutput { code, out, err } = run_cli(args);
         write!(self.text, "$ kraftsim {}\n{out}", args.join(" "))
             .expect("writing to a String cannot fail");
         for line in err.lines() {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
-use disk::tree::{Budget, ReadFile, Want};
+use disk::tree::{Budget, ReadFile, ReadPolicy};
 use kraftsim::archive;
 use rayon::prelude::*;
 
@@ -28,8 +28,7 @@ const TAMPERED_PREFIXES: [&str; 9] = [
 ];
 
 /// All files of the golden cases and the cluster histories. Files with equal names and contents appear only once.
-#[deprecated = "RENAME distinct_files"]
-pub fn distinct() -> Vec<KafkaFile> {
+pub fn distinct_files() -> Vec<KafkaFile> {
     let tests = root().join("tests");
     let mut archives = files(&tests.join("golden"), &["input.tar.gz"]);
     archives.extend(files(&tests.join("lived"), &["controllers.tar.xz"]));
@@ -47,11 +46,11 @@ pub fn distinct() -> Vec<KafkaFile> {
 
 /// The files of an archive in the repository, with their paths in the archive.
 pub fn in_archive(path: &Path) -> Vec<(String, Bytes)> {
-    let contents = archive::open(path, &mut Budget::default(), &mut |_| Want::Whole);
+    let contents = archive::open(path, &mut Budget::default(), &mut |_| ReadPolicy::Whole);
     let (_, contents) = contents
         .expect("an archive of the repository can be read")
         .expect("an archive of the repository has a known format");
-    let files = contents.whole();
+    let files = contents.into_complete_files();
     let files = files.unwrap_or_else(|error| panic!("{}: {error:?}", path.display()));
     let content = |file: ReadFile| (file.path, file.content.expect("its content is wanted"));
     files.into_iter().map(content).collect()

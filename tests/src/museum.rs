@@ -7,7 +7,7 @@ use releases::{KNOWN_BUGS, KnownBug, Release};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
-use simulator::search::{Failure, Given, known_causes};
+use simulator::search::{Failure, InputFiles, known_causes};
 
 use crate::bug_search::{Bug, Searches, seeds_until_found};
 
@@ -40,8 +40,7 @@ pub fn search_target(bug: &KnownBug) -> Bug {
 ///
 /// Describes the problem if the bug has no scenario or makes no difference, if an invariant is violated unexpectedly without it,
 /// or if a violation that only the bug causes is not attributed to it.
-#[deprecated = "RENAME check_reproduction"]
-pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
+pub fn check_reproduction(bug: &KnownBug, root: &Path) -> Result<(), String> {
     let scenario = bug.scenario.ok_or("it has no scenario")?;
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
@@ -59,7 +58,7 @@ pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
     let causes = known_causes(
         &scenario,
         &options,
-        &Given::new(),
+        &InputFiles::new(),
         (&with_bug.violations, with_bug.events),
     );
     for (violation, causes) in with_bug.violations.iter().zip(causes) {
@@ -104,7 +103,7 @@ fn row(bug: &KnownBug, searches: &Searches) -> String {
         let path = path.strip_prefix("simulations/").unwrap_or(path);
         format!("`{path}`")
     });
-    let search_result = if bug.is_outside_the_contract() {
+    let search_result = if bug.is_outside_fault_model() {
         "outside the fault model".to_owned()
     } else {
         seeds_until_found(searches.get(bug.id))

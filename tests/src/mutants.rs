@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use releases::mutant::Damage;
+use releases::mutant::MutantCategory;
 use releases::{Mutant, Release};
 use simulator::invariants::Invariants;
 
@@ -13,19 +13,17 @@ pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
 /// Whether a mutant needs a change of the release or of a feature level, so that upgrade paths test it.
 pub fn needs_upgrade(mutant: Mutant) -> bool {
-    mutant == Mutant::UpgradeWithoutMinIsr || mutant.damage() == Damage::Upgrades
+    mutant == Mutant::UpgradeWithoutMinIsr || mutant.damage() == MutantCategory::Upgrades
 }
 
 /// The mutants that [`RESULTS`] has a run for.
-#[deprecated = "RENAME searched_mutants"]
-pub fn searched() -> Vec<Mutant> {
+pub fn searched_mutants() -> Vec<Mutant> {
     let all = Mutant::ALL.iter().copied();
     all.filter(|mutant| !needs_upgrade(*mutant)).collect()
 }
 
 /// The search target for a mutant: release 4.4.0 with the mutant injected.
-#[deprecated = "RENAME mutant_target"]
-pub fn injected(mutant: Mutant) -> Bug {
+pub fn mutant_target(mutant: Mutant) -> Bug {
     Bug {
         id: mutant.name(),
         release: Release::V4_4_0,
@@ -39,9 +37,15 @@ fn tested_invariants() -> impl Iterator<Item = &'static str> {
 
 /// A mutant with a run that violates this invariant and no other.
 pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mutant, &'a Hit)> {
-    Mutant::ALL
-        .iter()
-        .find_map(|mutant| Some((*mutant, searches.get(mutant.name())?.alone.get(invariant)?)))
+    Mutant::ALL.iter().find_map(|mutant| {
+        Some((
+            *mutant,
+            searches
+                .get(mutant.name())?
+                .single_violations
+                .get(invariant)?,
+        ))
+    })
 }
 
 /// For each invariant without a run that violates only it, searches `limit` runs of each mutant that violates it.
@@ -52,9 +56,9 @@ pub fn search_single_violations(searches: &mut Searches, mutants: &[Mutant], lim
                 && let Some(search) = searches.get_mut(mutant.name())
                 && let Some(median) = &search.median
                 && median.invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) = injected(*mutant).find_single_violation(id, limit)
+                && let Some(hit) = mutant_target(*mutant).find_single_violation(id, limit)
             {
-                search.alone.insert(id.to_owned(), hit);
+                search.single_violations.insert(id.to_owned(), hit);
             }
         }
     }
@@ -101,7 +105,7 @@ pub fn page(searches: &Searches) -> String {
         "\nThere are {all} mutants. {searched_count} were searched, and {hit_count} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
     )
     .expect("writing to a String cannot fail");
-    for damage in Damage::ALL {
+    for damage in MutantCategory::ALL {
         let rows = Mutant::ALL
             .iter()
             .filter(|mutant| mutant.damage() == damage);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use engine::judge::{Accepted, Judgement};
 use invariants::inspection::PERIOD;
-use invariants::{Symptom, Violation, can_follow, signature};
+use invariants::{Symptom, Violation, is_known_consequence, signature};
 use releases::Release;
 
 use crate::result::{BuildRun, SeedResult, ViolationRecord, to_strings};
@@ -27,12 +27,12 @@ impl SeedResult {
                 causes.extend(
                     earlier_causes
                         .iter()
-                        .filter(|cause| can_follow(cause, violation)),
+                        .filter(|cause| is_known_consequence(cause, violation)),
                 );
             }
             ViolationRecord {
                 signature: signature(violation),
-                probably: to_strings(causes),
+                likely_causes: to_strings(causes),
                 ..ViolationRecord::of(violation, Vec::new())
             }
         });
@@ -52,9 +52,9 @@ impl BuildRun {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
             Accepted::Only(names) => {
                 names.contains(&record.signature)
-                    || record.probably.iter().any(|name| names.contains(name))
+                    || record.likely_causes.iter().any(|name| names.contains(name))
             }
-            Accepted::All => !record.probably.is_empty(),
+            Accepted::All => !record.likely_causes.is_empty(),
             _ => false,
         };
         let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
@@ -104,7 +104,7 @@ fn a_periodic_violation_precedes_the_violations_of_its_period() {
 
     for (millis, first) in [(4_500, "DUR-3"), (3_500, "LIVE-1")] {
         let mut run = Invariants::strict();
-        run.judge(Time::from_millis(millis), "LIVE-1", String::new());
+        run.report_no_progress(Time::from_millis(millis), "LIVE-1", String::new());
         let (offset, epoch, property) = (0, 1, StrictProperty::MemoryMatchesLog);
         let breach = Breach::EpochsIncomplete { offset, epoch };
         let node = records::NodeId(1);

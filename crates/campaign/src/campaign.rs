@@ -6,13 +6,13 @@ use engine::judge::{Accepted, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
 use engine::run::BugOverrides;
 use rehearse::upgrade::Scope;
-use releases::{Release, RuleInForce};
+use releases::{ActiveRule, Release};
 use search::Failure;
-use search::explore::{Exploration, Reached, SeedOutcome};
+use search::explore::{CoverageEvent, Exploration, SeedOutcome};
 use search::upgrade::{Checker, Generator};
 
 use crate::profile_paths::ProfilePaths;
-use crate::result::{Point, Replay, SeedResult, ViolationRecord, to_strings};
+use crate::result::{CoveragePoint, Replay, SeedResult, ViolationRecord, to_strings};
 use crate::stored_checks::StoredChecks;
 use crate::upgrades::Upgrades;
 
@@ -64,8 +64,7 @@ impl Campaign {
     /// # Panics
     ///
     /// Panics if no profile has a slot.
-    #[deprecated = "RENAME from_profiles"]
-    pub fn of_several(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
+    pub fn from_profiles(profiles: Vec<(&str, Exploration, usize)>, new_only: bool) -> Self {
         let mut positioned_slots = Vec::new();
         for (name, exploration, count) in profiles {
             let slot = Slot {
@@ -129,7 +128,7 @@ impl Campaign {
             .flat_map(Exploration::releases)
             .chain(path_releases);
         releases
-            .filter_map(node::external::Runner::of)
+            .filter_map(node::external::Runner::for_release)
             .any(|driver| driver.failure().is_some())
     }
 
@@ -173,19 +172,18 @@ impl Campaign {
     }
 
     /// The coverage points that a sufficiently long campaign must reach.
-    #[deprecated = "RENAME coverage_targets"]
-    pub fn to_reach(&self) -> BTreeSet<Point> {
+    pub fn coverage_targets(&self) -> BTreeSet<CoveragePoint> {
         match &self.kind {
             Kind::Faults(slots) => {
-                let targets = slots[0].exploration.to_reach();
-                targets.into_iter().map(Point::from).collect()
+                let targets = slots[0].exploration.coverage_goals();
+                targets.into_iter().map(CoveragePoint::from).collect()
             }
             Kind::Paths(_) | Kind::Upgrades(_) => BTreeSet::new(),
         }
     }
 
-    /// The rules that [`Self::seed`] can vary to test whether they affect a run.
-    pub fn rules(&self) -> Vec<RuleInForce> {
+    /// The rules that [`Self::run_seed`] can vary to test whether they affect a run.
+    pub fn rules(&self) -> Vec<ActiveRule> {
         match &self.kind {
             Kind::Faults(slots) => slots[0].exploration.rules_in_force(),
             Kind::Paths(_) | Kind::Upgrades(_) => Vec::new(),
@@ -193,8 +191,7 @@ impl Campaign {
     }
 
     /// Runs a seed and attributes its failures to known causes. The seed is rerun once for each of `rules`.
-    #[deprecated = "RENAME run_seed"]
-    pub fn seed(&self, seed: u64, rules: &[RuleInForce]) -> SeedResult {
+    pub fn run_seed(&self, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         match &self.kind {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
             Kind::Paths(paths) => paths.result(seed, &self.policy.accepted),
@@ -209,19 +206,19 @@ impl Campaign {
             self.policy.clone(),
         );
         // A random run has no expected violations, so the failed violations match `outcome`'s in number and order.
-        judgement.attribute(Status::Failed, &exploration.quirks().with, |_| {
+        judgement.attribute(Status::Failed, &exploration.bug_overrides().with, |_| {
             exploration.causes(outcome)
         });
         judgement
     }
 
-    fn fault_result(&self, slot: &Slot, seed: u64, rules: &[RuleInForce]) -> SeedResult {
+    fn fault_result(&self, slot: &Slot, seed: u64, rules: &[ActiveRule]) -> SeedResult {
         let Slot { label, exploration } = slot;
         let mut outcome = exploration.seed(seed);
-        let covered_rules = outcome.rules_taken(rules);
+        let covered_rules = outcome.effective_rules(rules);
         outcome
             .reached
-            .extend(covered_rules.into_iter().map(Reached::from));
+            .extend(covered_rules.into_iter().map(CoverageEvent::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
         let judgement = self.judge(exploration, &outcome);
         // The summary counts one seed per record, so the same failure on two nodes is recorded once.
@@ -239,12 +236,16 @@ impl Campaign {
             seed,
             hash: outcome.hash,
             violations,
-            drawn: format!("{label}{}", outcome.drawn),
+            description: format!("{label}{}", outcome.drawn),
             has_hidden,
             excused: to_strings(excused),
             skipped: to_strings(outcome.remarks.skipped.iter().map(|skip| skip.name())),
             checks: StoredChecks::of(&judgement.checks()),
-            reached: outcome.reached.into_iter().map(Point::from).collect(),
+            reached: outcome
+                .reached
+                .into_iter()
+                .map(CoveragePoint::from)
+                .collect(),
             events: outcome.events,
             messages: outcome.messages,
             faults: outcome.faults,
@@ -271,8 +272,7 @@ impl Campaign {
     /// Shrinks the upgrade path of a seed for about `event_budget` events, or until `should_stop` returns true. Fault campaigns are only
     /// replayed. With real nodes, `signature` selects the failure to preserve.
     #[doc(hidden)]
-    #[deprecated = "RENAME shrink_path"]
-    pub fn shrunk_path(
+    pub fn shrink_path(
         &self,
         (seed, signature): (u64, Option<&str>),
         event_budget: u64,
@@ -293,7 +293,7 @@ impl Campaign {
     /// Runs a seed again.
     pub fn replay(&self, seed: u64) -> Replay {
         let Kind::Faults(slots) = &self.kind else {
-            return self.shrunk_path((seed, None), 0, &|| true);
+            return self.shrink_path((seed, None), 0, &|| true);
         };
         let Slot { label, exploration } = slot_of(slots, seed);
         let outcome = exploration.seed(seed);

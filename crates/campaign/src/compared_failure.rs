@@ -60,8 +60,7 @@ pub struct ComparedFailure {
 
 impl ComparedFailure {
     /// Whether the patched build may have a new bug, so that the comparison has no verdict.
-    #[deprecated = "RENAME is_possible_regression"]
-    pub fn is_open(&self) -> bool {
+    pub fn is_possible_regression(&self) -> bool {
         let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
         // A likely known cause is doubtful if the failure reproduces repeatedly, or if the cause was only inherited from an earlier
         // violation that the failure does not always follow.
@@ -69,7 +68,7 @@ impl ComparedFailure {
             self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
         self.result == Change::Undecided
             && self.seeds > 0
-            && (self.violation.probably.is_empty() || is_cause_doubtful && !is_on_baseline)
+            && (self.violation.likely_causes.is_empty() || is_cause_doubtful && !is_on_baseline)
     }
 
     /// The index of the build on which `example_seed` fails.

@@ -69,6 +69,14 @@ impl SeedKind {
     }
 }
 
+#[doc(hidden)]
+impl SeedKind {
+    #[deprecated = "use `exceeds_fault_tolerance`"]
+    pub fn leaves_contract(&self) -> bool {
+        self.exceeds_fault_tolerance()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::standard_description;

@@ -12,7 +12,7 @@ use files::new_folder::save_file;
 use terminal::Diagnosis;
 
 use crate::counts::Counts;
-use crate::result::Point;
+use crate::result::CoveragePoint;
 use crate::summary::Summary;
 
 /// The minimum number of seeds before coverage can count as saturated.
@@ -31,7 +31,7 @@ impl Summary {
 
     /// Whether the second half of the seeds reached nothing new.
     pub fn is_saturated(&self) -> bool {
-        self.ran() >= MIN_SEEDS && 2 * self.seeds_until_last_new() <= self.ran()
+        self.seed_count() >= MIN_SEEDS && 2 * self.seeds_until_last_new() <= self.seed_count()
     }
 }
 
@@ -51,7 +51,7 @@ pub(super) fn read_state_file(path: &Path, option: &str) -> Result<String, Diagn
 
 /// The accumulated coverage in one file. Each line has a coverage point and the number of seeds that reached it.
 #[derive(Debug)]
-pub struct CoverageFile(BTreeMap<Point, u64>);
+pub struct CoverageFile(BTreeMap<CoveragePoint, u64>);
 
 impl CoverageFile {
     /// Reads the file. If it does not exist, there were no runs yet.
@@ -64,11 +64,11 @@ impl CoverageFile {
                 .advice("name another file, or remove this one to begin again")
         };
         let text = read_state_file(path, "--coverage")?;
-        let lines = format_version::lines_of(&text).map_err(|newer| newer.at(path))?;
+        let lines = format_version::content_lines(&text).map_err(|newer| newer.at(path))?;
         let parse_line = |line: &str| {
             let mut fields = line.split('\t');
             let (seeds, kind, name) = (fields.next()?, fields.next()?, fields.next()?);
-            let key = Point {
+            let key = CoveragePoint {
                 kind: kind.to_owned(),
                 what: name.to_owned(),
             };
@@ -82,7 +82,7 @@ impl CoverageFile {
     }
 
     /// Whether any run reached this coverage point.
-    pub fn has(&self, point: &Point) -> bool {
+    pub fn has(&self, point: &CoveragePoint) -> bool {
         let seeds = self.0.get(point);
         seeds.is_some_and(|seeds| *seeds > 0)
     }
@@ -91,8 +91,8 @@ impl CoverageFile {
     pub(super) fn add(
         &mut self,
         path: &Path,
-        run: &Counts<Point>,
-        targets: &BTreeSet<Point>,
+        run: &Counts<CoveragePoint>,
+        targets: &BTreeSet<CoveragePoint>,
     ) -> Result<(), Diagnosis> {
         *self = CoverageFile::read(path)?;
         let zero_counts = targets.iter().map(|point| (point, 0));
@@ -102,7 +102,8 @@ impl CoverageFile {
             *total = total.saturating_add(seeds);
         }
         let lines = self.0.iter();
-        let lines = lines.map(|(Point { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));
+        let lines =
+            lines.map(|(CoveragePoint { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));
         save_file(path, &format_version::with_header(lines)).map_err(|error| {
             Diagnosis::new(format!("the coverage cannot be written: {error}"))
                 .at(path.display().to_string())
@@ -114,7 +115,7 @@ impl CoverageFile {
     }
 
     /// Every coverage point in the file, with the number of seeds that reached it.
-    pub fn iter(&self) -> impl Iterator<Item = (&Point, u64)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&CoveragePoint, u64)> {
         self.0.iter().map(|(point, seeds)| (point, *seeds))
     }
 }

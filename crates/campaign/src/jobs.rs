@@ -28,13 +28,12 @@ impl Jobs {
     pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
         Ok(Jobs {
             interrupt: Some(Interrupt::install()),
-            ..Jobs::uninterrupted(count)?
+            ..Jobs::without_interrupt_handler(count)?
         })
     }
 
     /// Like [`Self::new`], for work that has no partial result. Ctrl-C still terminates the program.
-    #[deprecated = "RENAME without_interrupt_handler"]
-    pub fn uninterrupted(count: Option<u16>) -> Result<Self, Diagnosis> {
+    pub fn without_interrupt_handler(count: Option<u16>) -> Result<Self, Diagnosis> {
         let mut pool = rayon::ThreadPoolBuilder::new();
         if let Some(count) = count {
             pool = pool.num_threads(usize::from(count));
@@ -165,8 +164,7 @@ impl Jobs {
 
     /// The index of the first of `count` candidates that satisfies `predicate`. It does not depend on the number of
     /// jobs.
-    #[deprecated = "RENAME find_first"]
-    pub fn first_of(
+    pub fn find_first(
         &self,
         count: usize,
         predicate: &(dyn Fn(usize) -> bool + Sync),
@@ -224,11 +222,11 @@ mod tests {
         for count in [1, 4] {
             let jobs = Jobs::new(Some(count)).unwrap();
             assert_eq!(
-                jobs.first_of(100, &|index| index % 7 == 6 && index > 20),
+                jobs.find_first(100, &|index| index % 7 == 6 && index > 20),
                 Some(27)
             );
-            assert_eq!(jobs.first_of(100, &|index| index > 100), None);
-            assert_eq!(jobs.first_of(0, &|_| true), None);
+            assert_eq!(jobs.find_first(100, &|index| index > 100), None);
+            assert_eq!(jobs.find_first(0, &|_| true), None);
         }
     }
 }

@@ -11,7 +11,7 @@ use terminal::Diagnosis;
 
 use crate::counts::Counts;
 use crate::coverage::CoverageFile;
-use crate::result::{Point, SeedResult};
+use crate::result::{CoveragePoint, SeedResult};
 use crate::resume::{ResumeFile, add_seed};
 use crate::seeds::Seeds;
 
@@ -33,7 +33,7 @@ pub struct LedgerFiles {
 pub struct Ledger {
     resume_file: Option<ResumeFile>,
     coverage: Option<(PathBuf, CoverageFile)>,
-    coverage_targets: BTreeSet<Point>,
+    coverage_targets: BTreeSet<CoveragePoint>,
     pending: Updates,
     /// The seeds that failed. A later run must run them again if their failures are not written.
     failed: Updates,
@@ -46,13 +46,15 @@ struct Updates {
     seeds: Vec<Seeds>,
     /// The subset of `seeds` that failed.
     failing: Vec<Seeds>,
-    reached: Counts<Point>,
+    reached: Counts<CoveragePoint>,
 }
 
 impl Ledger {
     /// Reads the files and rewrites them, so that an unusable path is reported immediately.
-    #[deprecated = "RENAME open"]
-    pub fn begin(files: LedgerFiles, coverage_targets: BTreeSet<Point>) -> Result<Self, Diagnosis> {
+    pub fn open(
+        files: LedgerFiles,
+        coverage_targets: BTreeSet<CoveragePoint>,
+    ) -> Result<Self, Diagnosis> {
         let withholds_failed = files.resume.is_some() && files.writes_failures;
         let resume_file = files
             .resume
@@ -82,8 +84,7 @@ impl Ledger {
     }
 
     /// The seeds that failed in an earlier run with `--resume`.
-    #[deprecated = "RENAME previously_failed"]
-    pub fn failed_before(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub fn previously_failed(&self, seeds: Seeds) -> Vec<Seeds> {
         let resume_file = self.resume_file.as_ref();
         resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
     }
@@ -146,8 +147,7 @@ impl Ledger {
     }
 
     /// The coverage points that the campaign is expected to reach.
-    #[deprecated = "RENAME coverage_targets"]
-    pub fn to_reach(&self) -> &BTreeSet<Point> {
+    pub fn coverage_targets(&self) -> &BTreeSet<CoveragePoint> {
         &self.coverage_targets
     }
 }

@@ -49,12 +49,12 @@ pub use counts::{Count, Counts};
 pub use engine::judge::Accepted;
 pub use gate::{Gate, Replacement};
 pub use ledger::{Ledger, LedgerFiles};
-pub use profile::{SeedKind, shipped};
+pub use profile::{SeedKind, bundled_recipe};
 pub use result::{
-    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, Transition,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
     ViolationRecord,
 };
-pub use runner::{Ended, Runner};
+pub use runner::{Runner, StopReason};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};
 

@@ -70,8 +70,7 @@ impl SeedKind {
     }
 
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
-    #[deprecated = "RENAME exceeds_fault_tolerance"]
-    pub fn leaves_contract(&self) -> bool {
+    pub fn exceeds_fault_tolerance(&self) -> bool {
         matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
     }
 
@@ -159,8 +158,7 @@ impl fmt::Display for SeedKind {
 /// # Panics
 ///
 /// Panics if there is no such file.
-#[deprecated = "RENAME bundled_recipe"]
-pub fn shipped(name: &str) -> Recipe {
+pub fn bundled_recipe(name: &str) -> Recipe {
     match SeedKind::named(name) {
         Ok(SeedKind::Recipe { recipe, .. }) => recipe,
         other => panic!("{name} comes with the program: {other:?}"),
@@ -172,7 +170,7 @@ mod tests {
     use releases::Release;
     use search::explore::{BugOverrides, Exploration};
 
-    use super::{FILES, SeedKind, shipped};
+    use super::{FILES, SeedKind, bundled_recipe};
 
     #[test]
     fn every_shipped_profile_runs_and_passes() {
@@ -185,7 +183,8 @@ mod tests {
                     "MISSING-EPOCHS".to_owned(),
                 ],
             };
-            let exploration = Exploration::of_recipe(shipped(name), &releases, quirks).unwrap();
+            let exploration =
+                Exploration::from_recipe(bundled_recipe(name), &releases, quirks).unwrap();
             for seed in 1..=3 {
                 let outcome = exploration.seed(seed);
                 assert_eq!(outcome.violations, [], "{name} {seed}");

@@ -12,7 +12,8 @@ use releases::Release;
 use search::upgrade::Checker;
 
 use crate::result::{
-    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, Transition, to_strings,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, Transition,
+    to_strings,
 };
 use crate::stored_checks::StoredChecks;
 
@@ -62,7 +63,7 @@ impl ProfilePaths {
             (
                 checked_run.judgement.passed(),
                 checked_run.causes.clone(),
-                PathFailure::of(checked_run.decisive()),
+                PathFailure::of(checked_run.deciding_outcome()),
             )
         };
         let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
@@ -78,7 +79,7 @@ impl ProfilePaths {
                 same_failure.map(|checked_run| best = checked_run).is_some()
             })
         });
-        let outcome = best.decisive();
+        let outcome = best.deciding_outcome();
         Replay {
             seed,
             hash: outcome.rehearsal.hash,
@@ -100,10 +101,10 @@ impl ProfilePaths {
         } = &checked_run;
         let is_expected = judgement.violations().next().is_none();
         let end = match is_expected {
-            true if outcome.is_as_requested() => PathEnd::AsAsked,
-            true => PathEnd::Stated,
-            false if causes.is_empty() => PathEnd::Unknown,
-            false => PathEnd::KnownCause,
+            true if outcome.is_as_requested() => PathOutcome::Completed,
+            true => PathOutcome::Documented,
+            false if causes.is_empty() => PathOutcome::Unknown,
+            false => PathOutcome::KnownCause,
         };
         let is_excused = judgement.with_status(Status::Accepted).next().is_some();
         let transitions = outcome
@@ -116,9 +117,9 @@ impl ProfilePaths {
                 fault: transition.trouble,
             });
         let transitions: Vec<Transition> = transitions.collect();
-        let points = transitions
-            .iter()
-            .map(|transition| Point::of_step(&transition.step, transition.fault.as_deref()));
+        let points = transitions.iter().map(|transition| {
+            CoveragePoint::of_step(&transition.step, transition.fault.as_deref())
+        });
         let fired_faults = outcome
             .rehearsal
             .phases
@@ -130,18 +131,18 @@ impl ProfilePaths {
         SeedResult {
             seed,
             hash: outcome.rehearsal.hash,
-            drawn: format!("{}{}", outcome.topology, outcome.path),
+            description: format!("{}{}", outcome.topology, outcome.path),
             reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
             path: Some(PathResult {
                 end,
-                is_rejected: end == PathEnd::KnownCause && !is_excused,
-                new_failure: (end == PathEnd::Unknown)
-                    .then(|| PathFailure::of(checked_run.decisive())),
+                is_rejected: end == PathOutcome::KnownCause && !is_excused,
+                new_failure: (end == PathOutcome::Unknown)
+                    .then(|| PathFailure::of(checked_run.deciding_outcome())),
                 causes: to_strings(causes.iter().copied()),
                 ending: (unsupported_step.is_none() || is_expected)
                     .then(|| (unsupported_step, outcome.ending.name().to_owned())),
                 transitions,
-                outcome: checked_run.decisive().to_string(),
+                outcome: checked_run.deciding_outcome().to_string(),
                 events: fired_faults.chain(unfired_faults).collect(),
             }),
             excused: to_strings(causes.iter().copied().filter(|_| is_excused)),

@@ -7,7 +7,7 @@ use node::ExitReason;
 use rehearse::upgrade::{Outcome, OutcomeKind};
 use scenario::Scenario;
 use search::Failure;
-use search::explore::Reached;
+use search::explore::CoverageEvent;
 use search::upgrade::{self, Stage};
 use serde::{Deserialize, Serialize};
 
@@ -19,8 +19,7 @@ pub struct SeedResult {
     pub hash: u64,
     /// A description of what the seed generated.
     #[serde(rename = "drawn")]
-    #[deprecated = "RENAME description"]
-    pub drawn: String,
+    pub description: String,
     /// The violations, for a fault profile or with jars.
     pub violations: Vec<ViolationRecord>,
     /// Whether violations with a known cause were left out.
@@ -44,7 +43,7 @@ pub struct SeedResult {
     pub(crate) baseline: Option<BuildRun>,
     /// The result of the path, for the upgrade profile.
     pub path: Option<PathResult>,
-    pub reached: Vec<Point>,
+    pub reached: Vec<CoveragePoint>,
     pub events: u64,
     pub messages: u64,
     pub faults: u64,
@@ -74,13 +73,13 @@ impl SeedResult {
         let Some(path) = self
             .path
             .as_mut()
-            .filter(|path| path.end != PathEnd::AsAsked)
+            .filter(|path| path.end != PathOutcome::Completed)
         else {
             return;
         };
         path.new_failure = self.violations.first().map(PathFailure::of_record);
         if self.violations.is_empty() {
-            path.end = PathEnd::KnownCause;
+            path.end = PathOutcome::KnownCause;
             for event in &mut path.events {
                 if let PathEvent::Rollback(_, Some(outcome)) = event
                     && outcome == upgrade::Outcome::Failed.name()
@@ -101,7 +100,7 @@ impl SeedResult {
     /// The seed's earliest violation with the same known or likely causes as `later`; `None` if `later` is itself the earliest.
     pub fn predecessor_of(&self, later: &ViolationRecord) -> Option<&ViolationRecord> {
         let related = self.violations.iter().filter(|other| {
-            (&other.known_bugs, &other.probably) == (&later.known_bugs, &later.probably)
+            (&other.known_bugs, &other.likely_causes) == (&later.known_bugs, &later.likely_causes)
         });
         related
             .min_by_key(|other| other.at_us)
@@ -116,7 +115,7 @@ impl SeedResult {
             || self
                 .path
                 .as_ref()
-                .is_some_and(|path| path.end == PathEnd::Unknown)
+                .is_some_and(|path| path.end == PathOutcome::Unknown)
     }
 }
 
@@ -141,23 +140,20 @@ pub struct ViolationRecord {
     pub what: String,
     /// The statement of the invariant.
     #[serde(rename = "says")]
-    #[deprecated = "RENAME statement"]
-    pub says: String,
+    pub statement: String,
     /// The known bugs or the finding that cause the violation; empty if the violation is new.
     pub known_bugs: Vec<String>,
     /// The reason, if the symptom is the exit of a process.
     pub exit: Option<String>,
     /// The description with its numbers removed, so that it is the same across runs.
     #[serde(rename = "place")]
-    #[deprecated = "RENAME normalized_message"]
-    pub place: String,
+    pub normalized_message: String,
     /// With jars: the [name](invariants::signature) by which the violation is compared and accepted.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub signature: String,
     /// With jars: the known bugs and findings that the violation resembles.
     #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
-    #[deprecated = "RENAME likely_causes"]
-    pub probably: Vec<String>,
+    pub likely_causes: Vec<String>,
 }
 
 impl ViolationRecord {
@@ -174,10 +170,10 @@ impl ViolationRecord {
                 }
                 _ => violation.what.clone(),
             },
-            says: violation.sentence.to_owned(),
+            statement: violation.sentence.to_owned(),
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
-            place: failure.place,
+            normalized_message: failure.place,
             ..Self::default()
         }
     }
@@ -221,26 +217,25 @@ impl fmt::Display for ViolationRecord {
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
-#[deprecated = "RENAME CoveragePoint"]
-pub struct Point {
+pub struct CoveragePoint {
     /// The category, such as `role` or `lost message`.
     pub kind: String,
     pub what: String,
 }
 
-impl Point {
+impl CoveragePoint {
     /// The point for a step and its fault. It omits the releases, because thousands of combinations would never saturate.
     pub(crate) fn of_step(step: &str, fault: Option<&str>) -> Self {
-        Point {
+        CoveragePoint {
             kind: "step".to_owned(),
             what: format!("{step}: {}", fault.unwrap_or("no fault")),
         }
     }
 }
 
-impl From<Reached> for Point {
-    fn from(Reached { kind, what }: Reached) -> Self {
-        Point {
+impl From<CoverageEvent> for CoveragePoint {
+    fn from(CoverageEvent { kind, what }: CoverageEvent) -> Self {
+        CoveragePoint {
             kind: kind.to_owned(),
             what,
         }
@@ -251,13 +246,13 @@ impl From<Reached> for Point {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct PathResult {
-    pub end: PathEnd,
-    /// The known bugs and findings of [`PathEnd::KnownCause`].
+    pub end: PathOutcome,
+    /// The known bugs and findings of [`PathOutcome::KnownCause`].
     pub causes: Vec<String>,
     /// Whether the path fails the campaign because its known causes are not accepted.
     #[serde(default)]
     pub is_rejected: bool,
-    /// The key that groups [`PathEnd::Unknown`] paths with the same failure.
+    /// The key that groups [`PathOutcome::Unknown`] paths with the same failure.
     #[serde(default)]
     pub new_failure: Option<PathFailure>,
     /// The name of the step that Kafka does not support, if the path has one, and the name of the outcome. `None` if the path has
@@ -307,8 +302,7 @@ pub struct PathFailure {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
     #[serde(rename = "probably", default, skip_serializing_if = "Vec::is_empty")]
-    #[deprecated = "RENAME likely_causes"]
-    pub probably: Vec<String>,
+    pub likely_causes: Vec<String>,
 }
 
 impl PathFailure {
@@ -327,7 +321,7 @@ impl PathFailure {
             exit: record.exit.clone(),
             ending: OutcomeKind::Violated.name().to_owned(),
             signature: Some(record.signature.clone()),
-            probably: record.probably.clone(),
+            likely_causes: record.likely_causes.clone(),
         }
     }
 
@@ -343,7 +337,7 @@ impl PathFailure {
                 .map(ExitReason::stored_name),
             ending: ending.name().to_owned(),
             signature: None,
-            probably: Vec::new(),
+            likely_causes: Vec::new(),
         }
     }
 }
@@ -352,16 +346,13 @@ impl PathFailure {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-#[deprecated = "RENAME PathOutcome"]
-pub enum PathEnd {
+pub enum PathOutcome {
     /// Every step finished as requested. Shard files store the names of these variants.
     #[serde(rename = "as-asked")]
-    #[deprecated = "RENAME Completed"]
-    AsAsked,
+    Completed,
     /// One of the documented outcomes of the path's unsupported step.
     #[serde(rename = "stated")]
-    #[deprecated = "RENAME Documented"]
-    Stated,
+    Documented,
     KnownCause,
     Unknown,
 }

@@ -103,7 +103,7 @@ fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
     };
     let mut ranges: BTreeMap<String, Vec<Seeds>> = BTreeMap::new();
     let text = read_state_file(path, "--failures")?;
-    for (_, line) in format_version::lines_of(&text).map_err(|newer| newer.at(path))? {
+    for (_, line) in format_version::content_lines(&text).map_err(|newer| newer.at(path))? {
         let parts = line.split_once(' ');
         let seeds = parts.and_then(|(seeds, key)| Some((key, seeds.parse().ok()?)));
         let (key, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;

@@ -2,8 +2,8 @@ use std::ops::ControlFlow;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use releases::RuleInForce;
-use search::explore::Reached;
+use releases::ActiveRule;
+use search::explore::CoverageEvent;
 use serde::Serialize;
 use terminal::Diagnosis;
 
@@ -18,8 +18,7 @@ use crate::summary::Summary;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-#[deprecated = "RENAME StopReason"]
-pub enum Ended {
+pub enum StopReason {
     AllRan,
     Interrupted,
     /// The time limit was reached.
@@ -40,18 +39,16 @@ const SLOW_SEED_TIMEOUT: Duration = Duration::from_mins(2);
 pub struct Runner {
     pub jobs: Jobs,
     /// The deadline that `--for` sets.
-    #[deprecated = "RENAME deadline"]
-    pub until: Option<Instant>,
+    pub deadline: Option<Instant>,
     /// The time reserved for shrinking and comparing once a seed has failed.
-    #[deprecated = "RENAME shrink_reserve"]
-    pub for_shrinking: Duration,
+    pub shrink_reserve: Duration,
     has_failed: AtomicBool,
     /// The baseline on which each seed runs too.
     pub gate: Option<Gate>,
     /// Whether to stop when coverage is saturated.
     pub until_saturated: bool,
     /// The release-specific behaviour rules to cover. A seed covers a rule if changing the rule changes the run.
-    pub rules: Vec<RuleInForce>,
+    pub rules: Vec<ActiveRule>,
     /// Called with a seed that is still running, and the timeout that it has exceeded.
     pub on_slow_seed: fn(u64, Duration),
 }
@@ -61,8 +58,8 @@ impl Runner {
     pub fn new(jobs: Option<u16>, time_limit: Option<Duration>) -> Result<Self, Diagnosis> {
         Ok(Runner {
             jobs: Jobs::new(jobs)?,
-            until: time_limit.and_then(|time_limit| Instant::now().checked_add(time_limit)),
-            for_shrinking: Duration::ZERO,
+            deadline: time_limit.and_then(|time_limit| Instant::now().checked_add(time_limit)),
+            shrink_reserve: Duration::ZERO,
             has_failed: AtomicBool::new(false),
             gate: None,
             until_saturated: false,
@@ -72,14 +69,13 @@ impl Runner {
     }
 
     /// Whether the time limit of `--for` has been reached.
-    #[deprecated = "RENAME is_time_up"]
-    pub fn is_over(&self) -> bool {
+    pub fn is_time_up(&self) -> bool {
         let reserved = if self.has_failed.load(Ordering::Relaxed) {
-            self.for_shrinking
+            self.shrink_reserve
         } else {
             Duration::ZERO
         };
-        self.until
+        self.deadline
             .is_some_and(|until| Instant::now() + reserved >= until)
     }
 
@@ -93,23 +89,23 @@ impl Runner {
         campaign: &Campaign,
         seeds: &[Seeds],
         mut observe: impl FnMut(&SeedResult, &Summary),
-    ) -> (Summary, Ended) {
+    ) -> (Summary, StopReason) {
         let mut summary = Summary::default();
         let mut ranges: Box<dyn Iterator<Item = Seeds>> = Box::new(seeds.iter().copied());
         if !self.rules.is_empty() {
             ranges = Box::new(ranges.flat_map(|range| range.doubling_batches(MAX_BATCH_SEEDS)));
         }
         for seeds in ranges {
-            let stop_reason = if summary.ran() > 0 && self.is_over() {
-                Ended::Time
+            let stop_reason = if summary.seed_count() > 0 && self.is_time_up() {
+                StopReason::Time
             } else {
                 self.run_range(campaign, seeds, &mut summary, &mut observe)
             };
-            if stop_reason != Ended::AllRan {
+            if stop_reason != StopReason::AllRan {
                 return (summary, stop_reason);
             }
         }
-        (summary, Ended::AllRan)
+        (summary, StopReason::AllRan)
     }
 
     fn run_range(
@@ -118,9 +114,10 @@ impl Runner {
         seeds: Seeds,
         summary: &mut Summary,
         observe: &mut dyn FnMut(&SeedResult, &Summary),
-    ) -> Ended {
+    ) -> StopReason {
         let mut uncovered_rules = self.rules.clone();
-        uncovered_rules.retain(|rule| summary.coverage.times(&Reached::from(*rule).into()) == 0);
+        uncovered_rules
+            .retain(|rule| summary.coverage.times(&CoverageEvent::from(*rule).into()) == 0);
         let mut is_saturated = false;
         let on_result = |result: SeedResult| {
             observe(&result, summary);
@@ -142,12 +139,12 @@ impl Runner {
             seeds.from..seeds.to,
             || {
                 let baseline = self.gate.as_ref().map(|gate| &gate.baseline);
-                !self.is_over()
+                !self.is_time_up()
                     && !baseline.is_some_and(Campaign::has_driver_failure)
                     && !campaign.has_driver_failure()
             },
             |seed| {
-                let mut result = campaign.seed(seed, &uncovered_rules);
+                let mut result = campaign.run_seed(seed, &uncovered_rules);
                 if let Some(gate) = &self.gate {
                     gate.run_baseline(&mut result, campaign);
                 }
@@ -159,13 +156,13 @@ impl Runner {
             }),
         );
         if is_saturated {
-            Ended::Saturated
+            StopReason::Saturated
         } else if completed == seeds.count() {
-            Ended::AllRan
+            StopReason::AllRan
         } else if self.jobs.interrupted() {
-            Ended::Interrupted
+            StopReason::Interrupted
         } else {
-            Ended::Time
+            StopReason::Time
         }
     }
 }

@@ -60,8 +60,7 @@ impl Shard {
     }
 
     /// The contiguous range of `seeds` that this shard runs.
-    #[deprecated = "RENAME seed_range"]
-    pub fn of(self, seeds: Seeds) -> Seeds {
+    pub fn seed_range(self, seeds: Seeds) -> Seeds {
         let boundary = |index: u64| {
             seeds.from
                 + (u128::from(seeds.count()) * u128::from(index) / u128::from(self.count)) as u64
@@ -118,7 +117,7 @@ impl ShardFile {
         })?;
         let document: Value =
             serde_json::from_str(&text).map_err(|error| unreadable(&error.to_string()))?;
-        format_version::of_json(&document).map_err(|newer| newer.at(path))?;
+        format_version::check_json(&document).map_err(|newer| newer.at(path))?;
         let file: ShardFile =
             serde_json::from_value(document).map_err(|error| unreadable(&error.to_string()))?;
         let members = text.trim_end().split_once(',').unwrap_or_default().1;
@@ -143,7 +142,7 @@ impl ShardFile {
                 from == self.seed_range().from && (1..=self.seed_range().count()).contains(&count)
             })
             && summary.new <= summary.failed
-            && summary.failed <= summary.ran()
+            && summary.failed <= summary.seed_count()
             && summary.failures.len() as u64
                 == summary.failed.min(files::limits::MAX_FAILURES_KEPT as u64)
     }
@@ -163,14 +162,13 @@ impl ShardFile {
     }
 
     fn seed_range(&self) -> Seeds {
-        self.shard.of(self.seeds)
+        self.shard.seed_range(self.seeds)
     }
 
     /// The seeds of this shard that have not run.
-    #[deprecated = "RENAME remaining_seeds"]
-    pub fn rest(&self) -> Option<Seeds> {
+    pub fn remaining_seeds(&self) -> Option<Seeds> {
         let rest = Seeds {
-            from: self.seed_range().from + self.summary.ran(),
+            from: self.seed_range().from + self.summary.seed_count(),
             ..self.seed_range()
         };
         (rest.from < rest.to).then_some(rest)
@@ -215,8 +213,7 @@ impl ShardFile {
     }
 
     /// Reruns the first seed and compares its hash, because two builds with the same version can have different models.
-    #[deprecated = "RENAME matches_current_build"]
-    pub fn is_of_this_build(&self, campaign: &Campaign) -> bool {
+    pub fn matches_current_build(&self, campaign: &Campaign) -> bool {
         self.summary
             .ranges()
             .all(|(seed, _, hash)| hash == Some(campaign.hash_of(seed)))
@@ -279,8 +276,7 @@ impl fmt::Display for ShardProblem {
 /// # Errors
 ///
 /// Names every shard that is missing, duplicate, foreign or unfinished.
-#[deprecated = "RENAME merge"]
-pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
+pub fn merge(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProblem>> {
     let mut campaigns: Vec<(usize, &ShardFile)> = Vec::new();
     for (_, file) in files {
         match campaigns
@@ -313,7 +309,7 @@ pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProb
             ));
         } else {
             problems.extend(
-                file.rest()
+                file.remaining_seeds()
                     .map(|rest| ShardProblem::Unfinished(path.clone(), file.shard, rest)),
             );
             combined

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::compared_failure::ComparedFailure;
 use crate::counts::Counts;
 use crate::result::{
-    PathEnd, PathEvent, PathFailure, Point, SeedResult, Transition, ViolationRecord,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, SeedResult, Transition, ViolationRecord,
 };
 use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
@@ -33,7 +33,7 @@ pub struct Summary {
     /// The distinct failures, new ones first.
     pub distinct: Vec<DistinctFailure>,
     pub by_invariant: Counts<String>,
-    pub coverage: Counts<Point>,
+    pub coverage: Counts<CoveragePoint>,
     pub events: u64,
     pub messages: u64,
     pub faults: u64,
@@ -41,7 +41,7 @@ pub struct Summary {
     /// The longest recovery in µs, and its seed.
     pub slowest: Option<(u64, u64)>,
     /// The number of upgrade paths with each outcome. The next five fields also count values of [`PathResult`](crate::PathResult).
-    pub ends: Counts<PathEnd>,
+    pub ends: Counts<PathOutcome>,
     pub causes: Counts<String>,
     pub endings: Counts<(Option<String>, String)>,
     pub transitions: Counts<Transition>,
@@ -135,15 +135,18 @@ impl Summary {
     }
 
     /// Whether the patch went untested: it changes classes, and no run has loaded any of them.
-    #[deprecated = "RENAME is_patch_untested"]
-    pub fn misses_patch(&self) -> bool {
+    pub fn is_patch_untested(&self) -> bool {
         self.changed_classes.values().max() == Some(&false)
     }
 
     /// Whether nothing has failed, but the comparison with a baseline lacks the evidence for a pass.
     pub fn has_no_verdict(&self) -> bool {
         self.failed == 0
-            && (self.misses_patch() || self.compared.iter().any(ComparedFailure::is_open))
+            && (self.is_patch_untested()
+                || self
+                    .compared
+                    .iter()
+                    .any(ComparedFailure::is_possible_regression))
     }
 
     /// Summarizes a seed whose verdict is final, except for its hash and its coverage.
@@ -283,8 +286,7 @@ impl Summary {
     }
 
     /// Whether the summary contains a failure with the same identity as `violation`.
-    #[deprecated = "RENAME contains_failure"]
-    pub fn has(&self, violation: &ViolationRecord) -> bool {
+    pub fn contains_failure(&self, violation: &ViolationRecord) -> bool {
         self.find(violation).is_ok()
     }
 
@@ -298,8 +300,7 @@ impl Summary {
     }
 
     /// The number of seeds.
-    #[deprecated = "RENAME seed_count"]
-    pub fn ran(&self) -> u64 {
+    pub fn seed_count(&self) -> u64 {
         self.hashes.values().map(|hashes| hashes.len() as u64).sum()
     }
 

@@ -2,7 +2,7 @@ use rehearse::upgrade::Scope;
 use releases::Release;
 use search::explore::{BugOverrides, Exploration, Profile};
 
-use crate::{Campaign, Overlap, Point, SeedResult, Summary};
+use crate::{Campaign, CoveragePoint, Overlap, SeedResult, Summary};
 
 fn merge_all(parts: impl IntoIterator<Item = Summary>) -> Summary {
     let mut all = Summary::default();
@@ -22,10 +22,14 @@ fn merging_is_associative_and_commutative() {
         Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks.clone()).unwrap();
     for campaign in [
         Campaign::of_faults(exploration, false),
-        Campaign::of_paths(Release::DRAWN.to_vec(), Scope::Supported, quirks),
+        Campaign::of_paths(
+            Release::DEFAULT_UPGRADE_POOL.to_vec(),
+            Scope::Supported,
+            quirks,
+        ),
     ] {
         let seeds: Vec<Summary> = (1..=6)
-            .map(|seed| Summary::of(&campaign.seed(seed, &[])))
+            .map(|seed| Summary::of(&campaign.run_seed(seed, &[])))
             .collect();
         let expected = merge_all(seeds.clone());
         assert!(expected.failed > 1, "failures must be merged too");
@@ -55,7 +59,7 @@ fn seeds_are_saturated_when_their_second_half_reached_nothing_new() {
     let mut summary = Summary::default();
     for seed in 1..=1_001 {
         let what = ["a", "b", "c"][usize::from(seed >= 400) + usize::from(seed > 1_000)].to_owned();
-        let reached = vec![Point {
+        let reached = vec![CoveragePoint {
             kind: "role".to_owned(),
             what,
         }];

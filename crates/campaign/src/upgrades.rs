@@ -8,7 +8,7 @@ use releases::Release;
 use search::upgrade::{Checker, Generator, Outcome, Verdict};
 
 use crate::result::{
-    PathEnd, PathEvent, PathFailure, PathResult, Point, Replay, SeedResult, to_strings,
+    CoveragePoint, PathEvent, PathFailure, PathOutcome, PathResult, Replay, SeedResult, to_strings,
 };
 use crate::stored_checks::StoredChecks;
 
@@ -66,16 +66,16 @@ impl Upgrades {
         let causes = main_violation.and_then(|entry| entry.causes.clone());
         let causes = to_strings(causes.unwrap_or_default());
         let end = match main_violation {
-            None => PathEnd::AsAsked,
-            Some(_) if causes.is_empty() => PathEnd::Unknown,
-            Some(_) => PathEnd::KnownCause,
+            None => PathOutcome::Completed,
+            Some(_) if causes.is_empty() => PathOutcome::Unknown,
+            Some(_) => PathOutcome::KnownCause,
         };
         let excused = judgement
             .with_status(Status::Accepted)
             .flat_map(|entry| entry.causes.iter().flatten().copied());
         let points = verdict.steps.iter().map(|report| {
             let fired_fault = report.fault.filter(|fault| fault.has_fired);
-            Point::of_step(
+            CoveragePoint::of_step(
                 &report.step.kind(),
                 fired_fault.map(|fault| fault.kind.name()),
             )
@@ -83,13 +83,13 @@ impl Upgrades {
         let mut result = SeedResult {
             seed,
             hash: verdict.hash,
-            drawn: verdict.path.to_string(),
+            description: verdict.path.to_string(),
             reached: points.collect::<BTreeSet<_>>().into_iter().collect(),
             path: Some(PathResult {
                 end,
-                is_rejected: end == PathEnd::KnownCause && !judgement.passed(),
+                is_rejected: end == PathOutcome::KnownCause && !judgement.passed(),
                 new_failure: main_violation
-                    .filter(|_| end == PathEnd::Unknown)
+                    .filter(|_| end == PathOutcome::Unknown)
                     .map(|entry| PathFailure::of_violation(&entry.violation)),
                 causes,
                 ending: None,

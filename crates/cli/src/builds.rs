@@ -89,7 +89,7 @@ impl Builds {
                     .filter(|(other, _)| other.base() == jars.base())
                     .count();
                 let number = u8::try_from(same_base_count + 1).unwrap_or(u8::MAX);
-                *release = jars.bind(jars.base().of_jars(number));
+                *release = jars.bind(jars.base().with_jars(number));
                 bindings.push((jars, *release));
             }
         }

@@ -44,7 +44,7 @@ where
             unused.join(", ")
         );
     }
-    let args = match command::format::canonical(args) {
+    let args = match command::format::normalize_args(args) {
         Ok(args) => args,
         Err(usage) => {
             let result = writeln!(guarded.err, "not formatted: usage: {usage}");

@@ -1,14 +1,35 @@
 //! Reads the folder names and recordings that older kraftsim versions wrote.
 
+use engine::run::BugOverrides;
+use terminal::Diagnosis;
+#[doc(hidden)]
+impl OutputArgs {
+    #[deprecated = "use `format`"]
+    pub fn form(&self) -> OutputFormat {
+        self.format()
+    }
+}
+
+#[doc(hidden)]
+impl OverrideArgs {
+    #[deprecated = "use `overrides`"]
+    pub fn quirks(&self) -> Result<BugOverrides, Diagnosis> {
+        self.overrides()
+    }
+}
+
 #[cfg(test)]
 mod tests;
 
+use crate::output_args::OutputArgs;
+use crate::output_args::OutputFormat;
+use crate::release_args::OverrideArgs;
 use campaign::ViolationRecord;
 
 /// The name that earlier releases gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
 pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {
     const MAX_LEN: usize = 60;
-    let message = violation.place.to_ascii_lowercase();
+    let message = violation.normalized_message.to_ascii_lowercase();
     let words = message.split(|c: char| !c.is_ascii_alphanumeric());
     let mut name = violation.id.clone();
     for word in words.filter(|word| !word.is_empty()) {

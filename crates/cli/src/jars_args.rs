@@ -35,7 +35,7 @@ fn parse_binding(text: &str) -> Result<Release, String> {
     let (name, directory) = text
         .split_once('=')
         .ok_or("expected RELEASE=DIR, such as 4.4.0=kafka/libs")?;
-    let release = Release::with_jars_suffix(name).map_or_else(|| name.parse::<Release>(), Ok);
+    let release = Release::parse_jars_name(name).map_or_else(|| name.parse::<Release>(), Ok);
     let release = release.map_err(|error| error.to_string())?;
     if release.base() == Release::Kip1170 || release.base() < Release::V3_9_0 {
         return Err(format!(
@@ -48,7 +48,7 @@ fn parse_binding(text: &str) -> Result<Release, String> {
 /// The release for a class path, with or without [`PREFIX`].
 pub(crate) fn parse_jars(text: &str) -> Result<Release, String> {
     let jars = open(text.strip_prefix(PREFIX).unwrap_or(text))?;
-    Ok(jars.bind(jars.base().of_jars(1)))
+    Ok(jars.bind(jars.base().with_jars(1)))
 }
 
 /// The `--jars` flags that reproduce these bindings, each preceded by a space.

@@ -20,7 +20,7 @@ pub(crate) fn reject(
     console: &mut Console,
     problem: &LocatedProblem,
 ) -> Result<Exit, CommandError> {
-    write!(console.err, "{}", problem.rendered(console.style))?;
+    write!(console.err, "{}", problem.render(console.style))?;
     Ok(Exit::BadInput)
 }
 

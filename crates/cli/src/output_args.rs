@@ -2,10 +2,13 @@
 
 use clap::Args;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::OutputFormat as OutputForm;
+
 /// The format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME OutputFormat"]
-pub enum OutputForm {
+pub enum OutputFormat {
     Text,
     /// One JSON document.
     Json,
@@ -21,12 +24,11 @@ pub struct OutputArgs {
 
 impl OutputArgs {
     /// The requested format.
-    #[deprecated = "RENAME format"]
-    pub fn form(&self) -> OutputForm {
+    pub fn format(&self) -> OutputFormat {
         if self.json {
-            OutputForm::Json
+            OutputFormat::Json
         } else {
-            OutputForm::Text
+            OutputFormat::Text
         }
     }
 }

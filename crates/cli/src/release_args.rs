@@ -12,6 +12,10 @@ use terminal::{CommandError, Diagnosis};
 
 use crate::output::strings;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::OverrideArgs as QuirkArgs;
+
 /// The options of a command that follows one release's rules.
 #[derive(Clone, Debug, Args)]
 pub struct ReleaseArgs {
@@ -20,7 +24,7 @@ pub struct ReleaseArgs {
     pub kafka: Release,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
 }
 
 impl ReleaseArgs {
@@ -32,8 +36,7 @@ impl ReleaseArgs {
 
 /// The options that add or remove known bugs, and change rules.
 #[derive(Clone, Debug, Default, Args)]
-#[deprecated = "RENAME OverrideArgs"]
-pub struct QuirkArgs {
+pub struct OverrideArgs {
     /// Inject a known bug into every release that does not have it (kraftsim explain lists them); or, with a rule-set file, use its
     /// rules wherever its base release runs
     #[arg(long = "with", value_name = "BUG", value_parser = KnownBugParser, hide_possible_values = true)]
@@ -46,10 +49,9 @@ pub struct QuirkArgs {
     pub rules: Vec<RuleChange>,
 }
 
-impl QuirkArgs {
+impl OverrideArgs {
     /// The requested bug and rule overrides. Fails if a bug is both injected and fixed, or if a rule is set twice.
-    #[deprecated = "RENAME overrides"]
-    pub fn quirks(&self) -> Result<BugOverrides, Diagnosis> {
+    pub fn overrides(&self) -> Result<BugOverrides, Diagnosis> {
         let mut injected = self.planted.iter();
         if let Some(bug) = injected.find(|bug| self.mended.contains(bug)) {
             let message = format!("--with {bug} and --without {bug} contradict each other");
@@ -74,7 +76,7 @@ impl QuirkArgs {
     }
 
     fn reject_overrides_on_jars(&self, release: Release) -> Result<(), Diagnosis> {
-        if release.is_jars() && !self.quirks()?.is_empty() {
+        if release.is_jars() && !self.overrides()?.is_empty() {
             return Err(crate::builds::overrides_on_jars_error());
         }
         Ok(())
@@ -84,7 +86,7 @@ impl QuirkArgs {
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
         self.reject_overrides_on_jars(release)?;
         let rules = self
-            .quirks()?
+            .overrides()?
             .rules(release)
             .map_err(|error| Diagnosis::new(error.to_string()))?;
         rules
@@ -108,7 +110,7 @@ impl QuirkArgs {
         if release.is_some() {
             overrides.rules.clear();
         }
-        let quirks = overrides.quirks()?;
+        let quirks = overrides.overrides()?;
         Ok(Options {
             release,
             quirks,

@@ -1,7 +1,7 @@
 //! The options for printing the events of a run.
 
 use clap::{Args, ValueEnum};
-use world::Detail;
+use world::TraceOptions;
 
 /// The `--trace` option, which prints the events of a run.
 #[derive(Clone, Debug, Default, Args)]
@@ -27,9 +27,9 @@ impl TraceArgs {
     }
 
     /// The additional events that the journal must contain.
-    pub fn detail(&self) -> Detail {
+    pub fn detail(&self) -> TraceOptions {
         let details = self.trace.as_deref().unwrap_or_default();
-        Detail {
+        TraceOptions {
             messages: details.contains(&TraceDetail::Messages),
             disk: details.contains(&TraceDetail::Disk),
             progress: self.is_on(),

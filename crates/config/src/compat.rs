@@ -1,6 +1,10 @@
 //! Deprecated names and frozen error messages, kept for compatibility with earlier kraftsim releases.
 
 use crate::ConfigError;
+use crate::Listener;
+use crate::ServerConfig;
+use crate::properties::Properties;
+use releases::Rules;
 
 #[deprecated = "use `MAX_ITEMS`"]
 pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
@@ -54,4 +58,39 @@ fn the_frozen_text_keeps_the_wording_of_transcripts() {
         remedy: "x".to_owned(),
     };
     assert_eq!(error.frozen_text(), "advertised.listeners holds A: x");
+}
+
+#[doc(hidden)]
+impl Properties {
+    #[deprecated = "use `iter_with_line_numbers`"]
+    pub fn numbered(&self) -> impl Iterator<Item = (usize, &str, &str)> {
+        self.iter_with_line_numbers()
+    }
+
+    #[deprecated = "use `filter_map`"]
+    #[must_use]
+    pub fn rewritten(self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
+        self.filter_map(rewrite)
+    }
+}
+
+#[doc(hidden)]
+impl ServerConfig {
+    #[deprecated = "use `reparse_with`"]
+    pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
+        self.reparse_with(rules)
+    }
+
+    #[deprecated = "use `startup_error`"]
+    pub fn start_problem(&self) -> Option<String> {
+        self.startup_error()
+    }
+}
+
+#[doc(hidden)]
+impl Listener {
+    #[deprecated = "use `binds_all_interfaces`"]
+    pub fn binds_everywhere(&self) -> bool {
+        self.binds_all_interfaces()
+    }
 }

@@ -29,7 +29,7 @@ pub fn to_server_properties(file: Properties) -> Properties {
     if !is_environment(&file) {
         return file;
     }
-    file.rewritten(|name, value| {
+    file.filter_map(|name, value| {
         let key = property_name_in_any_image(name)?;
         let quoted = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
         let value = quoted('"').or_else(|| quoted('\'')).unwrap_or(value);

@@ -10,8 +10,7 @@ const ZEROS: [u16; 36] = [
 
 /// Parses an integer like `Integer.parseInt`, `Long.parseLong` and `Short.parseShort`: with an optional sign, and
 /// with the digits of any script. `None` if the text is not a number or the number is out of range.
-#[deprecated = "RENAME parse_java_integer"]
-pub fn whole_number<T: FromStr>(text: &str) -> Option<T> {
+pub fn parse_java_integer<T: FromStr>(text: &str) -> Option<T> {
     if text.is_ascii() {
         return text.parse().ok();
     }
@@ -47,7 +46,7 @@ mod tests {
             ("", None),
             ("2147483648", None),
         ] {
-            assert_eq!(whole_number::<i32>(text), expected, "{text}");
+            assert_eq!(parse_java_integer::<i32>(text), expected, "{text}");
         }
     }
 }

@@ -33,7 +33,7 @@ pub mod providers;
 mod server;
 
 pub use java_date::java_date;
-pub use java_number::whole_number;
+pub use java_number::parse_java_integer;
 pub use server::{
     AutoJoin, ConfigError, HostAndPort, LeaderRebalance, Listener, MAX_ITEMS, MetadataLogSettings,
     ProcessRole, QuorumSettings, ServerConfig, TopicSettings, ZookeeperMigration,

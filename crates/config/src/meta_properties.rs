@@ -5,8 +5,8 @@ use determinism::RecentResults;
 use raft_log::{Corrupt, quoted};
 use records::{NodeId, Uuid};
 
+use crate::parse_java_integer;
 use crate::properties::{Properties, store};
-use crate::whole_number;
 
 /// Name of the file in a log directory.
 pub const FILE_NAME: &str = "meta.properties";
@@ -57,7 +57,7 @@ impl MetaProperties {
     pub fn parse(file: &str, bytes: &Bytes) -> Result<MetaProperties, Corrupt> {
         thread_local!(static CACHE: RecentResults<MetaProperties> = const { RecentResults::new() });
         let parse = || MetaProperties::from_properties(file, &Properties::parse(file, bytes)?);
-        CACHE.with(|cache| cache.get_or(bytes, parse))
+        CACHE.with(|cache| cache.get_or_try_compute(bytes, parse))
     }
 
     /// Like `parse`, for properties that were already read.
@@ -69,14 +69,14 @@ impl MetaProperties {
                 .map_or_else(|| "none".to_owned(), quoted);
             Corrupt::invalid(file, position, expected, found)
         };
-        let version = match whole_number::<i16>(properties.get("version").unwrap_or("0")) {
+        let version = match parse_java_integer::<i16>(properties.get("version").unwrap_or("0")) {
             Some(0) => MetaPropertiesVersion::V0,
             Some(1) => MetaPropertiesVersion::V1,
             _ => return Err(invalid_value("version", "version 0 or 1")),
         };
         let id_key = id_key(version);
         let invalid_id = || invalid_value(id_key, &format!("{id_key} as a number"));
-        let parse_id = |text| whole_number(text).map(NodeId).ok_or_else(invalid_id);
+        let parse_id = |text| parse_java_integer(text).map(NodeId).ok_or_else(invalid_id);
         let node_id = properties.get(id_key).map(parse_id).transpose()?;
         let cluster_id = properties.get("cluster.id").map(str::to_owned);
         let directory_id = properties

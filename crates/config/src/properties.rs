@@ -51,13 +51,14 @@ impl Properties {
 
     /// Number of the line with this key, counted from 1.
     pub fn line_number(&self, key: &str) -> Option<usize> {
-        let lines = self.numbered().filter(|(_, name, _)| *name == key);
+        let lines = self
+            .iter_with_line_numbers()
+            .filter(|(_, name, _)| *name == key);
         lines.last().map(|(number, ..)| number)
     }
 
     /// Like [`Properties::iter`], with the number of each line.
-    #[deprecated = "RENAME iter_with_line_numbers"]
-    pub fn numbered(&self) -> impl Iterator<Item = (usize, &str, &str)> {
+    pub fn iter_with_line_numbers(&self) -> impl Iterator<Item = (usize, &str, &str)> {
         let mut next = 1;
         self.lines.iter().filter_map(move |line| {
             let number = next;
@@ -83,8 +84,7 @@ impl Properties {
 
     /// Maps each key and value through `rewrite`. A line for which it returns `None` is treated as a comment.
     #[must_use]
-    #[deprecated = "RENAME filter_map"]
-    pub fn rewritten(mut self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
+    pub fn filter_map(mut self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
         for line in &mut self.lines {
             let property = line.property.take();
             line.property = property.and_then(|(key, value)| rewrite(&key, &value));

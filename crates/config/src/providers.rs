@@ -289,10 +289,10 @@ impl Provider {
         let Some(allowed) = &self.allowed_paths else {
             return true;
         };
-        let path = path::without_dots(path);
+        let path = path::normalize(path);
         path.starts_with('/')
             && allowed.iter().any(|allowed| {
-                let rest = path.strip_prefix(path::without_dots(allowed).trim_end_matches('/'));
+                let rest = path.strip_prefix(path::normalize(allowed).trim_end_matches('/'));
                 rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
             })
     }

@@ -50,8 +50,7 @@ impl ServerConfig {
     }
 
     /// Parses the same properties again with the rules of another release.
-    #[deprecated = "RENAME reparse_with"]
-    pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
+    pub fn reparse_with(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
         ServerConfig::parse(rules, &self.lines)
     }
 

@@ -39,8 +39,7 @@ impl Draws {
     }
 
     /// The same numbers as `new java.util.Random(seed)`.
-    #[deprecated = "RENAME from_java_seed"]
-    pub fn like_java(seed: i64) -> Self {
+    pub fn from_java_seed(seed: i64) -> Self {
         Draws {
             source: Source::Java(JavaRandom::new(seed)),
             prescribed: VecDeque::new(),
@@ -59,8 +58,7 @@ impl Draws {
     }
 
     /// Begins to record the drawn numbers.
-    #[deprecated = "RENAME enable_log"]
-    pub fn keep_log(&mut self) {
+    pub fn enable_log(&mut self) {
         self.log.get_or_insert_with(Vec::new);
     }
 
@@ -102,10 +100,10 @@ mod tests {
     /// The numbers that `new java.util.Random(…)` of Java 17 draws with the seeds 42 and 7.
     #[test]
     fn matches_java_util_random() {
-        let mut draws = Draws::like_java(42);
+        let mut draws = Draws::from_java_seed(42);
         let values: Vec<i32> = (0..5).map(|_| draws.next_int(100)).collect();
         assert_eq!(values, [30, 63, 48, 84, 70]);
-        let mut draws = Draws::like_java(7);
+        let mut draws = Draws::from_java_seed(7);
         let mut next_triple = || {
             let ranges = (draws.next_int_between(1, 9), draws.next_int_between(1, 20));
             (ranges.0, ranges.1, draws.next_int(1024))
@@ -118,8 +116,8 @@ mod tests {
 
     #[test]
     fn prescribed_draws_come_first_and_are_logged() {
-        let mut draws = Draws::like_java(1);
-        draws.keep_log();
+        let mut draws = Draws::from_java_seed(1);
+        draws.enable_log();
         draws.prescribe([1003, -1]);
         assert_eq!((draws.next_int(1000), draws.next_int(1000)), (3, 999));
         assert_eq!(draws.take_log().len(), 2);

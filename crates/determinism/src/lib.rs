@@ -17,6 +17,7 @@
 //! assert_eq!(digest.value(), digest.clone().value());
 //! ```
 
+mod compat;
 mod digest;
 mod draws;
 mod fingerprint;
@@ -34,4 +35,4 @@ pub use recent::RecentResults;
 pub use rng::Rng;
 pub use stop::{unless_stopped, unwind_if_stopped};
 pub use time::Time;
-pub use visible::{is_hidden, push_escape, visible};
+pub use visible::{needs_escape, push_escape, visible};

@@ -22,8 +22,11 @@ impl<V: Clone> RecentResults<V> {
     }
 
     /// Returns the cached result for `input`, or calls `compute`. Errors are not cached, so they may depend on more than the input.
-    #[deprecated = "RENAME get_or_try_compute"]
-    pub fn get_or<E>(&self, input: &[u8], compute: impl FnOnce() -> Result<V, E>) -> Result<V, E> {
+    pub fn get_or_try_compute<E>(
+        &self,
+        input: &[u8],
+        compute: impl FnOnce() -> Result<V, E>,
+    ) -> Result<V, E> {
         if input.len() > MAX_INPUT_BYTES {
             return compute();
         }
@@ -50,13 +53,16 @@ mod tests {
     #[test]
     fn a_result_is_reused_only_for_equal_bytes() {
         let recent = RecentResults::new();
-        assert_eq!(recent.get_or(b"a", || Err::<u32, _>(())), Err(()));
-        assert_eq!(recent.get_or(b"a", || Ok::<_, ()>(1)), Ok(1));
-        assert_eq!(recent.get_or(b"a", || Ok::<_, ()>(2)), Ok(1));
+        assert_eq!(
+            recent.get_or_try_compute(b"a", || Err::<u32, _>(())),
+            Err(())
+        );
+        assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(1)), Ok(1));
+        assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(2)), Ok(1));
         // More inputs than slots, so that some share one.
         for number in (0..3 * SLOTS as u32).chain(0..3 * SLOTS as u32) {
             assert_eq!(
-                recent.get_or(&number.to_be_bytes(), || Ok::<_, ()>(number)),
+                recent.get_or_try_compute(&number.to_be_bytes(), || Ok::<_, ()>(number)),
                 Ok(number)
             );
         }

@@ -18,8 +18,7 @@ impl Time {
     ];
 
     /// Formats the time without rounding, in the syntax of scenario files: `300ms`, `3.2s`.
-    #[deprecated = "RENAME format_with_unit"]
-    pub fn with_unit(self) -> String {
+    pub fn format_with_unit(self) -> String {
         let micros = self.as_micros();
         let largest_exact_unit = Self::UNITS[..4]
             .iter()

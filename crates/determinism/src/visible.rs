@@ -10,7 +10,7 @@ use std::fmt::Write as _;
 /// assert_eq!(visible("a\u{1b}[2Jb\n"), "a\\u001b[2Jb\\n");
 /// ```
 pub fn visible(text: &str) -> Cow<'_, str> {
-    if !text.contains(is_hidden) {
+    if !text.contains(needs_escape) {
         return Cow::Borrowed(text);
     }
     let mut escaped = String::with_capacity(text.len() + 8);
@@ -19,7 +19,7 @@ pub fn visible(text: &str) -> Cow<'_, str> {
             '\n' => escaped.push_str("\\n"),
             '\r' => escaped.push_str("\\r"),
             '\t' => escaped.push_str("\\t"),
-            c if is_hidden(c) => push_escape(&mut escaped, c),
+            c if needs_escape(c) => push_escape(&mut escaped, c),
             c => escaped.push(c),
         }
     }
@@ -36,8 +36,7 @@ pub fn push_escape(escaped: &mut String, c: char) {
 
 /// Whether a character must be escaped. This is true for control characters, for characters that change the text
 /// direction or separate lines and paragraphs, and for characters without width.
-#[deprecated = "RENAME needs_escape"]
-pub fn is_hidden(c: char) -> bool {
+pub fn needs_escape(c: char) -> bool {
     c.is_control()
         || matches!(c,
             '\u{00ad}' | '\u{061c}' | '\u{180e}' | '\u{200b}'..='\u{200f}' | '\u{2028}'..='\u{202e}'

@@ -111,7 +111,7 @@ fn a_table_never_shrinks() {
     HashTable::new().sort(&mut names, hash);
     assert_eq!(names, ["a", "q"], "97 and 113: one bucket of 16");
     names.reverse();
-    HashTable::new().holding(13).sort(&mut names, hash);
+    HashTable::new().grown_to_fit(13).sort(&mut names, hash);
     assert_eq!(
         names,
         ["a", "q"],

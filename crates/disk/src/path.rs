@@ -1,6 +1,6 @@
 //! Functions for paths. Paths are text with `/` between names, and nothing is resolved.
 //!
-//! [`below`] is the only function that validates untrusted names (from archives, scenarios and configurations) before
+//! [`sanitize_relative`] is the only function that validates untrusted names (from archives, scenarios and configurations) before
 //! they are joined to a directory.
 
 use std::fmt;
@@ -56,8 +56,7 @@ impl std::error::Error for PathError {}
 /// assert_eq!(below("./node-1//meta.properties").as_deref(), Ok("node-1/meta.properties"));
 /// assert_eq!(below("node-1/../../secret"), Err(PathError::Upwards));
 /// ```
-#[deprecated = "RENAME sanitize_relative"]
-pub fn below(name: &str) -> Result<String, PathError> {
+pub fn sanitize_relative(name: &str) -> Result<String, PathError> {
     if name.starts_with('/') {
         return Err(PathError::Absolute);
     }
@@ -98,8 +97,7 @@ pub fn clean(path: &str) -> String {
 
 /// A clean path without `..`. Each `..` is removed together with the name before it, even if that name is a
 /// symbolic link. Java's `Files.createDirectories` does the same if parent directories are missing.
-#[deprecated = "RENAME normalize"]
-pub fn without_dots(path: &str) -> String {
+pub fn normalize(path: &str) -> String {
     let path = clean(path);
     let root = if path.starts_with('/') { "/" } else { "" };
     let mut names: Vec<&str> = Vec::new();
@@ -161,9 +159,9 @@ mod tests {
         assert_eq!(clean("/a//b/"), "/a/b");
         assert_eq!(clean("./a/./b"), "a/b");
         assert_eq!(clean("/"), "/");
-        assert_eq!(without_dots("/a/../b/c/.."), "/b");
-        assert_eq!(without_dots("../a/../../b"), "../../b");
-        assert_eq!(without_dots("/.."), "/");
+        assert_eq!(normalize("/a/../b/c/.."), "/b");
+        assert_eq!(normalize("../a/../../b"), "../../b");
+        assert_eq!(normalize("/.."), "/");
         assert_eq!(parent("/a"), "/");
         assert_eq!(parent("a"), "");
         assert_eq!(parent("a/b/c"), "a/b");
@@ -190,9 +188,16 @@ mod tests {
             ("a/..", Err(PathError::Upwards)),
             ("a\0/b", Err(PathError::Nul)),
         ] {
-            assert_eq!(below(name).as_deref(), expected.as_deref(), "{name:?}");
+            assert_eq!(
+                sanitize_relative(name).as_deref(),
+                expected.as_deref(),
+                "{name:?}"
+            );
         }
-        assert_eq!(below(&"a".repeat(256)), Err(PathError::TooLong));
-        assert_eq!(below(&"a/".repeat(2049)), Err(PathError::TooLong));
+        assert_eq!(sanitize_relative(&"a".repeat(256)), Err(PathError::TooLong));
+        assert_eq!(
+            sanitize_relative(&"a/".repeat(2049)),
+            Err(PathError::TooLong)
+        );
     }
 }

@@ -27,8 +27,7 @@ pub const MAX_FILE_BYTES: u64 = 2 << 30;
 
 /// A regular file that is open for reading.
 #[derive(Debug)]
-#[deprecated = "RENAME RegularFile"]
-pub struct Regular {
+pub struct RegularFile {
     /// The file, positioned at its beginning.
     pub file: File,
     /// The metadata of the open file.
@@ -36,7 +35,7 @@ pub struct Regular {
 }
 
 /// Opens a regular file for reading.
-pub fn open(path: &Path) -> io::Result<Regular> {
+pub fn open(path: &Path) -> io::Result<RegularFile> {
     ensure_regular(&fs::metadata(path)?)?;
     let mut options = OpenOptions::new();
     #[cfg(unix)]
@@ -44,12 +43,12 @@ pub fn open(path: &Path) -> io::Result<Regular> {
     let file = options.read(true).open(path)?;
     let metadata = file.metadata()?;
     ensure_regular(&metadata)?;
-    Ok(Regular { file, metadata })
+    Ok(RegularFile { file, metadata })
 }
 
 /// The content of a regular file of at most `max_bytes`. Bytes that are appended during the read are left out.
 pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
-    let Regular { file, metadata } = open(path)?;
+    let RegularFile { file, metadata } = open(path)?;
     let size = metadata.len();
     if size > max_bytes {
         return Err(too_large(size, max_bytes));

@@ -21,7 +21,7 @@ impl fmt::Display for DiskState {
         match self {
             DiskState::Full => f.write_str("full"),
             DiskState::ReadOnly => f.write_str("read-only"),
-            DiskState::Slow(latency) => write!(f, "slow {}", latency.with_unit()),
+            DiskState::Slow(latency) => write!(f, "slow {}", latency.format_with_unit()),
             DiskState::Works => f.write_str("works"),
         }
     }

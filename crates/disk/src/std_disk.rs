@@ -11,7 +11,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 
-use crate::regular::{self, MAX_FILE_BYTES, Regular};
+use crate::regular::{self, MAX_FILE_BYTES, RegularFile};
 use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via, refuse};
 
 /// The real file system. Paths are absolute, or relative to the working directory.
@@ -202,7 +202,7 @@ impl Disk for StdDisk {
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
         Self::file_metadata(Operation::Read, path)?;
         let read = || {
-            let Regular { mut file, .. } = regular::open(Path::new(path))?;
+            let RegularFile { mut file, .. } = regular::open(Path::new(path))?;
             file.seek(SeekFrom::Start(at))?;
             let mut bytes = Vec::new();
             file.take(length.min(MAX_FILE_BYTES))

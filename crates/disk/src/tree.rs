@@ -1,7 +1,7 @@
 //! Reads everything below a directory, within limits, and names the files that could not be read.
 //!
-//! A [`Reading`] stores the files, and separately the names of everything that was not read. Use [`Reading::whole`]
-//! if missing files would lead to wrong conclusions, and [`Reading::parts`] to report both lists. Archives are read
+//! A [`TreeContents`] stores the files, and separately the names of everything that was not read. Use [`TreeContents::into_complete_files`]
+//! if missing files would lead to wrong conclusions, and [`TreeContents::into_parts`] to report both lists. Archives are read
 //! into the same type.
 
 use std::fmt;
@@ -13,6 +13,10 @@ use bytes::Bytes;
 pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
 use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{ReadPolicy as Want, SkippedEntry as NotRead, TreeContents as Reading};
 
 /// Maximum number of files and directories that one command reads.
 pub const MAX_ENTRIES: usize = 1_000_000;
@@ -39,15 +43,13 @@ impl Default for Budget {
 
 impl Budget {
     /// Counts another entry.
-    #[deprecated = "RENAME charge_entry"]
-    pub fn entry(&mut self) -> std::result::Result<(), LimitExceeded> {
+    pub fn charge_entry(&mut self) -> std::result::Result<(), LimitExceeded> {
         self.entries = self.entries.checked_sub(1).ok_or(LimitExceeded::Entries)?;
         Ok(())
     }
 
     /// Counts a file of `size` bytes before it is read.
-    #[deprecated = "RENAME charge_file"]
-    pub fn file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
+    pub fn charge_file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
         if size > MAX_FILE_BYTES {
             return Err(LimitExceeded::File { size });
         }
@@ -105,8 +107,7 @@ impl fmt::Display for LimitExceeded {
 
 /// How much of a directory entry to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ReadPolicy"]
-pub enum Want {
+pub enum ReadPolicy {
     /// A file with its content, or a directory with everything in it. Any other entry counts as not read.
     Whole,
     /// A file with its content. Any other entry, including a directory, counts as not read.
@@ -152,8 +153,7 @@ pub struct ReadFile {
 
 impl ReadFile {
     /// A file without its content.
-    #[deprecated = "RENAME without_content"]
-    pub fn named(path: String, size: u64) -> Self {
+    pub fn without_content(path: String, size: u64) -> Self {
         ReadFile {
             path,
             size,
@@ -165,15 +165,14 @@ impl ReadFile {
 
 /// An entry that was not read, or not completely.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME SkippedEntry"]
-pub struct NotRead {
+pub struct SkippedEntry {
     /// Path below the directory or in the archive; empty for the directory or archive itself.
     pub path: String,
     /// The reason, printed after `PATH: `.
     pub why: String,
 }
 
-impl fmt::Display for NotRead {
+impl fmt::Display for SkippedEntry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.path.as_str() {
             "" => f.write_str(&self.why),
@@ -185,18 +184,16 @@ impl fmt::Display for NotRead {
 /// The files below a directory or in an archive, and the entries that were not read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[must_use]
-#[deprecated = "RENAME TreeContents"]
-pub struct Reading {
+pub struct TreeContents {
     directories: Vec<String>,
     files: Vec<ReadFile>,
-    not_read: Vec<NotRead>,
+    not_read: Vec<SkippedEntry>,
 }
 
-impl Reading {
+impl TreeContents {
     /// The files, sorted by path. Returns an error if anything was not read.
-    #[deprecated = "RENAME into_complete_files"]
-    pub fn whole(self) -> std::result::Result<Vec<ReadFile>, Vec<NotRead>> {
-        let (files, not_read) = self.parts();
+    pub fn into_complete_files(self) -> std::result::Result<Vec<ReadFile>, Vec<SkippedEntry>> {
+        let (files, not_read) = self.into_parts();
         if not_read.is_empty() {
             Ok(files)
         } else {
@@ -205,8 +202,7 @@ impl Reading {
     }
 
     /// The files, and the entries that were not read, both sorted by path.
-    #[deprecated = "RENAME into_parts"]
-    pub fn parts(mut self) -> (Vec<ReadFile>, Vec<NotRead>) {
+    pub fn into_parts(mut self) -> (Vec<ReadFile>, Vec<SkippedEntry>) {
         self.files.sort_by(|a, b| a.path.cmp(&b.path));
         self.not_read.sort();
         (self.files, self.not_read)
@@ -228,9 +224,8 @@ impl Reading {
     }
 
     /// Adds an entry that was not read.
-    #[deprecated = "RENAME add_skipped"]
-    pub fn leave_out(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
-        self.not_read.push(NotRead {
+    pub fn add_skipped(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
+        self.not_read.push(SkippedEntry {
             path: path.into(),
             why: reason.to_string(),
         });
@@ -244,14 +239,14 @@ pub fn read_tree(
     disk: &mut dyn Disk,
     root: &str,
     budget: &mut Budget,
-    policy: &mut dyn FnMut(&Candidate) -> Want,
-) -> Result<Reading> {
+    policy: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+) -> Result<TreeContents> {
     let mut walk = Walk {
         disk,
         root,
         budget,
         policy,
-        contents: Reading::default(),
+        contents: TreeContents::default(),
         pending_files: Some(Vec::new()),
     };
     walk.visit_directory("", 0)?;
@@ -265,8 +260,8 @@ struct Walk<'a> {
     disk: &'a mut dyn Disk,
     root: &'a str,
     budget: &'a mut Budget,
-    policy: &'a mut dyn FnMut(&Candidate) -> Want,
-    contents: Reading,
+    policy: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
+    contents: TreeContents,
     /// The files to read, with their sizes; `None` once they exceed the budget.
     pending_files: Option<Vec<(String, u64)>>,
 }
@@ -285,54 +280,57 @@ impl Walk<'_> {
                 kind,
                 via,
             });
-            if policy != Want::Nothing
-                && let Err(error) = self.budget.entry()
+            if policy != ReadPolicy::Nothing
+                && let Err(error) = self.budget.charge_entry()
             {
-                self.contents.leave_out("", error);
+                self.contents.add_skipped("", error);
                 return Ok(());
             }
             match (policy, kind) {
-                (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-                (Want::Refused(reason), _) => self.contents.leave_out(path, reason),
-                (Want::Name, EntryKind::File { size }) => self.add_name_only(path, size),
-                (Want::Openable, EntryKind::File { size }) => {
+                (ReadPolicy::Nothing, _) | (ReadPolicy::Name, EntryKind::Directory) => {}
+                (ReadPolicy::Refused(reason), _) => self.contents.add_skipped(path, reason),
+                (ReadPolicy::Name, EntryKind::File { size }) => self.add_name_only(path, size),
+                (ReadPolicy::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
                         Ok(_) => self.add_name_only(path, size),
                         Err(error) => self.record_error(path, error)?,
                     }
                 }
-                (Want::Whole | Want::File, EntryKind::File { size }) => self.enqueue(path, size),
-                (Want::File | Want::Openable, EntryKind::Directory) => {
+                (ReadPolicy::Whole | ReadPolicy::File, EntryKind::File { size }) => {
+                    self.enqueue(path, size);
+                }
+                (ReadPolicy::File | ReadPolicy::Openable, EntryKind::Directory) => {
                     self.contents
-                        .leave_out(path, "a directory, not a regular file");
+                        .add_skipped(path, "a directory, not a regular file");
                 }
-                (Want::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
-                    self.contents.leave_out(path, LimitExceeded::Depth);
+                (ReadPolicy::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
+                    self.contents.add_skipped(path, LimitExceeded::Depth);
                 }
-                (Want::Whole, EntryKind::Directory) => match self.visit_directory(&path, depth + 1)
-                {
-                    Ok(()) => self.contents.add_directory(path),
-                    Err(error) => self.record_error(path, error)?,
-                },
-                (_, EntryKind::Special(special)) => self.contents.leave_out(path, special),
+                (ReadPolicy::Whole, EntryKind::Directory) => {
+                    match self.visit_directory(&path, depth + 1) {
+                        Ok(()) => self.contents.add_directory(path),
+                        Err(error) => self.record_error(path, error)?,
+                    }
+                }
+                (_, EntryKind::Special(special)) => self.contents.add_skipped(path, special),
             }
         }
         Ok(())
     }
 
     fn add_name_only(&mut self, path: String, size: u64) {
-        self.contents.add(ReadFile::named(path, size));
+        self.contents.add(ReadFile::without_content(path, size));
     }
 
     fn enqueue(&mut self, relative_path: String, size: u64) {
-        match (self.budget.file(size), &mut self.pending_files) {
+        match (self.budget.charge_file(size), &mut self.pending_files) {
             (Ok(()), Some(pending_files)) => pending_files.push((relative_path, size)),
             (Err(error @ LimitExceeded::Bytes { .. }), Some(_)) => {
                 self.pending_files = None;
                 self.contents
-                    .leave_out("", format!("{relative_path}: {error}; no file is read"));
+                    .add_skipped("", format!("{relative_path}: {error}; no file is read"));
             }
-            (Err(error), Some(_)) => self.contents.leave_out(relative_path, error),
+            (Err(error), Some(_)) => self.contents.add_skipped(relative_path, error),
             (_, None) => {}
         }
     }
@@ -364,7 +362,7 @@ impl Walk<'_> {
                 let reason = format!(
                     "it changed while it was read: {listed_size} bytes were listed, {read} read, then {final_size}"
                 );
-                self.contents.leave_out(relative_path, reason);
+                self.contents.add_skipped(relative_path, reason);
             }
         }
         Ok(())
@@ -377,7 +375,7 @@ impl Walk<'_> {
             DiskError::NotFound { .. } => "it went away while it was read".to_owned(),
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
         };
-        self.contents.leave_out(relative_path, reason);
+        self.contents.add_skipped(relative_path, reason);
         Ok(())
     }
 }

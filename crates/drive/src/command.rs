@@ -151,15 +151,14 @@ pub struct RunPlan {
     /// Time between two steps of the clock in ms.
     pub step_ms: i64,
     /// Messages that are dropped instead of delivered.
-    pub drop: Vec<DropCommand>,
+    pub drop: Vec<DropFilter>,
     /// A condition for stopping earlier.
-    pub until: Option<Until>,
+    pub until: Option<StopCondition>,
 }
 
 /// A filter for messages. All given conditions must hold.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME DropFilter"]
-pub struct DropCommand {
+pub struct DropFilter {
     pub from: Option<NodeId>,
     pub to: Option<NodeId>,
     /// The sender or the receiver.
@@ -179,8 +178,7 @@ pub enum MessageSide {
 
 /// A stop condition: some node matches every field that is set.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME StopCondition"]
-pub struct Until {
+pub struct StopCondition {
     pub node: Option<NodeId>,
     pub role: Option<String>,
     pub min_epoch: Option<i32>,

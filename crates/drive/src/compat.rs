@@ -18,7 +18,7 @@ impl crate::Drive {
 
 #[cfg(feature = "schedule")]
 #[doc(hidden)]
-impl crate::schedule::DrivenSchedule {
+impl crate::schedule::ScheduleSession {
     pub fn obey(&mut self, command: &serde_json::Value) -> serde_json::Value {
         self.execute(command)
     }

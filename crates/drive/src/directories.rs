@@ -7,7 +7,7 @@ use node::NodeConfig;
 use raft_log::batch::Batch;
 use raft_log::log::is_segment_file;
 use records::{NodeId, Uuid};
-use storage_tool::{FormatRequest, Prescribed, QuorumFlag, SeededDraws, plan};
+use storage_tool::{FormatRequest, PresetValues, QuorumFlag, SeededDraws, plan};
 use world::SimDisk;
 
 use super::{CommandRefusal, QuorumKind, Setup};
@@ -111,8 +111,8 @@ pub(super) fn format_disk(
         ..FormatRequest::new(setup.cluster_id.clone())
     };
     let seeded = SeededDraws::new(Rng::from_seed(setup.seed as u64), FORMATTED_AT_MS);
-    let mut random = Prescribed::over(seeded);
-    random.directory(DIRECTORY, nth_directory_id(node, replacements));
+    let mut random = PresetValues::with_fallback(seeded);
+    random.set_directory_id(DIRECTORY, nth_directory_id(node, replacements));
     let mut disk = SimDisk::new();
     let plan = plan(
         &setup.rules,

@@ -13,8 +13,8 @@ use world::{SimDisk, World};
 use super::driver_node::{DriverNode, ProcessStatus};
 use super::in_flight::InFlight;
 use super::{
-    CommandRefusal, CommandResponse, CommandResult, DriveCommand, LogBytes, NodeState, Sent, Setup,
-    StartKind, Trace, directories,
+    CommandRefusal, CommandResponse, CommandResult, DriveCommand, LogBytes, NodeState, SentMessage,
+    Setup, StartKind, Trace, directories,
 };
 
 /// Like [`Drive::process`], but borrows only the world.
@@ -35,7 +35,7 @@ pub struct Drive {
     pub(super) undelivered: BTreeMap<u64, InFlight>,
     /// Delivered requests, with the number of the message and its version.
     pub(super) delivered: BTreeMap<Connection, (u64, i16)>,
-    pub(super) newly_sent: Vec<Sent>,
+    pub(super) newly_sent: Vec<SentMessage>,
     pub(super) next_message_id: u64,
     operations: u64,
     pub(super) generated_id_count: u64,

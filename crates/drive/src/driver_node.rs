@@ -8,7 +8,9 @@ use records::NodeId;
 use world::{Machine, PendingMessage};
 
 use super::call_recorder::{CallRecorder, Handling};
-use super::{Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaState};
+use super::{
+    Call, ControllerState, NodeState, OperationOutcome, RandomPurpose, ReadBatch, ReplicaState,
+};
 
 /// The driver's data about a node, in addition to its machine in the world.
 #[derive(Clone, Debug, Default)]
@@ -29,7 +31,7 @@ pub(super) struct DriverNode {
     /// Open client requests, by number.
     pub pending: BTreeMap<u32, PendingRequest>,
     pub outcomes: Vec<(u64, OperationOutcome)>,
-    draws: Vec<(Purpose, Draw)>,
+    draws: Vec<(RandomPurpose, Draw)>,
     calls: Vec<(u64, Call)>,
     next_call: u64,
     /// The listener events that the controller has not handled yet, each as its call number and its batches.
@@ -142,7 +144,7 @@ impl DriverNode {
     }
 
     /// Stores the new random numbers for the next response.
-    pub(crate) fn record_random_values(&mut self, purpose: Purpose, draws: &mut Draws) {
+    pub(crate) fn record_random_values(&mut self, purpose: RandomPurpose, draws: &mut Draws) {
         let log = draws.take_log();
         self.draws
             .extend(log.into_iter().map(|draw| (purpose, draw)));

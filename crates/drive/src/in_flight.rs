@@ -2,7 +2,7 @@ use raft::message::{ApiKey, Request, Response};
 use records::NodeId;
 use world::PendingMessage;
 
-use super::{DropCommand, MessageSide};
+use super::{DropFilter, MessageSide};
 
 /// A message that is not delivered yet.
 #[derive(Clone, Debug)]
@@ -11,35 +11,34 @@ pub(super) struct InFlight {
     pub to: NodeId,
     pub version: i16,
     pub correlation: i32,
-    pub payload: FlightPayload,
+    pub payload: MessagePayload,
     pub in_reply_to: Option<u64>,
 }
 
 /// The content of a message.
 #[derive(Clone, Debug, PartialEq)]
-#[deprecated = "RENAME MessagePayload"]
-pub enum FlightPayload {
+pub enum MessagePayload {
     Request(Request),
     Response(Response),
 }
 
-impl FlightPayload {
+impl MessagePayload {
     pub fn api(&self) -> ApiKey {
         match self {
-            FlightPayload::Request(request) => request.api(),
-            FlightPayload::Response(response) => response.api(),
+            MessagePayload::Request(request) => request.api(),
+            MessagePayload::Response(response) => response.api(),
         }
     }
 
     pub fn kind(&self) -> MessageSide {
         match self {
-            FlightPayload::Request(_) => MessageSide::Request,
-            FlightPayload::Response(_) => MessageSide::Response,
+            MessagePayload::Request(_) => MessageSide::Request,
+            MessagePayload::Response(_) => MessageSide::Response,
         }
     }
 
     fn carries_data(&self) -> bool {
-        let FlightPayload::Response(Response::Fetch(fetch)) = self else {
+        let MessagePayload::Response(Response::Fetch(fetch)) = self else {
             return false;
         };
         fetch
@@ -76,7 +75,7 @@ impl InFlight {
     }
 }
 
-impl DropCommand {
+impl DropFilter {
     pub(super) fn matches(&self, in_flight: &InFlight) -> bool {
         let payload = &in_flight.payload;
         self.from.is_none_or(|node| node == in_flight.message.from)

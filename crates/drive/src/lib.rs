@@ -30,16 +30,23 @@ mod state;
 
 pub use call::{Call, ReadBatch};
 pub use command::{
-    ClientRequest, ControllerOperation, DriveCommand, DropCommand, LogBytes, MessageSide,
-    RestartDirectory, RunPlan, Until,
+    ClientRequest, ControllerOperation, DriveCommand, DropFilter, LogBytes, MessageSide,
+    RestartDirectory, RunPlan, StopCondition,
 };
 pub use drive::Drive;
-pub use in_flight::{FlightPayload, MessageSummary};
+pub use in_flight::{MessagePayload, MessageSummary};
 pub use refusal::CommandRefusal;
-pub use response::{CommandResponse, CommandResult, Sent};
+pub use response::{CommandResponse, CommandResult, SentMessage};
 pub use scenario::action::QuorumKind;
 pub use setup::{ListenerKind, Setup, StartKind, Trace};
-pub use state::{ControllerState, NodeState, OperationOutcome, Purpose, ReplicaState};
+pub use state::{ControllerState, NodeState, OperationOutcome, RandomPurpose, ReplicaState};
 
 #[doc(hidden)]
 pub use crate::compat::{AnswerDetail, Ask, Brief, CommandAnswer, Remainder, ReplicaStanding};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    DropFilter as DropCommand, MessagePayload as FlightPayload, RandomPurpose as Purpose,
+    SentMessage as Sent, StopCondition as Until,
+};

@@ -3,11 +3,11 @@
 use determinism::{Draws, Rng};
 use disk::{DiskError, Operation};
 use image::FaultPolicy;
-use node::{Ended, Node, NodeRng, Parts, StartRefusal};
-use quorum_controller::{BackgroundWork, Controller, ControllerRng, Ids};
+use node::{Components, Node, NodeRng, StartRefusal, Termination};
+use quorum_controller::{BackgroundWork, Controller, ControllerRng, IdSource};
 use raft::RaftFault;
 use records::NodeId;
-use world::{Down, Machine};
+use world::{DownReason, Machine};
 
 use super::drive::model_node;
 use super::driver_node::ProcessStatus;
@@ -51,15 +51,15 @@ impl Drive {
         let (parts, rng) = (self.parts(), self.node_rng(node)?);
         self.world.start_manually(node, parts, rng);
         self.observe(node);
-        let refusal = match self.world.machine(node).and_then(Machine::down) {
-            Some(Down::Refused(StartRefusal::Raft(
+        let refusal = match self.world.machine(node).and_then(Machine::down_reason) {
+            Some(DownReason::Refused(StartRefusal::Raft(
                 fault @ (RaftFault::Open(_) | RaftFault::Corrupt(_)),
             ))) => return Err(CommandRefusal::from_start_fault(fault)),
-            Some(Down::Refused(StartRefusal::Raft(fault))) => {
+            Some(DownReason::Refused(StartRefusal::Raft(fault))) => {
                 CommandRefusal::from_start_fault(fault)
             }
             // The log refers to a missing snapshot file. The error can occur while the log is opened, or later.
-            Some(Down::Refused(StartRefusal::Disk(
+            Some(DownReason::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
                 let refusal = CommandRefusal::with_exception("java.io.UncheckedIOException", error);
@@ -68,8 +68,10 @@ impl Drive {
                 }
                 refusal
             }
-            Some(Down::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
-            Some(Down::Ended(Ended::Hangs { reason, .. })) => CommandRefusal::endless(reason),
+            Some(DownReason::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
+            Some(DownReason::Ended(Termination::Hangs { reason, .. })) => {
+                CommandRefusal::endless(reason)
+            }
             _ => {
                 self.record_random_values(node);
                 self.quiesce(node)?;
@@ -80,10 +82,10 @@ impl Drive {
         Err(refusal)
     }
 
-    fn parts(&self) -> Parts {
+    fn parts(&self) -> Components {
         match self.setup.listener {
-            ListenerKind::Recorder => Parts::Recorder,
-            ListenerKind::Controller => Parts::Controller {
+            ListenerKind::Recorder => Components::Recorder,
+            ListenerKind::Controller => Components::Controller {
                 background_work: BackgroundWork::Everything,
                 fatal_faults: FaultPolicy::Logged,
             },
@@ -97,8 +99,8 @@ impl Drive {
         let seed_offset = i64::from(node.0) * 10 + (driver_node.starts - 1) * 100_000;
         let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
         let logging_rng = |seed| {
-            let mut rng = Draws::like_java(seed);
-            rng.keep_log();
+            let mut rng = Draws::from_java_seed(seed);
+            rng.enable_log();
             rng
         };
         let mut raft = logging_rng(seed);
@@ -107,7 +109,7 @@ impl Drive {
             raft,
             controller: ControllerRng {
                 placer: logging_rng(seed.wrapping_add(1)),
-                ids: Ids::Counted(0),
+                ids: IdSource::Counted(0),
             },
             process: Rng::from_seed(seed.cast_unsigned()),
         })

@@ -9,10 +9,10 @@ use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 use super::directories::port;
 use super::driver_node::{InboxItem, PendingRequest};
-use super::in_flight::{FlightPayload, InFlight};
+use super::in_flight::{InFlight, MessagePayload};
 use super::{
     ClientRequest, CommandRefusal, CommandResult, ControllerOperation, Drive, OperationOutcome,
-    Sent,
+    SentMessage,
 };
 
 /// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
@@ -113,7 +113,7 @@ impl Drive {
                         to: receiver,
                         version,
                         correlation: correlation_id,
-                        payload: FlightPayload::Request(request),
+                        payload: MessagePayload::Request(request),
                         in_reply_to: None,
                     });
                 }
@@ -151,7 +151,7 @@ impl Drive {
                     to,
                     version,
                     correlation,
-                    payload: FlightPayload::Response(response),
+                    payload: MessagePayload::Response(response),
                     in_reply_to: Some(id),
                 });
             }
@@ -163,7 +163,7 @@ impl Drive {
     fn send(&mut self, in_flight: InFlight) {
         let id = self.next_message_id;
         self.next_message_id += 1;
-        self.newly_sent.push(Sent {
+        self.newly_sent.push(SentMessage {
             brief: in_flight.summary(id),
             version: in_flight.version,
             correlation: in_flight.correlation,
@@ -195,19 +195,19 @@ impl Drive {
             return Ok(CommandResult::Lost);
         }
         match payload {
-            FlightPayload::Request(Request::ApiVersions) => {
+            MessagePayload::Request(Request::ApiVersions) => {
                 // The server that contains the replica responds to this request.
                 let Some(process) = self.process(to) else {
                     return Ok(CommandResult::Lost);
                 };
-                let response = Response::ApiVersions(process.replica().answer_api_versions());
+                let response = Response::ApiVersions(process.replica().api_versions_response());
                 self.delivered.insert(message.connection(), (id, latest));
-                if let Some(reply) = message.answered(response.clone()) {
+                if let Some(reply) = message.make_response(response.clone()) {
                     self.send_response(to, reply, correlation, response)?;
                 }
                 return Ok(CommandResult::Done);
             }
-            FlightPayload::Request(request) => {
+            MessagePayload::Request(request) => {
                 let version = version.unwrap_or(latest);
                 message.version = Some(version);
                 message.payload = Payload::RaftRequest {
@@ -216,10 +216,10 @@ impl Drive {
                 };
                 self.delivered.insert(message.connection(), (id, version));
             }
-            FlightPayload::Response(_) if !self.world.is_awaited(&message) => {
+            MessagePayload::Response(_) if !self.world.is_awaited(&message) => {
                 return Ok(CommandResult::Lost);
             }
-            FlightPayload::Response(_) => {}
+            MessagePayload::Response(_) => {}
         }
         let item = InboxItem::PendingMessage(message);
         self.driver_node_mut(to)?.inbox.push_back((id, item));
@@ -234,8 +234,8 @@ impl Drive {
     ) -> Result<CommandResult, CommandRefusal> {
         let in_flight = self.take_in_flight(id)?;
         let requester = match in_flight.payload {
-            FlightPayload::Request(_) => in_flight.message.from,
-            FlightPayload::Response(_) => in_flight.to,
+            MessagePayload::Request(_) => in_flight.message.from,
+            MessagePayload::Response(_) => in_flight.to,
         };
         let is_fetch_snapshot = in_flight.payload.api() == ApiKey::FetchSnapshot;
         let message = in_flight.message;
@@ -353,7 +353,7 @@ impl Drive {
 
     /// Sends a request as an administrator. Returns its number and its messages.
     fn send_request(&mut self, node: NodeId, request: AdminRequest) -> (u32, Vec<PendingMessage>) {
-        let number = self.world.ask(node, request);
+        let number = self.world.send_admin_request(node, request);
         (number, self.world.take_pending())
     }
 }

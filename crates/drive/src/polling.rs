@@ -1,13 +1,13 @@
 //! Polls the replica and the controller of a node.
 
-use node::{Ended, Node, Thread};
-use quorum_controller::{Controller, ControllerRng, Ids};
+use node::{Node, Termination, Thread};
+use quorum_controller::{Controller, ControllerRng, IdSource};
 use records::NodeId;
 
 use super::call_recorder::CallRecorder;
 use super::drive::model_node;
 use super::driver_node::{DriverNode, InboxItem};
-use super::{CommandRefusal, CommandResult, Drive, Purpose};
+use super::{CommandRefusal, CommandResult, Drive, RandomPurpose};
 
 impl Drive {
     /// Runs one iteration of the replica. After that, the controller handles all its events.
@@ -40,7 +40,8 @@ impl Drive {
             _ => {}
         }
         driver_node.record_callbacks(recorder);
-        if let Err(Ended::Fault { reason, .. } | Ended::Hangs { reason, .. }) = outcome {
+        if let Err(Termination::Fault { reason, .. } | Termination::Hangs { reason, .. }) = outcome
+        {
             driver_node.fail_raft_thread(&reason);
         }
         self.record_random_values(node);
@@ -51,7 +52,11 @@ impl Drive {
         })
     }
 
-    fn run_thread(&mut self, node: NodeId, thread: Thread) -> (Result<(), Ended>, CallRecorder) {
+    fn run_thread(
+        &mut self,
+        node: NodeId,
+        thread: Thread,
+    ) -> (Result<(), Termination>, CallRecorder) {
         let mut recorder = CallRecorder::new(&self.setup.rules);
         let outcome = self.world.run_thread(node, thread, &mut recorder);
         self.observe(node);
@@ -61,7 +66,7 @@ impl Drive {
     /// Updates the observer after an event on a machine.
     pub(super) fn observe(&mut self, node: NodeId) {
         if let Some(machine) = self.world.machine(node) {
-            self.observer.look(self.world.now(), machine);
+            self.observer.observe(self.world.now(), machine);
         }
     }
 
@@ -71,7 +76,7 @@ impl Drive {
         };
         self.world.with_node(node, |process, _, _| {
             process.as_listener(|replica| {
-                driver_node.record_random_values(Purpose::Raft, replica.draws_mut());
+                driver_node.record_random_values(RandomPurpose::Raft, replica.draws_mut());
             });
         });
     }
@@ -97,13 +102,13 @@ impl Drive {
         };
         while self.process(node).is_some_and(is_due) {
             let id_count = self.generated_id_count;
-            self.with_controller_rng(node, |rng, _| rng.ids = Ids::Counted(id_count));
+            self.with_controller_rng(node, |rng, _| rng.ids = IdSource::Counted(id_count));
             let (_, recorder) = self.run_thread(node, Thread::Controller);
             let id_count = self.with_controller_rng(node, |rng, driver_node| {
-                driver_node.record_random_values(Purpose::Placer, &mut rng.placer);
+                driver_node.record_random_values(RandomPurpose::Placer, &mut rng.placer);
                 match rng.ids {
-                    Ids::Counted(last) => Some(last),
-                    Ids::Drawn(_) => None,
+                    IdSource::Counted(last) => Some(last),
+                    IdSource::Drawn(_) => None,
                 }
             });
             self.generated_id_count = id_count.flatten().unwrap_or(self.generated_id_count);

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::{NodeId, Uuid};
 
-use super::in_flight::{FlightPayload, MessageSummary};
+use super::in_flight::{MessagePayload, MessageSummary};
 use super::{CommandRefusal, LogBytes, NodeState};
 
 /// The response to a command.
@@ -15,7 +15,7 @@ pub struct CommandResponse {
     pub changed: Option<Vec<NodeState>>,
     /// The current time of the clock in ms.
     pub now_ms: i64,
-    pub sent: Vec<Sent>,
+    pub sent: Vec<SentMessage>,
 }
 
 /// The result of a command.
@@ -63,11 +63,10 @@ pub enum CommandResult {
 
 /// A message that was sent.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME SentMessage"]
-pub struct Sent {
+pub struct SentMessage {
     /// The summary of the message: its kind, sender and receiver.
     pub brief: MessageSummary,
     pub version: i16,
     pub correlation: i32,
-    pub payload: FlightPayload,
+    pub payload: MessagePayload,
 }

@@ -2,7 +2,7 @@ use node::Node;
 use quorum_controller::Controller;
 
 use super::driver_node::ProcessStatus;
-use super::{CommandRefusal, CommandResult, Drive, RunPlan, Until};
+use super::{CommandRefusal, CommandResult, Drive, RunPlan, StopCondition};
 
 /// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
@@ -99,7 +99,7 @@ impl Drive {
         }
     }
 
-    fn is_met(&self, until: &Until) -> bool {
+    fn is_met(&self, until: &StopCondition) -> bool {
         self.nodes.iter().any(|(node, driver_node)| {
             let Some(process) = self
                 .process(*node)

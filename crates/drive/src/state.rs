@@ -20,7 +20,7 @@ pub struct NodeState {
     /// The results of operations.
     pub operations: Vec<(u64, OperationOutcome)>,
     /// The random numbers that the node generated.
-    pub draws: Vec<(Purpose, Draw)>,
+    pub draws: Vec<(RandomPurpose, Draw)>,
 }
 
 impl NodeState {
@@ -44,8 +44,7 @@ impl NodeState {
 
 /// The purpose of a random number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME RandomPurpose"]
-pub enum Purpose {
+pub enum RandomPurpose {
     /// Timeouts of the replica.
     Raft,
     /// Placement of replicas by the controller.

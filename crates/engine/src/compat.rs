@@ -1,10 +1,27 @@
 //! Backward compatibility: the API names of earlier releases, and the wording that their transcripts and run hashes contain.
 
+use crate::observer::BootstrapOutcome;
+use crate::observer::Observer;
+use crate::playback::ExternalRun;
+use crate::run::Agent;
+use crate::run::BugOverrides;
+use crate::run::ClusterSpec;
+use crate::run::Files;
+use crate::run::IdPlaceholders;
+use determinism::Time;
+use records::NodeId;
+use scenario::Condition;
+use scenario::Span;
+use scenario::action::NodeSelector;
 use std::fmt;
+use world::AdminRequest;
+use world::AdminResponse;
+use world::Machine;
+use world::World;
 
 use scenario::Problem;
 use scenario::action::Declaration;
-use world::Detail;
+use world::TraceOptions;
 
 use crate::observer::{CurrentWording, JournalEntry, JournalEvent};
 pub use crate::playback::FinalNodeState as Left;
@@ -14,8 +31,79 @@ use crate::run::{Phrase, Run};
 
 #[doc(hidden)]
 impl Run {
+    #[deprecated = "use `explain`"]
+    pub fn found(&self, condition: &Condition) -> String {
+        self.explain(condition)
+    }
+
+    #[deprecated = "use `run_while`"]
+    pub fn stay(
+        &mut self,
+        condition: &Condition,
+        length: Time,
+        invariant: Option<&str>,
+        agent: &mut (impl Agent + ?Sized),
+    ) -> Result<Result<(), String>, Problem> {
+        self.run_while(condition, length, invariant, agent)
+    }
+
+    #[deprecated = "use `send_request`"]
+    pub fn ask(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
+        self.send_request(node, admin_request, command);
+    }
+
+    #[deprecated = "use `checked_request_count`"]
+    pub fn judged_requests(&self) -> u64 {
+        self.checked_request_count()
+    }
+
+    #[deprecated = "use `with_world`"]
+    pub fn over(world: World, setting: ClusterSpec) -> Self {
+        Self::with_world(world, setting)
+    }
+
+    #[deprecated = "use `send_unrecorded`"]
+    pub fn ask_quietly(&mut self, node: NodeId, admin_request: AdminRequest) {
+        self.send_unrecorded(node, admin_request);
+    }
+
+    #[deprecated = "use `take_unrecorded_responses`"]
+    pub fn take_quiet_answers(&mut self) -> Vec<AdminResponse> {
+        self.take_unrecorded_responses()
+    }
+
+    #[deprecated = "use `add_input_files`"]
+    pub fn give(&mut self, path: &str, files: Files) {
+        self.add_input_files(path, files);
+    }
+
+    #[deprecated = "use `observe`"]
+    pub fn look(&mut self, id: NodeId) {
+        self.observe(id);
+    }
+
+    #[deprecated = "use `placeholders`"]
+    pub fn roles(&self) -> &IdPlaceholders {
+        self.placeholders()
+    }
+
+    #[deprecated = "use `responses`"]
+    pub fn answers(&self) -> &[(String, AdminResponse)] {
+        self.responses()
+    }
+
+    #[deprecated = "use `last_request_succeeded`"]
+    pub fn is_granted(&self) -> bool {
+        self.last_request_succeeded()
+    }
+
+    #[deprecated = "use `selector_matches`"]
+    pub fn means(&self, selector: NodeSelector, id: NodeId) -> bool {
+        self.selector_matches(selector, id)
+    }
+
     #[deprecated = "use `record_trace`"]
-    pub fn keep_sights(&mut self, detail: Detail) {
+    pub fn keep_sights(&mut self, detail: TraceOptions) {
         self.record_trace(detail);
     }
 
@@ -96,5 +184,63 @@ impl Phrase<'_> {
             Self::OnBothSides(id) => format!("node {id} stands on both sides of a split"),
             Self::TrueFor(_) => "it is true for each node".to_owned(),
         }
+    }
+}
+
+#[doc(hidden)]
+impl BootstrapOutcome {
+    #[deprecated = "use `describe_differences`"]
+    pub fn compared(&self) -> Vec<String> {
+        self.describe_differences()
+    }
+}
+
+#[doc(hidden)]
+impl Observer {
+    #[deprecated = "use `observe`"]
+    pub fn look(&mut self, now: Time, machine: &Machine) {
+        self.observe(now, machine);
+    }
+}
+
+#[doc(hidden)]
+impl JournalEntry {
+    #[deprecated = "use `transcript_line`"]
+    pub fn worded(&self, is_version_2: bool) -> Option<String> {
+        self.transcript_line(is_version_2)
+    }
+}
+
+#[doc(hidden)]
+impl ExternalRun {
+    #[deprecated = "use `observe`"]
+    pub fn look(&mut self) {
+        self.observe();
+    }
+}
+
+#[doc(hidden)]
+impl Session<'_, '_> {
+    #[deprecated = "use `add_comment`"]
+    pub fn remark(&mut self, text: &str) {
+        self.add_comment(text);
+    }
+
+    #[deprecated = "use `responses`"]
+    pub fn answers(&self) -> &[(String, AdminResponse)] {
+        self.responses()
+    }
+}
+
+#[doc(hidden)]
+impl ClusterSpec {
+    #[deprecated = "use `override_bugs`"]
+    pub fn force_quirks(&mut self, quirks: &BugOverrides) {
+        self.override_bugs(quirks);
+    }
+
+    #[deprecated = "use `apply`"]
+    pub fn take(&mut self, declaration: &Declaration, span: &Span) {
+        self.apply(declaration, span);
     }
 }

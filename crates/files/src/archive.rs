@@ -18,16 +18,20 @@ use std::io::{self, BufReader, Read, Seek as _};
 use std::path::{Path, PathBuf};
 
 use disk::path;
-use disk::regular::{self, Regular};
-use disk::tree::{Budget, Candidate, ReadFile, Reading, Want};
+use disk::regular::{self, RegularFile};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents};
 use lzma_rust2::XzReader;
 
 use self::gzip::Gzip;
 use self::members::{Pass, run_pass};
 use self::unpacked::Input;
 use crate::limits::{
-    GROWTH_ALLOWED_BYTES, GROWTH_ALLOWED_TIMES, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB,
+    MAX_COMPRESSION_RATIO, MAX_UNPACKED_BYTES, MAX_XZ_MEMORY_KIB, MIN_UNPACK_LIMIT_BYTES,
 };
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{Compression as Packing, detect_compression as packing, strip_subdir as inside};
 
 const TAR_MAGIC_AT: usize = 257;
 /// Number of leading bytes needed to detect the format.
@@ -52,24 +56,22 @@ const OTHER_FORMATS: [(&[u8], &str); 11] = [
 
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Compression"]
-pub enum Packing {
+pub enum Compression {
     Plain,
     Gzip,
     Xz,
 }
 
 /// The compression, if these bytes are the beginning of an archive.
-#[deprecated = "RENAME detect_compression"]
-pub fn packing(head: &[u8]) -> Option<Packing> {
+pub fn detect_compression(head: &[u8]) -> Option<Compression> {
     if head.starts_with(&[0x1f, 0x8b]) {
-        Some(Packing::Gzip)
+        Some(Compression::Gzip)
     } else if head.starts_with(b"\xfd7zXZ\0") {
-        Some(Packing::Xz)
+        Some(Compression::Xz)
     } else if head.get(TAR_MAGIC_AT..TAR_MAGIC_AT + 5) == Some(b"ustar")
         || header::parse_verified(head).is_some()
     {
-        Some(Packing::Plain)
+        Some(Compression::Plain)
     } else {
         None
     }
@@ -102,14 +104,13 @@ pub fn split(path: &Path) -> Result<(PathBuf, String), String> {
     if file.is_dir() || file.as_os_str().is_empty() {
         return Err(not_found());
     }
-    let subdir =
-        path::below(&rest).map_err(|error| format!("{}: within it, {error}", file.display()))?;
+    let subdir = path::sanitize_relative(&rest)
+        .map_err(|error| format!("{}: within it, {error}", file.display()))?;
     Ok((file.to_path_buf(), subdir))
 }
 
 /// The path of a member relative to `subdir`, which is empty for the archive's root. `None` if the member is outside `subdir`.
-#[deprecated = "RENAME strip_subdir"]
-pub fn inside<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
+pub fn strip_subdir<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
     match subdir {
         "" => Some(path),
         _ => path.strip_prefix(subdir)?.strip_prefix('/'),
@@ -120,11 +121,11 @@ pub fn inside<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
 pub fn open(
     path: &Path,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> Want,
-) -> io::Result<Option<(Packing, Reading)>> {
-    let Regular { file, metadata } = regular::open(path)?;
+    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+) -> io::Result<Option<(Compression, TreeContents)>> {
+    let RegularFile { file, metadata } = regular::open(path)?;
     let head = read_head(&file)?;
-    let Some(packing) = packing(&head) else {
+    let Some(packing) = detect_compression(&head) else {
         return match OTHER_FORMATS
             .iter()
             .find(|(magic, _)| head.starts_with(magic))
@@ -145,13 +146,13 @@ pub fn open(
     if !first.deferred.is_empty() && !first.is_over_budget {
         let mut want = |entry: &Candidate| {
             if first.deferred.contains_key(entry.path) {
-                Want::File
+                ReadPolicy::File
             } else {
-                Want::Nothing
+                ReadPolicy::Nothing
             }
         };
         let second = run_pass(input()?, limit, u64::MAX, &mut Budget::default(), &mut want);
-        let (stored, not_read) = second.reading.parts();
+        let (stored, not_read) = second.reading.into_parts();
         for ReadFile { path, content, .. } in stored {
             for file in first.deferred.remove(&path).unwrap_or_default() {
                 first.reading.add(ReadFile {
@@ -171,7 +172,7 @@ pub fn open(
 pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
     let file = regular::open(path).ok()?.file;
     let head = read_head(&file).ok()?;
-    let input = stream(packing(&head)?, head.as_slice().chain(file));
+    let input = stream(detect_compression(&head)?, head.as_slice().chain(file));
     let (byte_limit, mut first) = (unpacked::ByteLimit::new(u64::MAX), vec![0; name.len()]);
     let read = unpacked::LimitedReader::new(input, &byte_limit).read_exact(&mut first);
     Some(read.is_ok() && first == name.as_bytes())
@@ -183,9 +184,9 @@ pub(crate) fn stream_members(
     is_wanted: impl Fn(&str) -> bool,
     mut read: impl FnMut(&str, u64, &mut dyn Read),
 ) -> Option<()> {
-    let Regular { file, metadata } = regular::open(path).ok()?;
+    let RegularFile { file, metadata } = regular::open(path).ok()?;
     let head = read_head(&file).ok()?;
-    let input = input_from_start(packing(&head)?, &file, metadata.len()).ok()?;
+    let input = input_from_start(detect_compression(&head)?, &file, metadata.len()).ok()?;
     // The first pass has already applied the limits.
     let byte_limit = unpacked::ByteLimit::new(u64::MAX);
     let mut archive = tar::Archive::new(unpacked::LimitedReader::new(input, &byte_limit));
@@ -193,7 +194,7 @@ pub(crate) fn stream_members(
         let mut entry = entry.ok()?;
         if let (name, header::Kind::File { size, sparse: None }) =
             header::describe(&mut entry).ok()?
-            && let Ok(name) = path::below(&name)
+            && let Ok(name) = path::sanitize_relative(&name)
             && is_wanted(&name)
         {
             read(&name, size, &mut entry);
@@ -204,12 +205,12 @@ pub(crate) fn stream_members(
 
 /// Reads the requested members of an archive with `size` compressed bytes.
 pub fn read(
-    packing: Packing,
+    packing: Compression,
     compressed: impl Read,
     size: u64,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> Want,
-) -> Reading {
+    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+) -> TreeContents {
     let input = stream(packing, compressed);
     let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, want);
     report_deferred_as_unread(single_pass, "a hard link to a member that was not read")
@@ -221,19 +222,19 @@ fn read_head(file: &File) -> io::Result<Vec<u8>> {
     Ok(head)
 }
 
-fn input_from_start(packing: Packing, mut file: &File, size: u64) -> io::Result<Input<'_>> {
+fn input_from_start(packing: Compression, mut file: &File, size: u64) -> io::Result<Input<'_>> {
     file.rewind()?;
     Ok(match packing {
-        Packing::Plain => Input::File(file, size),
-        Packing::Gzip | Packing::Xz => stream(packing, file),
+        Compression::Plain => Input::File(file, size),
+        Compression::Gzip | Compression::Xz => stream(packing, file),
     })
 }
 
-fn stream<'a>(packing: Packing, compressed: impl Read + 'a) -> Input<'a> {
+fn stream<'a>(packing: Compression, compressed: impl Read + 'a) -> Input<'a> {
     Input::Stream(match packing {
-        Packing::Plain => Box::new(compressed),
-        Packing::Gzip => Box::new(Gzip::new(BufReader::new(compressed))),
-        Packing::Xz => Box::new(XzReader::new_mem_limit(
+        Compression::Plain => Box::new(compressed),
+        Compression::Gzip => Box::new(Gzip::new(BufReader::new(compressed))),
+        Compression::Xz => Box::new(XzReader::new_mem_limit(
             BufReader::new(compressed),
             true,
             MAX_XZ_MEMORY_KIB,
@@ -243,13 +244,13 @@ fn stream<'a>(packing: Packing, compressed: impl Read + 'a) -> Input<'a> {
 
 /// The maximum uncompressed size of an archive with this compressed size, not counting partition directories.
 fn unpacked_limit(size: u64) -> u64 {
-    size.saturating_mul(GROWTH_ALLOWED_TIMES)
-        .clamp(GROWTH_ALLOWED_BYTES, MAX_UNPACKED_BYTES)
+    size.saturating_mul(MAX_COMPRESSION_RATIO)
+        .clamp(MIN_UNPACK_LIMIT_BYTES, MAX_UNPACKED_BYTES)
 }
 
-fn report_deferred_as_unread(mut pass: Pass, reason: &str) -> Reading {
+fn report_deferred_as_unread(mut pass: Pass, reason: &str) -> TreeContents {
     for file in pass.deferred.into_values().flatten() {
-        pass.reading.leave_out(file.path, reason);
+        pass.reading.add_skipped(file.path, reason);
     }
     pass.reading
 }

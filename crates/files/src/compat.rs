@@ -2,8 +2,11 @@
 
 pub use crate::given::node_files::NodeFile as StandingFile;
 pub use crate::given::{DataLocation as Gathered, node_files as standing};
+use crate::inspect::InspectReport;
 use crate::limits;
+use crate::new_folder::WriteError;
 pub use crate::scenarios::find_one as one;
+use terminal::Diagnosis;
 
 #[deprecated = "use `MAX_LISTED`"]
 pub const MOST_LISTED: usize = limits::MAX_LISTED;
@@ -25,3 +28,32 @@ pub const MOST_COVERAGE_BYTES: u64 = limits::MAX_COVERAGE_BYTES;
 pub const MOST_DIFFERENCES: usize = limits::MAX_DIFFERENCES;
 #[deprecated = "use `MAX_FAILURES_KEPT`"]
 pub const MOST_FAILURES_KEPT: usize = limits::MAX_FAILURES_KEPT;
+
+#[doc(hidden)]
+impl crate::given::Setting {
+    #[deprecated = "use `location`"]
+    pub fn place(&self) -> String {
+        self.location()
+    }
+}
+
+#[doc(hidden)]
+impl InspectReport {
+    #[deprecated = "use `is_complete`"]
+    pub fn is_whole(&self) -> bool {
+        self.is_complete()
+    }
+
+    #[deprecated = "use `damaged_count`"]
+    pub fn damaged(&self) -> usize {
+        self.damaged_count()
+    }
+}
+
+#[doc(hidden)]
+impl WriteError {
+    #[deprecated = "use `to_diagnosis`"]
+    pub fn of_option(&self, option: &str) -> Diagnosis {
+        self.to_diagnosis(option)
+    }
+}

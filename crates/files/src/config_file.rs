@@ -14,6 +14,10 @@ use crate::limits::MAX_CONFIG_BYTES;
 use crate::misplaced_secret::check_joined_lines;
 use crate::{server_log, text_file};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{config_for_any_release as config_for_any, read_referenced_file as read_named};
+
 /// Reads and parses a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
     server_log::reject_if_server_log(path)?;
@@ -38,7 +42,7 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
 /// A warning if a byte order mark hides the first property. Java reads the mark as part of the first key.
 pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
     let bytes = properties.to_bytes();
-    let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
+    let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::BYTE_ORDER_MARK.as_bytes())?);
     let intended = Properties::parse("", &without_bom).ok()?;
     let (key, _) = intended
         .iter()
@@ -76,15 +80,14 @@ pub fn read_config(
 
 /// Like `read_config`, for a configuration with which several releases will start. The first release that accepts the
 /// configuration reads it; the others refuse at their start. If all refuse, the error is that of the first release.
-#[deprecated = "RENAME config_for_any_release"]
-pub fn config_for_any(
+pub fn config_for_any_release(
     releases: &[Rules],
     properties: &Properties,
 ) -> Result<ServerConfig, ConfigError> {
     parse_for_any(releases, &resolve(properties.iter(), &mut RealSources)?)
 }
 
-/// Like [`config_for_any`], after config providers have been applied.
+/// Like [`config_for_any_release`], after config providers have been applied.
 pub(crate) fn parse_for_any(
     releases: &[Rules],
     values: &BTreeMap<String, String>,
@@ -101,8 +104,7 @@ pub(crate) fn parse_for_any(
 
 /// The content of a regular file that a configuration or an argument names. `None` if it is not a regular file, is
 /// too large, or cannot be read.
-#[deprecated = "RENAME read_referenced_file"]
-pub fn read_named(path: &str) -> Option<Vec<u8>> {
+pub fn read_referenced_file(path: &str) -> Option<Vec<u8>> {
     let content = regular::read(Path::new(path), MAX_CONFIG_BYTES).ok()?;
     Some(content.into())
 }
@@ -112,7 +114,7 @@ pub struct RealSources;
 
 impl Sources for RealSources {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
-        read_named(path)
+        read_referenced_file(path)
     }
 
     fn variable(&self, name: &str) -> Option<String> {

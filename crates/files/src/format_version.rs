@@ -13,10 +13,9 @@ pub const CURRENT: u64 = 1;
 #[error(
     "this file has version {0}, and this kraftsim reads version {CURRENT}; use a newer kraftsim"
 )]
-#[deprecated = "RENAME UnsupportedVersion"]
-pub struct Unsupported(String);
+pub struct UnsupportedVersion(String);
 
-impl Unsupported {
+impl UnsupportedVersion {
     /// Converts the error into a diagnosis that points to `file`.
     pub fn at(&self, file: &Path) -> Diagnosis {
         Diagnosis::new(self.to_string()).at(file.display().to_string())
@@ -24,30 +23,30 @@ impl Unsupported {
 }
 
 /// Refuses a version that this build cannot read.
-pub fn check(version: u64) -> Result<(), Unsupported> {
+pub fn check(version: u64) -> Result<(), UnsupportedVersion> {
     if version == CURRENT {
         Ok(())
     } else {
-        Err(Unsupported(version.to_string()))
+        Err(UnsupportedVersion(version.to_string()))
     }
 }
 
 /// Checks the key `version` of a document.
-#[deprecated = "RENAME check_json"]
-pub fn of_json(document: &Value) -> Result<(), Unsupported> {
+pub fn check_json(document: &Value) -> Result<(), UnsupportedVersion> {
     match &document["version"] {
         Value::Null => Ok(()),
         version => version
             .as_u64()
-            .map_or_else(|| Err(Unsupported(version.to_string())), check),
+            .map_or_else(|| Err(UnsupportedVersion(version.to_string())), check),
     }
 }
 
 /// The lines of a text with their indexes, without a line `version N`, which is checked first.
-#[deprecated = "RENAME content_lines"]
-pub fn lines_of(text: &str) -> Result<impl Iterator<Item = (usize, &str)>, Unsupported> {
+pub fn content_lines(
+    text: &str,
+) -> Result<impl Iterator<Item = (usize, &str)>, UnsupportedVersion> {
     for version in text.lines().filter_map(version_in) {
-        let not_a_number = |_| Unsupported(format!("{version:?}"));
+        let not_a_number = |_| UnsupportedVersion(format!("{version:?}"));
         check(version.parse().map_err(not_a_number)?)?;
     }
     Ok(text

@@ -19,12 +19,15 @@ use terminal::{CommandError, Console};
 
 use crate::to_json::to_json;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{MappedSeq as Each, violation_with_bugs as attributed};
+
 /// Serializes a list item by item, so that a long list is never in memory as JSON.
 #[derive(Debug)]
-#[deprecated = "RENAME MappedSeq"]
-pub struct Each<'a, T, F>(pub &'a [T], pub F);
+pub struct MappedSeq<'a, T, F>(pub &'a [T], pub F);
 
-impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for Each<'a, T, F> {
+impl<'a, T, V: Serialize, F: Fn(&'a T) -> V> Serialize for MappedSeq<'a, T, F> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_seq(self.0.iter().map(&self.1))
     }
@@ -162,8 +165,7 @@ pub fn violation(violation: &Violation) -> Value {
 }
 
 /// A violation with the known bugs that cause it.
-#[deprecated = "RENAME violation_with_bugs"]
-pub fn attributed(violated: &Violation, bugs: &[&str]) -> Value {
+pub fn violation_with_bugs(violated: &Violation, bugs: &[&str]) -> Value {
     let mut value = violation(violated);
     value["known_bugs"] = bugs.into();
     value

@@ -6,11 +6,9 @@
 /// Maximum number of uncompressed bytes in an archive, outside the folders of partitions: 4 GiB.
 pub const MAX_UNPACKED_BYTES: u64 = 4 << 30;
 /// The uncompressed size that any compressed archive may reach, whatever its compression ratio: 256 MiB.
-#[deprecated = "RENAME MIN_UNPACK_LIMIT_BYTES"]
-pub const GROWTH_ALLOWED_BYTES: u64 = 256 << 20;
+pub const MIN_UNPACK_LIMIT_BYTES: u64 = 256 << 20;
 /// Maximum compression ratio of an archive that unpacks to more than 256 MiB.
-#[deprecated = "RENAME MAX_COMPRESSION_RATIO"]
-pub const GROWTH_ALLOWED_TIMES: u64 = 32;
+pub const MAX_COMPRESSION_RATIO: u64 = 32;
 /// Maximum memory for unpacking an `.xz`, in KiB: 128 MiB.
 pub const MAX_XZ_MEMORY_KIB: u32 = 128 * 1024;
 /// Maximum size of a `server.properties`: 1 MiB.
@@ -43,4 +41,10 @@ pub use crate::compat::{
     MOST_CONFIG_BYTES, MOST_COVERAGE_BYTES, MOST_DIFFERENCES, MOST_FAILURES_KEPT, MOST_LISTED,
     MOST_RECORDED_RUN_BYTES, MOST_RECORDING_BYTES, MOST_SCENARIO_BYTES, MOST_UNPACKED_BYTES,
     MOST_XZ_MEMORY_KIB,
+};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    MAX_COMPRESSION_RATIO as GROWTH_ALLOWED_TIMES, MIN_UNPACK_LIMIT_BYTES as GROWTH_ALLOWED_BYTES,
 };

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, ReadFile, Reading, Want, read_tree};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, TreeContents, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path, regular};
 use engine::playback::Files;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
-use terminal::diagnosis::listed;
+use terminal::diagnosis::list_unreadable;
 
 use super::replace::folder_of;
 use crate::limits::MAX_RECORDING_BYTES;
@@ -27,8 +27,7 @@ pub struct Loader {
 
 impl Loader {
     /// A loader for the scenario at this path.
-    #[deprecated = "RENAME for_scenario"]
-    pub fn beside(scenario: &Path) -> Self {
+    pub fn for_scenario(scenario: &Path) -> Self {
         let directory = folder_of(scenario).to_path_buf();
         Loader {
             directory,
@@ -39,11 +38,10 @@ impl Loader {
     }
 
     /// A loader for a scenario whose directories are already in memory.
-    #[deprecated = "RENAME with_files"]
-    pub fn of_files(scenario: &Path, loaded: BTreeMap<String, Files>) -> Self {
+    pub fn with_files(scenario: &Path, loaded: BTreeMap<String, Files>) -> Self {
         Loader {
             loaded,
-            ..Loader::beside(scenario)
+            ..Loader::for_scenario(scenario)
         }
     }
 
@@ -56,7 +54,7 @@ impl Loader {
         }
         let files = self.read(relative_path)?;
         for (file, content) in &files {
-            let kind = FileKind::of_name(path::file_name(file));
+            let kind = FileKind::from_name(path::file_name(file));
             if let Some(batch) = raft_log::batch::first_unsupported(kind, content) {
                 return Err(format!("{relative_path} is not loaded: {file}: {batch}"));
             }
@@ -98,30 +96,30 @@ impl Loader {
         Ok(files)
     }
 
-    fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<Reading> {
-        let mut want = |entry: &Candidate| match archive::inside(entry.path, subdir) {
+    fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<TreeContents> {
+        let mut want = |entry: &Candidate| match archive::strip_subdir(entry.path, subdir) {
             Some(_) => want(entry),
-            None => Want::Nothing,
+            None => ReadPolicy::Nothing,
         };
         let Some((_, reading)) = archive::open(file, &mut self.budget, &mut want)? else {
             return Err(io::Error::other(
                 "neither a directory nor a .tar, .tar.gz or .tar.xz with something in it",
             ));
         };
-        let (files, not_read) = reading.parts();
-        let mut subtree = Reading::default();
+        let (files, not_read) = reading.into_parts();
+        let mut subtree = TreeContents::default();
         for file in files {
-            if let Some(path) = archive::inside(&file.path, subdir) {
+            if let Some(path) = archive::strip_subdir(&file.path, subdir) {
                 let path = path.to_owned();
                 subtree.add(ReadFile { path, ..file });
             }
         }
         // Members that certainly belong to another directory do not matter.
         for unread in not_read {
-            let is_outside = path::below(&unread.path)
-                .is_ok_and(|path| archive::inside(&path, subdir).is_none());
+            let is_outside = path::sanitize_relative(&unread.path)
+                .is_ok_and(|path| archive::strip_subdir(&path, subdir).is_none());
             if !is_outside {
-                subtree.leave_out(unread.path, unread.why);
+                subtree.add_skipped(unread.path, unread.why);
             }
         }
         Ok(subtree)
@@ -129,21 +127,21 @@ impl Loader {
 }
 
 /// All files are loaded. If a directory has the name of a controller's file, this is an error.
-fn want(entry: &Candidate) -> Want {
-    match (entry.kind, FileKind::of_name(entry.name())) {
-        (EntryKind::Directory, kind) if kind != FileKind::Unknown => Want::File,
+fn want(entry: &Candidate) -> ReadPolicy {
+    match (entry.kind, FileKind::from_name(entry.name())) {
+        (EntryKind::Directory, kind) if kind != FileKind::Unknown => ReadPolicy::File,
         (EntryKind::Directory, _)
             if entry.via == Via::Link && entry.name() != METADATA_LOG_DIR_NAME =>
         {
-            Want::Refused("a symbolic link to a directory, which is not followed")
+            ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        _ => Want::Whole,
+        _ => ReadPolicy::Whole,
     }
 }
 
-fn complete_files(path: &Path, reading: Reading) -> Result<Files, String> {
-    let files = reading.whole().map_err(|not_read| {
-        let reasons = listed(&not_read).join("; ");
+fn complete_files(path: &Path, reading: TreeContents) -> Result<Files, String> {
+    let files = reading.into_complete_files().map_err(|not_read| {
+        let reasons = list_unreadable(&not_read).join("; ");
         format!(
             "{} is not loaded, because it could not be read completely: {reasons}",
             path.display()

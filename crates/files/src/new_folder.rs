@@ -10,13 +10,17 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use disk::path::{PathError, below};
+use disk::path::{PathError, sanitize_relative};
 use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
 use terminal::{Console, Diagnosis};
 
 use crate::replace::{folder_of, temp_builder};
 pub use crate::replace::{replace_file, save_file};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{discard_partial_file as not_completed, write_error as not_written};
 
 /// Who may read a new file or folder. The mode is set when it is created, so nobody else can open it in between.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -176,7 +180,7 @@ pub fn check_new_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     match path.symlink_metadata() {
         Ok(_) => {
             let path = path.to_path_buf();
-            Err(WriteError::Exists { path }.of_option(option))
+            Err(WriteError::Exists { path }.to_diagnosis(option))
         }
         Err(_) => check_folder(path, option),
     }
@@ -192,25 +196,23 @@ fn creation_error(path: &Path, option: &str, error: &io::Error) -> Diagnosis {
         }
         _ => write_advice(error).to_owned(),
     };
-    not_written(path, error).advice(advice)
+    write_error(path, error).advice(advice)
 }
 
 /// The error for a file of [`new_file`] that was not written completely. The partial file is removed, so the same command can run again.
-#[deprecated = "RENAME discard_partial_file"]
-pub fn not_completed(path: &Path, error: &io::Error) -> Diagnosis {
+pub fn discard_partial_file(path: &Path, error: &io::Error) -> Diagnosis {
     // If this fails too, only the first error is reported.
     let _ = fs::remove_file(path);
-    not_written(path, error)
+    write_error(path, error)
 }
 
 /// The error for a file that was not written.
-#[deprecated = "RENAME write_error"]
-pub fn not_written(path: &Path, error: &io::Error) -> Diagnosis {
+pub fn write_error(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
 }
 
 fn validate_name(name: &str) -> Result<String, WriteError> {
-    below(name).map_err(|why| WriteError::Name {
+    sanitize_relative(name).map_err(|why| WriteError::Name {
         name: name.to_owned(),
         why,
     })
@@ -218,8 +220,7 @@ fn validate_name(name: &str) -> Result<String, WriteError> {
 
 impl WriteError {
     /// The diagnosis for the option that named the new folder.
-    #[deprecated = "RENAME to_diagnosis"]
-    pub fn of_option(&self, option: &str) -> Diagnosis {
+    pub fn to_diagnosis(&self, option: &str) -> Diagnosis {
         match self {
             WriteError::Exists { .. } => {
                 Diagnosis::new(format!("{option} writes a new folder only: {self}"))
@@ -261,7 +262,7 @@ impl NewFolder {
             return Err(Diagnosis::new(message).at(dir.display().to_string()));
         };
         let folder = NewFolder::create_with(folder_of(dir), name, access)
-            .map_err(|error| error.of_option(option))?;
+            .map_err(|error| error.to_diagnosis(option))?;
         let result = fill(&folder);
         if result.is_err() {
             // If this fails too, only the first error is reported.
@@ -424,7 +425,7 @@ mod tests {
             folder.file("1.scenario", b"x").unwrap();
             let error = io::ErrorKind::StorageFull.into();
             let path = folder.path().join("2.scenario");
-            Err(WriteError::Io { path, error }.of_option("--write"))
+            Err(WriteError::Io { path, error }.to_diagnosis("--write"))
         });
         let diagnosis = diagnosis.unwrap_err().to_string();
         assert!(

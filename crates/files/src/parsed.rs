@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use engine::playback::Given;
+use engine::playback::InputFiles;
 use scenario::action::{Action, DiskAction};
 use scenario::command::Command;
 use scenario::{Problem, Scenario, parse};
@@ -12,16 +12,16 @@ use super::problems::LocatedProblem;
 use super::scenarios::ScenarioText;
 
 /// The parsed scenario, and the files that its `load` commands name. They are read only once.
-pub fn with_files(source: &ScenarioText) -> Result<(Scenario, Given), LocatedProblem> {
+pub fn with_files(source: &ScenarioText) -> Result<(Scenario, InputFiles), LocatedProblem> {
     let locate = |problem| LocatedProblem::new(source, problem);
     let scenario = parse(&source.text).map_err(locate)?;
     let files_by_path = load_inputs(&scenario, &source.path).map_err(locate)?;
     Ok((scenario, files_by_path))
 }
 
-fn load_inputs(scenario: &Scenario, path: &Path) -> Result<Given, Problem> {
-    let mut loader = Loader::beside(path);
-    let mut files_by_path = Given::new();
+fn load_inputs(scenario: &Scenario, path: &Path) -> Result<InputFiles, Problem> {
+    let mut loader = Loader::for_scenario(path);
+    let mut files_by_path = InputFiles::new();
     for statement in scenario.all_statements() {
         if let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
             &statement.command.value

@@ -19,21 +19,19 @@ impl LocatedProblem {
     pub fn new(source: &ScenarioText, problem: Problem) -> Self {
         LocatedProblem {
             name: source.name.clone(),
-            text: source.shown(),
+            text: source.masked_text(),
             problem: Box::new(problem.without_secrets(&source.text)),
         }
     }
 
     /// The formatted error, with a trailing newline.
-    #[deprecated = "RENAME render"]
-    pub fn rendered(&self, style: Style) -> String {
-        rendered(&self.name, &self.text, &self.problem, style)
+    pub fn render(&self, style: Style) -> String {
+        render(&self.name, &self.text, &self.problem, style)
     }
 }
 
 /// Formats an error for a terminal or a file, with a trailing newline.
-#[deprecated = "RENAME render"]
-pub fn rendered(name: &str, text: &str, problem: &Problem, style: Style) -> String {
+pub fn render(name: &str, text: &str, problem: &Problem, style: Style) -> String {
     let length = text.len();
     let span = problem.span.start.min(length)..problem.span.end.min(length);
     let annotation = AnnotationKind::Primary.span(span);

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use releases::Release;
 use scenario::rule_file::{is_rule_file, release_words, rule_set};
-use scenario::{Place, Spanned};
+use scenario::{LineColumn, Spanned};
 use terminal::Diagnosis;
 
 use crate::limits::{MAX_CONFIG_BYTES, MAX_SCENARIO_BYTES};
@@ -16,7 +16,7 @@ pub fn release(token: &str) -> Result<Release, String> {
     if token.starts_with("jars:") {
         Err("this needs the model, whose rules and state kraftsim can read and copy; run, explore, sweep, shrink, matrix and rehearse \
              take jars as a release".to_owned())
-    } else if Release::with_jars_suffix(token).is_some() {
+    } else if Release::parse_jars_name(token).is_some() {
         Err("only a scenario names jars like this; an option names them as jars:DIR".to_owned())
     } else if is_rule_file(token) {
         read(Path::new(token))
@@ -35,7 +35,7 @@ fn read(path: &Path) -> Result<Release, String> {
         let hint = problem.suggestion.as_ref().map(|hint| format!("; {hint}"));
         format!(
             "{name}:{}: {}{}",
-            problem.place(&text).line,
+            problem.position(&text).line,
             problem.message,
             hint.unwrap_or_default()
         )
@@ -52,7 +52,7 @@ fn rule_files_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Releas
         Err(reason) => Err(Diagnosis::new(reason).at(format!(
             "{}:{}",
             path.display(),
-            Place::of(text, token.span.start).line
+            LineColumn::from_offset(text, token.span.start).line
         ))),
     });
     rule_sets.collect()

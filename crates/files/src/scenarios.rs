@@ -4,7 +4,7 @@ use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use disk::tree::{Budget, Candidate, Want, read_tree};
+use disk::tree::{Budget, Candidate, ReadPolicy, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
 use scenario::{parse, without_secrets};
 use terminal::Diagnosis;
@@ -12,7 +12,7 @@ use terminal::Diagnosis;
 #[doc(hidden)]
 pub use crate::compat::one;
 use crate::limits::MAX_SCENARIO_BYTES;
-use crate::new_folder::{Access, not_completed};
+use crate::new_folder::{Access, discard_partial_file};
 use crate::replace::folder_of;
 
 /// The suffix of scenario files.
@@ -28,8 +28,7 @@ pub struct ScenarioText {
 
 impl ScenarioText {
     /// The text with its secrets masked. All positions stay the same.
-    #[deprecated = "RENAME masked_text"]
-    pub fn shown(&self) -> String {
+    pub fn masked_text(&self) -> String {
         without_secrets(&self.text)
     }
 }
@@ -90,12 +89,11 @@ pub fn write_new(path: &Path, text: &str, option: &str) -> Result<(), Diagnosis>
     let result = access_for(text)
         .new_file(path, option)?
         .write_all(text.as_bytes());
-    result.map_err(|error| not_completed(path, &error))
+    result.map_err(|error| discard_partial_file(path, &error))
 }
 
 /// Rewrites a scenario that moves from the file `from` to the file `to`, so that its `load` commands find the same data.
-#[deprecated = "RENAME rebase_paths"]
-pub fn moved(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
+pub fn rebase_paths(text: &str, from: &Path, to: &Path) -> Result<String, Diagnosis> {
     let scenario = parse(text).expect("this text has just been run");
     let prefix = relative_prefix(folder_of(from), folder_of(to))?;
     Ok(scenario.with_paths(text, |path| {
@@ -134,8 +132,8 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     let reading = read_tree(&mut disk, root, &mut Budget::default(), &mut want)
         .map_err(|error| cannot_read(dir).found(error.to_string()))?;
     let files = reading
-        .whole()
-        .map_err(|not_read| cannot_read(dir).found_each(&not_read))?;
+        .into_complete_files()
+        .map_err(|not_read| cannot_read(dir).with_unreadable(&not_read))?;
     if files.is_empty() {
         return Err(Diagnosis::new("there is no scenario in this directory")
             .at(dir.display().to_string())
@@ -144,17 +142,17 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-fn want(entry: &Candidate) -> Want {
+fn want(entry: &Candidate) -> ReadPolicy {
     let is_scenario = Path::new(entry.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);
     match (entry.kind, entry.via) {
-        (EntryKind::Directory, Via::Name) => Want::Whole,
+        (EntryKind::Directory, Via::Name) => ReadPolicy::Whole,
         (EntryKind::Directory, Via::Link) => {
-            Want::Refused("a symbolic link to a directory, which is not followed")
+            ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
         }
-        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => Want::Name,
-        (EntryKind::File { .. } | EntryKind::Special(_), _) => Want::Nothing,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => ReadPolicy::Name,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) => ReadPolicy::Nothing,
     }
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 
 use bytes::Buf as _;
 use crc32c::{Crc32cWriter, crc32c};
-use disk::regular::{self, Regular};
+use disk::regular::{self, RegularFile};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +22,7 @@ const INDEX_ENTRY_BYTES: u64 = 8;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
-#[deprecated = "RENAME UnreadReason"]
-pub enum Unread {
+pub enum UnreadReason {
     #[error("a compaction has left a .swap file")]
     SwapFile,
     #[error("a segment has a message format before version 2")]
@@ -36,9 +35,9 @@ pub enum Unread {
     WrongChecksum,
 }
 
-impl From<io::Error> for Unread {
+impl From<io::Error> for UnreadReason {
     fn from(_: io::Error) -> Self {
-        Unread::Unreadable
+        UnreadReason::Unreadable
     }
 }
 
@@ -76,7 +75,7 @@ pub(crate) fn scan_stream(
     input: &mut dyn Read,
     mut remaining: u64,
     mut end: i64,
-) -> Result<SegmentEnd, Unread> {
+) -> Result<SegmentEnd, UnreadReason> {
     let (mut torn, mut summary) = (None, SegmentEnd::default());
     while remaining > 0 {
         let mut header = [0; HEADER_BYTES];
@@ -86,7 +85,7 @@ pub(crate) fn scan_stream(
         let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32();
         let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
         if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= remaining {
-            return Err(Unread::OldFormat);
+            return Err(UnreadReason::OldFormat);
         }
         if header[MAGIC_AT] != 2
             || base < end
@@ -107,7 +106,7 @@ pub(crate) fn scan_stream(
         io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
         // Kafka truncates such a batch after a crash, but serves it after a clean shutdown, so the log has no single end.
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
-            return Err(Unread::WrongChecksum);
+            return Err(UnreadReason::WrongChecksum);
         }
         summary.skips_offsets |= summary.last.is_some() && base > end;
         summary.last = Some(sample(&header));
@@ -115,7 +114,7 @@ pub(crate) fn scan_stream(
         (remaining, end) = (
             remaining - size,
             base.checked_add(i64::from(delta) + 1)
-                .ok_or(Unread::Unreadable)?,
+                .ok_or(UnreadReason::Unreadable)?,
         );
     }
     Ok(SegmentEnd {
@@ -127,10 +126,10 @@ pub(crate) fn scan_stream(
 }
 
 /// Finds the end of a segment file. The scan starts at the last offset index entry, so a full segment needs only a few reads.
-pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unread> {
+pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadReason> {
     // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_entry(&path.with_extension("index"));
-    let Regular { file, metadata } = regular::open(path)?;
+    let RegularFile { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(&file);
     let mut scan_from = |position: u64| {
         input.seek(SeekFrom::Start(position))?;
@@ -147,7 +146,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unread> {
                     ..end
                 });
             }
-            Err(Unread::WrongChecksum) => return Err(Unread::WrongChecksum),
+            Err(UnreadReason::WrongChecksum) => return Err(UnreadReason::WrongChecksum),
             _ => {}
         }
     }
@@ -161,7 +160,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, Unread> {
 
 /// The offset after the last entry in the time index of a closed segment. `None` if the index is missing or empty.
 pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
-    let Regular { file, metadata } = regular::open(time_index).ok()?;
+    let RegularFile { file, metadata } = regular::open(time_index).ok()?;
     // An entry is a timestamp of 8 bytes and a relative offset of 4.
     let mut entry = [0; 12];
     file.read_exact_at(&mut entry, metadata.len().checked_sub(12)?)
@@ -172,7 +171,7 @@ pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
 
 /// The relative offset and file position in the last index entry, ignoring zero padding. `None` for a missing or empty index.
 fn last_entry(index: &Path) -> Option<(u32, u32)> {
-    let Regular { file, metadata } = regular::open(index).ok()?;
+    let RegularFile { file, metadata } = regular::open(index).ok()?;
     let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
     // Probe the end first, because the index of a closed segment has no padding.
     let mut middle = high.checked_sub(1)?;

@@ -4,7 +4,7 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 use std::sync::LazyLock;
 
-use disk::regular::{self, Regular};
+use disk::regular::{self, RegularFile};
 use regex_lite::Regex;
 use terminal::Diagnosis;
 
@@ -47,7 +47,7 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
 
 /// An error if the file is the log of a server. It quotes no line, because logs can contain secrets.
 pub(crate) fn reject_if_server_log(path: &Path) -> Result<(), Diagnosis> {
-    let Ok(Regular { mut file, metadata }) = regular::open(path) else {
+    let Ok(RegularFile { mut file, metadata }) = regular::open(path) else {
         return Ok(());
     };
     let mut content = Vec::new();

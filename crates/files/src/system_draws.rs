@@ -5,10 +5,13 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use records::Uuid;
 use storage_tool::{Draws, salt_text};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::SystemEntropy as SystemDraws;
+
 /// The operating system's random numbers and clock.
 #[derive(Clone, Copy, Debug, Default)]
-#[deprecated = "RENAME SystemEntropy"]
-pub struct SystemDraws;
+pub struct SystemEntropy;
 
 /// A random id that Kafka would also accept.
 pub fn random_uuid() -> Uuid {
@@ -25,7 +28,7 @@ fn random<const N: usize>() -> [u8; N] {
     bytes
 }
 
-impl Draws for SystemDraws {
+impl Draws for SystemEntropy {
     fn directory_id(&mut self, _directory: &str) -> Uuid {
         random_uuid()
     }

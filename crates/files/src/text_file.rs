@@ -5,8 +5,7 @@ use std::path::Path;
 use disk::regular;
 
 /// The byte order mark, which Windows editors and `PowerShell` write first.
-#[deprecated = "RENAME BYTE_ORDER_MARK"]
-pub const MARK: &str = "\u{feff}";
+pub const BYTE_ORDER_MARK: &str = "\u{feff}";
 
 /// The text of a regular file of at most `max_bytes`. The error is worded to follow the prefix `FILE: `.
 pub fn read(path: &Path, max_bytes: u64) -> Result<String, String> {
@@ -33,7 +32,7 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<String, String> {
     }
     let text = std::str::from_utf8(bytes);
     let text = text.map_err(|error| format!("byte {} is not UTF-8 text", error.valid_up_to()))?;
-    Ok(text.trim_start_matches(MARK).to_owned())
+    Ok(text.trim_start_matches(BYTE_ORDER_MARK).to_owned())
 }
 
 /// Like [`decode`], but replaces invalid bytes.

@@ -37,7 +37,7 @@ pub(crate) fn is_topic_file(file: &str) -> bool {
 pub(crate) fn is_partition_file_name(name: &str) -> bool {
     use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
     matches!(
-        FileKind::of_name(name),
+        FileKind::from_name(name),
         Segment | Index | Producers | LeaderEpochs | PartitionMetadata
     ) || name.contains(".txnindex")
 }

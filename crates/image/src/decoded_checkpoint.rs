@@ -59,13 +59,13 @@ impl DecodedCheckpoint {
         let topics = self.bulk.topics();
         let is_well_formed = match &record.record {
             MetadataRecord::Topic(topic) => {
-                topics.with_id(topic.topic_id).is_none() && topics.named(&topic.name).is_none()
+                topics.by_id(topic.topic_id).is_none() && topics.by_name(&topic.name).is_none()
             }
             MetadataRecord::Partition(partition) => {
                 self.partitions
                     .push((partition.topic_id, partition.partition_id));
                 topics
-                    .with_id(partition.topic_id)?
+                    .by_id(partition.topic_id)?
                     .partition(partition.partition_id)
                     .is_none()
             }

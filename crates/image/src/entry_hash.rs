@@ -3,11 +3,11 @@
 
 use determinism::Digest;
 use records::digest_text::Text;
-use records::metadata::{RecordBody, USUAL_SIZE};
+use records::metadata::{RECORD_BUFFER_CAPACITY, RecordBody};
 
 /// The hash of an entry that is stored as a record, computed from the encoding of the record at `version`.
 pub(crate) fn hash_record(version: i16, record: &(impl RecordBody + Text)) -> u64 {
-    let mut bytes = Vec::with_capacity(USUAL_SIZE);
+    let mut bytes = Vec::with_capacity(RECORD_BUFFER_CAPACITY);
     if record.encode_as(version, &mut bytes).is_err() {
         // Records read from a log always encode. Only a hand-built record can fail.
         bytes = record.to_text().into_bytes();

@@ -193,8 +193,7 @@ impl MetadataImage {
     }
 
     /// The whole content as changes from an empty image, for a new publisher.
-    #[deprecated = "RENAME delta_from_empty"]
-    pub fn delta_from_nothing(&self) -> Delta {
+    pub fn delta_from_empty(&self) -> Delta {
         let mut delta = Delta {
             brokers: self.cluster.brokers.keys().copied().collect(),
             controllers: self.cluster.controllers.keys().copied().collect(),

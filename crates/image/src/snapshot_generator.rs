@@ -129,8 +129,7 @@ impl SnapshotGenerator {
     }
 
     /// Resets only the byte counter, to reproduce KAFKA-14300.
-    #[deprecated = "RENAME reset_byte_count"]
-    pub fn forget_bytes(&mut self) {
+    pub fn reset_byte_count(&mut self) {
         self.bytes_since_snapshot = 0;
     }
 

@@ -71,7 +71,7 @@ impl Request {
             }
             _ => return None,
         };
-        request.general_form().map(Request::Controller)
+        request.to_general_variant().map(Request::Controller)
     }
 
     /// The inverse of [`Self::to_controller_request`], for the first topic or config. Returns `None` for a dry run or any other

@@ -75,7 +75,7 @@ fn find_snapshot_difference(
     // A custom build can give a level number another meaning than a later release does, so only that build must read
     // its records.
     let is_new = |record: &VersionedRecord| {
-        record.carried().is_some() || newer_builds(record).next().is_some()
+        record.as_opaque().is_some() || newer_builds(record).next().is_some()
     };
     if let Some(rules) = build_rules(state, readers)
         && (capable_readers.clone().next().is_none() || records.iter().any(is_new))
@@ -131,7 +131,7 @@ fn read_as_release(
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
     for record in records {
-        if let Some(unknown) = record.carried() {
+        if let Some(unknown) = record.as_opaque() {
             return Err(format!("{} is not a known type", unknown.type_name));
         }
         let kind = record.record.kind();

@@ -213,7 +213,7 @@ fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) ->
         let entry = rest.next_if(|next| {
             next.record == record.record && (is_newer || next.version == record.version)
         });
-        entry.is_some() || record.carried().is_some()
+        entry.is_some() || record.as_opaque().is_some()
     });
     all_match && rest.next().is_none()
 }

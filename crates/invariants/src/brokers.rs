@@ -114,7 +114,7 @@ impl Checker for BrokerFeatures {
 
 #[cfg(test)]
 mod tests {
-    use super::super::observation::{KnownUpTo, Voters};
+    use super::super::observation::{ObservedImage, Voters};
     use super::{BrokerImage, Observed, Release};
     use crate::testing::Harness;
 
@@ -128,7 +128,7 @@ mod tests {
         };
         harness.accept(1, Observed::Commits { offset: 5, voters });
         let view = |offset| {
-            Observed::BrokerImage(KnownUpTo {
+            Observed::BrokerImage(ObservedImage {
                 offset,
                 hash: 0,
                 image,

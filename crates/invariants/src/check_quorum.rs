@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
-use super::observation::{AdminChange, Answer, Leadership};
+use super::observation::{AdminChange, AdminOutcome, Leadership};
 use super::{Breach, Checker, Context, Observed};
 
 /// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
@@ -50,7 +50,7 @@ impl Checker for CheckQuorum {
             }
             Observed::Answered { number, answer } => {
                 let removal = self.removals.remove(&number);
-                let confirmed = removal.filter(|_| answer == Answer::Confirmed);
+                let confirmed = removal.filter(|_| answer == AdminOutcome::Confirmed);
                 self.removed_voters.extend(confirmed);
                 return Ok(());
             }
@@ -142,7 +142,7 @@ mod tests {
             number,
             &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1))),
         );
-        let answer = Answer::Confirmed;
+        let answer = AdminOutcome::Confirmed;
         harness.accept(1, Observed::Answered { number, answer });
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
             harness.accept(1, leading(false));

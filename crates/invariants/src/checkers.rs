@@ -150,8 +150,7 @@ impl Invariants {
 
     /// Records a process exit, and checks it in a strict run. Returns the violation, if the journal must show one.
     #[doc(hidden)]
-    #[deprecated = "RENAME on_exit"]
-    pub fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
+    pub fn on_exit(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
         self.reports.record_exit(now, node, exit);
         self.strict.as_ref()?;
         self.reports.report_exit(node, exit)
@@ -170,15 +169,13 @@ impl Invariants {
 
     /// Records that a circumstance of the whole cluster holds from now on.
     #[doc(hidden)]
-    #[deprecated = "RENAME begin_circumstance"]
-    pub fn circumstance_begins(&mut self, now: Time, circumstance: Circumstance) {
+    pub fn begin_circumstance(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.begin(now, circumstance);
     }
 
     /// Records that a circumstance of the whole cluster no longer holds.
     #[doc(hidden)]
-    #[deprecated = "RENAME end_circumstance"]
-    pub fn circumstance_ends(&mut self, now: Time, circumstance: Circumstance) {
+    pub fn end_circumstance(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.end(now, circumstance);
     }
 
@@ -200,7 +197,7 @@ impl Invariants {
 
     /// The results of the checks other than [`Self::violations`].
     pub fn remarks(&self) -> Remarks {
-        let (checked, sent) = self.exact_checks();
+        let (checked, sent) = self.effect_check_counts();
         let mut remarks = self.reports.remarks.clone();
         remarks.checked = self.checked_ids();
         remarks.is_strict = self.strict.is_some();
@@ -237,8 +234,7 @@ impl Invariants {
     /// Records a comparison that was made outside its checker.
     #[doc(hidden)]
     #[inline]
-    #[deprecated = "RENAME record_comparison"]
-    pub fn compared(&mut self, comparison: Comparison) {
+    pub fn record_comparison(&mut self, comparison: Comparison) {
         let checkers = &mut self.checkers;
         match comparison {
             Comparison::Durability => checkers.acknowledged_is_durable.coverage.mark(),
@@ -251,8 +247,7 @@ impl Invariants {
 
     /// Records that a wait or an expectation has tested the liveness property `id`.
     #[doc(hidden)]
-    #[deprecated = "RENAME record_liveness_check"]
-    pub fn awaited(&mut self, id: &str) {
+    pub fn record_liveness_check(&mut self, id: &str) {
         let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
         self.reports
             .remarks
@@ -262,8 +257,7 @@ impl Invariants {
 
     /// The input that the check `id` needs, such as "a snapshot"; `None` if the check is not built in. A [`StrictProperty`] also needs
     /// a strict run.
-    #[deprecated = "RENAME required_input"]
-    pub fn input_of(id: &str) -> Option<&'static str> {
+    pub fn required_input(id: &str) -> Option<&'static str> {
         let checkers = Checkers::default();
         let event_checks = checkers
             .all()
@@ -285,8 +279,7 @@ impl Invariants {
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
-    #[deprecated = "RENAME effect_check_counts"]
-    pub fn exact_checks(&self) -> (u64, u64) {
+    pub fn effect_check_counts(&self) -> (u64, u64) {
         self.checkers.history().exact_checks()
     }
 
@@ -337,13 +330,13 @@ impl Invariants {
             self.reports.remarks.skipped.extend(skips);
         }
         if new.iter().any(disables_elr) {
-            self.circumstance_begins(now, Circumstance::DisabledElr);
+            self.begin_circumstance(now, Circumstance::DisabledElr);
         }
         if clears_elr_after_deletion(self.logs.committed(), first_new) {
-            self.circumstance_begins(now, Circumstance::ClearedElrAfterDeletion);
+            self.begin_circumstance(now, Circumstance::ClearedElrAfterDeletion);
         }
         if has_ineffective_upgrade {
-            self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);
+            self.begin_circumstance(now, Circumstance::KRaftVersionTooEarly);
         }
         self.reports.violations.len() - before
     }
@@ -427,15 +420,13 @@ impl Invariants {
         }
     }
 
-    /// Like [`Self::judge_as`], with a [`Breach::NoProgress`] that `unmet` describes.
-    #[deprecated = "RENAME report_no_progress"]
-    pub fn judge(&mut self, now: Time, id: &str, unmet: String) -> bool {
-        self.judge_as(now, id, Breach::NoProgress { unmet })
+    /// Like [`Self::report_liveness`], with a [`Breach::NoProgress`] that `unmet` describes.
+    pub fn report_no_progress(&mut self, now: Time, id: &str, unmet: String) -> bool {
+        self.report_liveness(now, id, Breach::NoProgress { unmet })
     }
 
     /// Records the violation of a liveness property. Returns whether the violation is new.
-    #[deprecated = "RENAME report_liveness"]
-    pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
+    pub fn report_liveness(&mut self, now: Time, id: &str, breach: Breach) -> bool {
         let property = LIVENESS_PROPERTIES
             .iter()
             .find(|property| property.id == id);
@@ -454,8 +445,7 @@ impl Invariants {
     }
 
     /// Resolves an invariant id to itself, and a `KAFKA-` issue id to the invariants that cite it.
-    #[deprecated = "RENAME resolve_id"]
-    pub fn named(id: &str) -> Vec<&'static str> {
+    pub fn resolve_id(id: &str) -> Vec<&'static str> {
         let is_bug = id.starts_with("KAFKA-");
         let cites_id = |source: &str| {
             let mut words = source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');

@@ -3,7 +3,7 @@
 use raft_log::batch::Batch;
 use releases::raft::SnapshotAlignment;
 
-use super::observation::LogBegin;
+use super::observation::LogStartState;
 use super::{Breach, Checker, Context, Observed};
 
 /// A snapshot must cover only committed records, and must end at the end of a batch in the log.
@@ -32,7 +32,7 @@ impl Checker for CheckpointOfCommitted {
         let last = cx.logs.committed_at(id.offset - 1);
         let epoch = last
             .map(Batch::leader_epoch)
-            .or_else(|| cx.logs.forgotten_epoch_at(id.offset - 1));
+            .or_else(|| cx.logs.pruned_epoch_at(id.offset - 1));
         if let Some(epoch) = epoch.filter(|epoch| *epoch != id.epoch) {
             return Err(Breach::SnapshotEpoch {
                 end: id.offset,
@@ -66,7 +66,7 @@ impl Checker for CheckpointAtLogStart {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
-        let Observed::LogBegins(LogBegin { start, latest }) = *event else {
+        let Observed::LogBegins(LogStartState { start, latest }) = *event else {
             return Ok(());
         };
         cx.coverage.mark_if(start != 0);
@@ -110,7 +110,7 @@ mod tests {
         let mut harness = Harness::<CheckpointOfCommitted>::default();
         for offset in [30, 40] {
             let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
-            harness.accept(1, Observed::LogBegins(LogBegin { start: 30, latest }));
+            harness.accept(1, Observed::LogBegins(LogStartState { start: 30, latest }));
         }
         let mut fetch_snapshot =
             |offset| harness.observe(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
@@ -122,7 +122,7 @@ mod tests {
         let mut harness = Harness::<CheckpointAtLogStart>::default();
         let mut check_log_start = |start, offset: Option<i64>| {
             let latest = offset.map(|offset| OffsetAndEpoch { offset, epoch: 1 });
-            harness.observe(1, Observed::LogBegins(LogBegin { start, latest }))
+            harness.observe(1, Observed::LogBegins(LogStartState { start, latest }))
         };
         assert_eq!(check_log_start(0, None), Ok(()));
         assert!(check_log_start(4, None).is_err());

@@ -6,7 +6,7 @@ use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::content::is_no_op;
-use super::logs::{Logs, identity};
+use super::logs::{Logs, batch_hash};
 use super::{Breach, Checker, Context, Observed};
 
 /// Records below a high watermark must never be lost or changed.
@@ -68,7 +68,7 @@ impl Checker for CommittedIsKept {
 
 /// Checks that a node's log contains the committed batches from `from` up to `end`.
 fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
-    let Some(log) = logs.of(node) else {
+    let Some(log) = logs.replica(node) else {
         return Ok(());
     };
     let mut offset = from;
@@ -84,7 +84,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
                 continue;
             }
         }
-        if let Some(epoch) = logs.forgotten_epoch_at(offset) {
+        if let Some(epoch) = logs.pruned_epoch_at(offset) {
             if let Some(entry) = log.batch_at(offset)
                 && (entry.batch.leader_epoch() != epoch || !is_no_op(&entry.batch))
             {
@@ -105,7 +105,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
         };
         offset = committed.next_offset();
         match log.batch_at(committed.base_offset()) {
-            Some(entry) if identity(&entry.batch) == identity(committed) => {}
+            Some(entry) if batch_hash(&entry.batch) == batch_hash(committed) => {}
             Some(entry) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
                 return Err(replaced_batch(offset, epoch, &entry.batch));
@@ -133,7 +133,7 @@ fn replaced_batch(offset: i64, epoch: i32, entry: &Batch) -> Breach {
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.
 fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
-    let (Some(log), Some(last)) = (logs.of(node), logs.committed().last()) else {
+    let (Some(log), Some(last)) = (logs.replica(node), logs.committed().last()) else {
         return Ok(());
     };
     if last.leader_epoch() > epoch {
@@ -144,7 +144,7 @@ fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<()
         return Ok(());
     }
     let entry = log.batch_at(last.last_offset());
-    if entry.is_some_and(|entry| identity(&entry.batch) == identity(last)) {
+    if entry.is_some_and(|entry| batch_hash(&entry.batch) == batch_hash(last)) {
         return Ok(());
     }
     Err(Breach::LeaderIncomplete {

@@ -1,5 +1,16 @@
 //! Compatibility with earlier kraftsim releases: old names, and a converter for the wording in stored results.
 
+use crate::Breach;
+use crate::controller_model::Exchange;
+use crate::controller_model::Sessions;
+use crate::controller_model::Verdict;
+use crate::logs::Logs;
+use crate::observation::AdminOutcome;
+use crate::replica_log::ReplicaLog;
+use determinism::Time;
+use protocol::controller::ControllerRequest;
+use raft::message::Errors;
+use records::NodeId;
 use std::collections::BTreeSet;
 
 pub use crate::CustomInvariant as OwnInvariant;
@@ -24,6 +35,26 @@ pub mod told_features {
 
 #[doc(hidden)]
 impl Invariants {
+    #[deprecated = "use `effect_check_counts`"]
+    pub fn exact_checks(&self) -> (u64, u64) {
+        self.effect_check_counts()
+    }
+
+    #[deprecated = "use `report_no_progress`"]
+    pub fn judge(&mut self, now: Time, id: &str, unmet: String) -> bool {
+        self.report_no_progress(now, id, unmet)
+    }
+
+    #[deprecated = "use `report_liveness`"]
+    pub fn judge_as(&mut self, now: Time, id: &str, breach: Breach) -> bool {
+        self.report_liveness(now, id, breach)
+    }
+
+    #[deprecated = "use `resolve_id`"]
+    pub fn named(id: &str) -> Vec<&'static str> {
+        Self::resolve_id(id)
+    }
+
     #[deprecated = "each exit has its own circumstances: see `process_exits`"]
     pub fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
         self.reports.remarks.circumstances.extend(circumstances);
@@ -69,6 +100,45 @@ const PHRASES: &[(&str, &str)] = &[
 pub fn standard_wording(what: &str) -> String {
     let replace = |text: String, (frozen, standard): &(&str, &str)| text.replace(frozen, standard);
     PHRASES.iter().fold(what.to_owned(), replace)
+}
+
+#[doc(hidden)]
+impl Sessions {
+    #[deprecated = "use `are_affected_by`"]
+    pub fn depend_on(request: &ControllerRequest) -> bool {
+        Self::are_affected_by(request)
+    }
+
+    #[deprecated = "use `check`"]
+    pub fn judge(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
+        self.check(exchange, command)
+    }
+}
+
+#[doc(hidden)]
+impl Logs {
+    #[deprecated = "use `replica`"]
+    pub fn of(&self, node: NodeId) -> Option<&ReplicaLog> {
+        self.replica(node)
+    }
+
+    #[deprecated = "use `pruned_epoch_at`"]
+    pub fn forgotten_epoch_at(&self, offset: i64) -> Option<i32> {
+        self.pruned_epoch_at(offset)
+    }
+
+    #[deprecated = "use `pruned_before`"]
+    pub fn forgotten_before(&self) -> i64 {
+        self.pruned_before()
+    }
+}
+
+#[doc(hidden)]
+impl AdminOutcome {
+    #[deprecated = "use `from_code`"]
+    pub fn of(code: Errors) -> Self {
+        Self::from_code(code)
+    }
 }
 
 #[cfg(test)]

@@ -90,14 +90,13 @@ pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
 /// Whether a batch contains only no-op records.
 pub fn is_no_op(batch: &Batch) -> bool {
     let mut no_ops = decode_records(batch).map(|record| {
-        matches!(record.record, MetadataRecord::NoOp(_)) && record.carried().is_none()
+        matches!(record.record, MetadataRecord::NoOp(_)) && record.as_opaque().is_none()
     });
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
 }
 
 /// A hash of the position, the epoch and the content of a batch. Equal batches have the same value.
-#[deprecated = "RENAME batch_hash"]
-pub fn identity(batch: &Batch) -> u64 {
+pub fn batch_hash(batch: &Batch) -> u64 {
     let mut digest = Digest::new();
     digest.write_i64(batch.base_offset());
     digest.write_i64(batch.last_offset());

@@ -5,26 +5,29 @@ use records::metadata::VersionedRecord;
 use super::image_replays::ReplayResult;
 use super::inspection::Inspection;
 use super::logs::Logs;
-use super::observation::KnownUpTo;
+use super::observation::ObservedImage;
 use super::plain_state::PlainState;
 use super::{Breach, Checker, Context, Coverage, Observed};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ImageChecker as ImageLadder;
 
 // The values of the type parameter of `ImageLadder`. They are part of the public API.
 const TXN_1: u8 = 1;
 const BOOT_2: u8 = 2;
 const SNAP_3: u8 = 3;
 
-pub(crate) type TransactionsAreHidden = ImageLadder<TXN_1>;
-pub(crate) type StableStateIsCommitted = ImageLadder<BOOT_2>;
-pub(crate) type ImagesMatchLog = ImageLadder<SNAP_3>;
+pub(crate) type TransactionsAreHidden = ImageChecker<TXN_1>;
+pub(crate) type StableStateIsCommitted = ImageChecker<BOOT_2>;
+pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
 
 /// The invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three use the same two replays: one with Kafka's rules and
 /// the same types as the nodes, and one into a plain map.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME ImageChecker"]
-pub struct ImageLadder<const K: u8>;
+pub struct ImageChecker<const K: u8>;
 
-impl<const K: u8> Checker for ImageLadder<K> {
+impl<const K: u8> Checker for ImageChecker<K> {
     const ID: &str = match K {
         TXN_1 => "TXN-1",
         BOOT_2 => "BOOT-2",
@@ -82,8 +85,12 @@ impl<const K: u8> Checker for ImageLadder<K> {
     }
 }
 
-impl<const K: u8> ImageLadder<K> {
-    fn compare(logs: &Logs, view: &KnownUpTo<'_>, coverage: &mut Coverage) -> Result<(), Breach> {
+impl<const K: u8> ImageChecker<K> {
+    fn compare(
+        logs: &Logs,
+        view: &ObservedImage<'_>,
+        coverage: &mut Coverage,
+    ) -> Result<(), Breach> {
         if !is_replayable(logs, view.offset) || K != TXN_1 && view.offset < logs.first_checked_image
         {
             return Ok(());
@@ -102,7 +109,7 @@ impl<const K: u8> ImageLadder<K> {
             // The active controller has replayed the end of its own transaction before the first part is committed, so
             // its stable state may be from inside it.
             (TXN_1, Some(ReplayResult::InsideTransaction))
-                if logs.forgotten_epoch_at(offset).is_none() =>
+                if logs.pruned_epoch_at(offset).is_none() =>
             {
                 Err(Breach::TransactionVisible { offset })
             }
@@ -166,7 +173,7 @@ mod tests {
     use records::metadata::VersionedRecord;
     use releases::Release;
 
-    use super::{BOOT_2, ImageLadder, KnownUpTo, Observed, SNAP_3, TXN_1};
+    use super::{BOOT_2, ImageChecker, Observed, ObservedImage, SNAP_3, TXN_1};
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
 
     fn log() -> [VersionedRecord; 6] {
@@ -180,7 +187,7 @@ mod tests {
         ]
     }
 
-    fn harness<const K: u8>() -> Harness<ImageLadder<K>> {
+    fn harness<const K: u8>() -> Harness<ImageChecker<K>> {
         let mut harness = Harness::default();
         for (offset, record) in (0..).zip(log()) {
             let batch = data(offset, 1, &[record]);
@@ -200,7 +207,7 @@ mod tests {
         let correct_image = &image_of(&[metadata_version(20)]);
         let wrong_image = &image_of(&[metadata_version(21)]);
         assert_ne!(correct_image, wrong_image);
-        let view = |offset, image| KnownUpTo {
+        let view = |offset, image| ObservedImage {
             offset,
             hash: MetadataImage::hash(image),
             image,
@@ -221,7 +228,7 @@ mod tests {
         let rules = Release::V4_0_2.rules();
         let correct_image = image_of(&[metadata_version(20)]);
         let wrong_image = image_of(&[metadata_version(21)]);
-        let view = KnownUpTo {
+        let view = ObservedImage {
             offset: 0,
             hash: correct_image.hash(),
             image: &wrong_image,
@@ -251,7 +258,7 @@ mod tests {
     fn an_image_from_inside_a_transaction() {
         let rules = Release::V4_0_2.rules();
         let image = image_of(&[no_op()]);
-        let view = |offset| KnownUpTo {
+        let view = |offset| ObservedImage {
             offset,
             hash: image.hash(),
             image: &image,

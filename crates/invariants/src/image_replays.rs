@@ -9,7 +9,7 @@ use records::metadata::MetadataRecord;
 use releases::SupportedConfigs;
 
 use super::content::{CommittedBatch, from_offset};
-use super::observation::{KnownUpTo, Observed};
+use super::observation::{Observed, ObservedImage};
 use super::offset_map::OffsetMap;
 use super::plain_state::PlainHistory;
 use super::record_difference::record_difference;
@@ -67,7 +67,7 @@ struct ImageReplay {
 
 impl ImageReplays {
     /// The result of the replay at the offset of a node's image; `None` if a comparison is impossible.
-    pub(super) fn result_at(&self, view: &KnownUpTo<'_>) -> Option<ReplayResult> {
+    pub(super) fn result_at(&self, view: &ObservedImage<'_>) -> Option<ReplayResult> {
         let replay = self
             .by_release
             .get(view.rules.release.name())
@@ -156,7 +156,7 @@ impl ImageReplays {
         &mut self,
         committed: &[CommittedBatch],
         ranges: &[SharedBatches],
-        view: &KnownUpTo<'_>,
+        view: &ObservedImage<'_>,
     ) {
         let hash = match self.result_at(view) {
             Some(ReplayResult::Hash(hash)) if hash != view.hash => hash,
@@ -175,7 +175,7 @@ impl ImageReplays {
     }
 
     /// Compares an image with the plain state, if its hash matches the image replay.
-    fn compare_with_plain_state(&mut self, committed: &[CommittedBatch], view: &KnownUpTo<'_>) {
+    fn compare_with_plain_state(&mut self, committed: &[CommittedBatch], view: &ObservedImage<'_>) {
         self.difference = None;
         if self.result_at(view) != Some(ReplayResult::Hash(view.hash)) {
             return;
@@ -224,19 +224,20 @@ impl ImageReplay {
             self.image.hash(),
             self.pre_transaction.as_ref().map(MetadataImage::hash),
         );
-        let range_replay = range
-            .memo()
-            .get_or_compute((range.in_file(), *dialect, state), || {
-                let mut range_replay = ImageReplay {
-                    image: self.image.clone(),
-                    pre_transaction: self.pre_transaction.clone(),
-                    ..ImageReplay::default()
-                };
-                for batch in range.scan() {
-                    range_replay.apply_batch(&CommittedBatch::new(batch, None), dialect);
-                }
-                range_replay
-            });
+        let range_replay =
+            range
+                .memo()
+                .get_or_compute((range.indexes_in_file(), *dialect, state), || {
+                    let mut range_replay = ImageReplay {
+                        image: self.image.clone(),
+                        pre_transaction: self.pre_transaction.clone(),
+                        ..ImageReplay::default()
+                    };
+                    for batch in range.scan() {
+                        range_replay.apply_batch(&CommittedBatch::new(batch, None), dialect);
+                    }
+                    range_replay
+                });
         (self.image, self.pre_transaction) = (
             range_replay.image.clone(),
             range_replay.pre_transaction.clone(),

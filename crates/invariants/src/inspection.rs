@@ -15,7 +15,7 @@ use releases::Rules;
 use crate::controller_model::ControllerState;
 use crate::format_model::FormatOptions;
 use crate::known_failures::Circumstance;
-use crate::observation::KnownUpTo;
+use crate::observation::ObservedImage;
 
 /// An inspection of one node. Except for the audits, inspections occur only in strict runs.
 #[derive(Clone, Copy, Debug)]
@@ -59,8 +59,7 @@ pub enum Inspection<'a> {
         outcome: Result<&'a [VersionedRecord], &'a str>,
     },
     /// The rate of recent events, most of which belonged to this node.
-    #[deprecated = "RENAME EventRate"]
-    Pace(Pace),
+    EventRate(EventRate),
     /// An administrator has sent a request.
     Sent {
         number: u32,
@@ -78,7 +77,7 @@ pub enum Inspection<'a> {
         highest_epoch: i32,
     },
     /// An audit of all metadata of a process.
-    AuditedImage(KnownUpTo<'a>),
+    AuditedImage(ObservedImage<'a>),
     /// An audit of a snapshot.
     AuditedSnapshot {
         end: i64,
@@ -156,19 +155,17 @@ pub struct Reply<'a> {
 
 /// The rate of the most recent events.
 #[derive(Clone, Copy, Debug)]
-#[deprecated = "RENAME EventRate"]
-pub struct Pace {
+pub struct EventRate {
     pub events: u64,
     pub elapsed: Time,
     /// Whether the events were message exchanges in which each side waits for the other.
-    #[deprecated = "RENAME is_request_response"]
-    pub waits: bool,
+    pub is_request_response: bool,
 }
 
-impl Pace {
+impl EventRate {
     /// Whether the rate indicates a busy loop. A thread that never waits causes 50,000 events per second, and a busy cluster a few
     /// thousand.
     pub fn is_busy_loop(self) -> bool {
-        self.elapsed < Time::from_millis(500) && !self.waits
+        self.elapsed < Time::from_millis(500) && !self.is_request_response
     }
 }

@@ -116,8 +116,7 @@ pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
 }
 
 /// Whether `violation` is a known consequence of the bug or finding `cause`.
-#[deprecated = "RENAME is_known_consequence"]
-pub fn can_follow(cause: &str, violation: &Violation) -> bool {
+pub fn is_known_consequence(cause: &str, violation: &Violation) -> bool {
     let actual_signature = signature(violation).to_lowercase();
     let exit = violation.breach.exit_reason();
     match ENTITY_BUGS.iter().find(|(name, ..)| *name == cause) {

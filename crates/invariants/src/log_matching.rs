@@ -3,7 +3,7 @@
 use raft_log::batch::partition_point_near_end;
 use records::NodeId;
 
-use super::logs::{Held, Logs, identity};
+use super::logs::{Logs, StoredBatch, batch_hash};
 use super::replica_log::StoredRange;
 use super::shared_batches::SharedBatches;
 use super::{Breach, Checker, Context, Coverage, Observed};
@@ -40,11 +40,11 @@ struct BatchDigest {
 }
 
 impl BatchDigest {
-    fn new(node: NodeId, stored: &Held, starts_at_zero: bool) -> Self {
+    fn new(node: NodeId, stored: &StoredBatch, starts_at_zero: bool) -> Self {
         BatchDigest {
             position: (stored.batch.last_offset(), stored.batch.leader_epoch()),
             node,
-            identity: identity(&stored.batch),
+            identity: batch_hash(&stored.batch),
             prefix: if starts_at_zero { stored.prefix } else { 0 },
         }
     }
@@ -82,7 +82,7 @@ impl LogMatching {
         new: BatchDigest,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let is_forgotten = |batch: &BatchDigest| batch.position.0 < logs.forgotten_before();
+        let is_forgotten = |batch: &BatchDigest| batch.position.0 < logs.pruned_before();
         if self.batches.first().is_some_and(is_forgotten) {
             self.batches.retain(|batch| !is_forgotten(batch));
         }
@@ -115,7 +115,7 @@ impl LogMatching {
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some((log, stored)) = logs
-            .of(node)
+            .replica(node)
             .and_then(|log| Some((log, log.ranges.last()?)))
         else {
             return Ok(());
@@ -140,7 +140,7 @@ impl LogMatching {
             offsets.extend(offsets_to_compare(
                 &stored.batches,
                 &existing.stored.batches,
-                logs.forgotten_before(),
+                logs.pruned_before(),
             ));
         }
         offsets.sort_unstable();
@@ -189,7 +189,7 @@ impl Checker for LogMatching {
         let Observed::Appended(_) = *event else {
             return Ok(());
         };
-        let Some(log) = cx.logs.of(cx.node) else {
+        let Some(log) = cx.logs.replica(cx.node) else {
             return Ok(());
         };
         let Some(stored) = log.last() else {

@@ -10,14 +10,18 @@ use std::ops::Range;
 use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
-pub use super::content::identity;
+pub use super::content::batch_hash;
 use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::image_replays::ImageReplays;
 use super::observation::{Observation, Observed};
 use super::offset_map::OffsetMap;
-pub use super::replica_log::{Held, ReplicaLog};
+pub use super::replica_log::{ReplicaLog, StoredBatch};
 use super::shared_batches::SharedBatches;
 use super::unknown_records::UnknownRecords;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{StoredBatch as Held, batch_hash as identity};
 
 /// At least this many records before the latest snapshots are not pruned.
 const KEPT_RECORDS: i64 = 1_000;
@@ -42,8 +46,7 @@ pub struct Logs {
 
 impl Logs {
     /// The log of `node`; `None` if the node has not been observed.
-    #[deprecated = "RENAME replica"]
-    pub fn of(&self, node: NodeId) -> Option<&ReplicaLog> {
+    pub fn replica(&self, node: NodeId) -> Option<&ReplicaLog> {
         self.replicas.get(&node)
     }
 
@@ -94,14 +97,12 @@ impl Logs {
     }
 
     /// The epoch of the committed no-op record at `offset`, if it is pruned.
-    #[deprecated = "RENAME pruned_epoch_at"]
-    pub fn forgotten_epoch_at(&self, offset: i64) -> Option<i32> {
+    pub fn pruned_epoch_at(&self, offset: i64) -> Option<i32> {
         self.pruned_epochs.at(offset)
     }
 
     /// Before this offset, batches of no-op records can be missing, among the committed ones and in each log.
-    #[deprecated = "RENAME pruned_before"]
-    pub fn forgotten_before(&self) -> i64 {
+    pub fn pruned_before(&self) -> i64 {
         self.forgotten_before
     }
 
@@ -150,7 +151,7 @@ impl Logs {
                     // The node has only an imported snapshot, which gives no information about the batches.
                     return first_new;
                 }
-                let is_old = |entry: &Held| entry.batch.base_offset() < self.committed_end;
+                let is_old = |entry: &StoredBatch| entry.batch.base_offset() < self.committed_end;
                 let new = log.entries[partition_point_near_end(&log.entries, is_old)..].iter();
                 for entry in new.take_while(|entry| entry.batch.last_offset() < offset) {
                     let batch = CommittedBatch::new(entry.batch.clone(), self.committed.last());

@@ -26,7 +26,7 @@ impl Checker for MajorityHolds {
         cx.coverage.mark();
         let has_offset = |id: &&NodeId| {
             cx.logs
-                .of(**id)
+                .replica(**id)
                 .is_some_and(|log| log.end_offset() >= offset)
         };
         let current_voters = voters.at_home;
@@ -48,7 +48,10 @@ impl Checker for MajorityHolds {
         let Inspection::Committed { offset, epoch } = *event else {
             return Ok(());
         };
-        let last = cx.logs.of(cx.node).and_then(|log| log.batch_at(offset - 1));
+        let last = cx
+            .logs
+            .replica(cx.node)
+            .and_then(|log| log.batch_at(offset - 1));
         cx.coverage.mark_if(last.is_some());
         match last.map(|last| last.batch.leader_epoch()) {
             Some(found) if found < epoch => Err(Breach::EarlierEpochCommitted {

@@ -110,7 +110,7 @@ impl MetadataVersionFirst {
             return Ok(());
         };
         let high_watermark = logs
-            .of(node)
+            .replica(node)
             .and_then(super::logs::ReplicaLog::high_watermark);
         if high_watermark.is_none_or(|high_watermark| high_watermark < end_offset) {
             return Ok(());

@@ -95,7 +95,7 @@ pub enum Observed<'a> {
     Answered {
         /// Pairs the request with its response.
         number: u32,
-        answer: Answer,
+        answer: AdminOutcome,
     },
     /// In a strict run, an administrator sent a request to this node.
     Requested {
@@ -134,18 +134,18 @@ pub enum Observed<'a> {
         records: &'a [VersionedRecord],
     },
     /// The log start offset or the latest snapshot changed.
-    LogBegins(LogBegin),
+    LogBegins(LogStartState),
     /// The metadata loader published an image.
-    Image(KnownUpTo<'a>),
+    Image(ObservedImage<'a>),
     /// The stable state of the controller changed.
-    Stable(KnownUpTo<'a>),
+    Stable(ObservedImage<'a>),
     /// A broker process has started on a known release.
     BrokerStarted {
         incarnation: records::Uuid,
         rules: &'a Rules,
     },
     /// The metadata on which a broker acts have changed.
-    BrokerImage(KnownUpTo<'a>),
+    BrokerImage(ObservedImage<'a>),
     /// The contract of a listener was violated.
     Contract(ContractViolation),
 }
@@ -218,8 +218,7 @@ impl fmt::Display for AdminChange {
 
 /// The outcome of an admin request, according to its response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME AdminOutcome"]
-pub enum Answer {
+pub enum AdminOutcome {
     /// The change was made.
     Confirmed,
     /// The change will not be made.
@@ -228,19 +227,18 @@ pub enum Answer {
     SaysNothing,
 }
 
-impl Answer {
+impl AdminOutcome {
     /// The meaning of the error code of a whole response.
-    #[deprecated = "RENAME from_code"]
-    pub fn of(code: Errors) -> Self {
+    pub fn from_code(code: Errors) -> Self {
         match code {
-            Errors::NONE => Answer::Confirmed,
+            Errors::NONE => AdminOutcome::Confirmed,
             Errors::REQUEST_TIMED_OUT
             | Errors::NOT_CONTROLLER
             | Errors::NOT_LEADER_OR_FOLLOWER
             | Errors::FENCED_LEADER_EPOCH
             | Errors::UNKNOWN_SERVER_ERROR
-            | Errors::BROKER_NOT_AVAILABLE => Answer::SaysNothing,
-            _ => Answer::Refused,
+            | Errors::BROKER_NOT_AVAILABLE => AdminOutcome::SaysNothing,
+            _ => AdminOutcome::Refused,
         }
     }
 }
@@ -262,8 +260,7 @@ pub struct Voters<'a> {
 
 /// The start of a log, and its latest snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME LogStartState"]
-pub struct LogBegin {
+pub struct LogStartState {
     pub start: i64,
     /// The durable snapshot with the highest id.
     pub latest: Option<OffsetAndEpoch>,
@@ -271,8 +268,7 @@ pub struct LogBegin {
 
 /// A node's metadata image, with the offset of its last record.
 #[derive(Clone, Copy, Debug)]
-#[deprecated = "RENAME ObservedImage"]
-pub struct KnownUpTo<'a> {
+pub struct ObservedImage<'a> {
     /// Offset of the last included record; −1 if there is none.
     pub offset: i64,
     pub hash: u64,

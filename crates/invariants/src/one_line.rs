@@ -7,8 +7,7 @@ use records::visit::{Secrecy, Visitor};
 
 /// A visitor that writes the fields of a record as `{name: value, …}`.
 #[derive(Debug, Default)]
-#[deprecated = "RENAME OneLineFormatter"]
-pub struct OneLine {
+pub struct OneLineFormatter {
     text: String,
     /// Where the next value goes, which decides whether a comma precedes it.
     position: Position,
@@ -23,7 +22,7 @@ enum Position {
     AfterName,
 }
 
-impl OneLine {
+impl OneLineFormatter {
     /// The visited fields on one line. Secrets are hidden, unless the caller requested them.
     pub fn finish(self) -> String {
         self.text
@@ -57,7 +56,7 @@ impl OneLine {
     }
 }
 
-impl Visitor for OneLine {
+impl Visitor for OneLineFormatter {
     fn begin_struct(&mut self) {
         self.open('{');
     }

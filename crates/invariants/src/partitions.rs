@@ -97,7 +97,7 @@ impl Partitions {
         unfenced_after.extend(&self.replaced_brokers);
         let fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
         for topic in after.topics().iter() {
-            let old_topic = before.topics().with_id(topic.id());
+            let old_topic = before.topics().by_id(topic.id());
             // An unchanged topic is the same allocation in both images.
             if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
                 continue;

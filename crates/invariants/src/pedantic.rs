@@ -116,20 +116,26 @@ impl Process {
             return None;
         }
         let before = std::mem::replace(&mut self.image, image.clone());
-        before.topics().changed(image.topics()).find_map(|name| {
-            let (old, new) = (before.topics().named(name)?, image.topics().named(name)?);
-            let first = new
-                .partition(0)
-                .filter(|first| old.partition(0) == Some(first))?;
-            let added = new
-                .partition(old.partitions().count() as i32)
-                .filter(|added| added.partition_epoch == 0)?;
-            let (found, expected) = (added.replicas.len(), first.replicas.len());
-            (found != expected).then(|| Breach::OtherFactor {
-                topic: name.to_owned(),
-                found,
-                expected,
+        before
+            .topics()
+            .changed_names(image.topics())
+            .find_map(|name| {
+                let (old, new) = (
+                    before.topics().by_name(name)?,
+                    image.topics().by_name(name)?,
+                );
+                let first = new
+                    .partition(0)
+                    .filter(|first| old.partition(0) == Some(first))?;
+                let added = new
+                    .partition(old.partitions().count() as i32)
+                    .filter(|added| added.partition_epoch == 0)?;
+                let (found, expected) = (added.replicas.len(), first.replicas.len());
+                (found != expected).then(|| Breach::OtherFactor {
+                    topic: name.to_owned(),
+                    found,
+                    expected,
+                })
             })
-        })
     }
 }

@@ -54,8 +54,8 @@ impl PlainState {
             only_sets.then_some(sum).ok_or(())
         };
         let sum = SUMS.with(|recent| {
-            let mut sums =
-                values.map(|value| recent.get_or(value.as_ref(), || sum_of(value.as_ref())));
+            let mut sums = values
+                .map(|value| recent.get_or_try_compute(value.as_ref(), || sum_of(value.as_ref())));
             sums.try_fold(0_u64, |total, sum| Some(total.wrapping_add(sum.ok()?)))
         });
         sum == Some(self.sum)

@@ -13,8 +13,7 @@ pub struct ProcessExit {
     pub violation: Violation,
     pub is_refused_start: bool,
     /// The fault that justifies the exit; `None` if the exit is unexpected.
-    #[deprecated = "RENAME justification"]
-    pub excuse: Option<ExitExcuse>,
+    pub justification: Option<ExitJustification>,
     /// The preconditions of known failures that held for this process when it exited.
     pub circumstances: BTreeSet<Circumstance>,
 }
@@ -22,8 +21,7 @@ pub struct ProcessExit {
 /// Why an exit does not violate EXIT-1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-#[deprecated = "RENAME ExitJustification"]
-pub enum ExitExcuse {
+pub enum ExitJustification {
     /// A disk error or an external change of the node's files, of a kind that can cause this exit.
     DiskFault,
     /// A broker could not register, because it was formatted for another cluster.

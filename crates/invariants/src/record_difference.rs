@@ -6,7 +6,7 @@ use image::{Dialect, MetadataImage};
 use records::metadata::VersionedRecord;
 use releases::loader::ElrInSnapshot;
 
-use crate::one_line::OneLine;
+use crate::one_line::OneLineFormatter;
 
 /// The first record that only one of the images has in its snapshot. The text begins with the type of the record.
 pub(super) fn record_difference(
@@ -37,7 +37,7 @@ fn first_absent(records: &[VersionedRecord], others: &[VersionedRecord]) -> Opti
     let absent = records
         .iter()
         .find(|record| !others.contains(&key(record)))?;
-    let mut fields = OneLine::default();
+    let mut fields = OneLineFormatter::default();
     absent.accept(&mut fields);
     Some(format!("{} {}", absent.record.name(), fields.finish()))
 }

@@ -5,13 +5,12 @@ use std::sync::{Arc, OnceLock};
 
 use raft_log::batch::{Batch, partition_point_near_end};
 
-use super::content::identity;
+use super::content::batch_hash;
 use super::shared_batches::{CHUNK_BATCHES, SharedBatches};
 
 /// A batch in the log of a replica.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME StoredBatch"]
-pub struct Held {
+pub struct StoredBatch {
     /// The batch. It shares its bytes with the disk.
     pub batch: Batch,
     /// Digest of this batch and of all earlier ones in the log.
@@ -25,12 +24,13 @@ pub(super) struct StoredRange {
     /// The difference between the prefix digest of a batch in this log and in its file.
     digest_shift: u64,
     /// The batches of the file that have been accessed, by chunk.
-    chunks: Arc<Vec<OnceLock<Vec<Held>>>>,
+    chunks: Arc<Vec<OnceLock<Vec<StoredBatch>>>>,
 }
 
 impl StoredRange {
     fn new(batches: SharedBatches, prefix_before: u64) -> Self {
-        let digest_shift = prefix_before.wrapping_sub(batches.sum_in_file(batches.in_file().start));
+        let digest_shift =
+            prefix_before.wrapping_sub(batches.sum_in_file(batches.indexes_in_file().start));
         let count = batches.whole_file().count().div_ceil(CHUNK_BATCHES);
         let chunks = batches
             .memo()
@@ -42,8 +42,8 @@ impl StoredRange {
         }
     }
 
-    fn entry(&self, index: usize) -> &Held {
-        let index = self.batches.in_file().start + index;
+    fn entry(&self, index: usize) -> &StoredBatch {
+        let index = self.batches.indexes_in_file().start + index;
         let chunk = self.chunks[index / CHUNK_BATCHES].get_or_init(|| {
             let (file, first) = (self.batches.whole_file(), index - index % CHUNK_BATCHES);
             let mut prefix = self
@@ -51,8 +51,8 @@ impl StoredRange {
                 .wrapping_add(self.batches.sum_in_file(first));
             let entry = |index| {
                 let batch = file.batch(index).clone();
-                prefix = prefix.wrapping_add(identity(&batch));
-                Held { batch, prefix }
+                prefix = prefix.wrapping_add(batch_hash(&batch));
+                StoredBatch { batch, prefix }
             };
             (first..file.count().min(first + CHUNK_BATCHES))
                 .map(entry)
@@ -61,14 +61,14 @@ impl StoredRange {
         &chunk[index % CHUNK_BATCHES]
     }
 
-    pub(super) fn batch_at(&self, offset: i64) -> Option<&Held> {
+    pub(super) fn batch_at(&self, offset: i64) -> Option<&StoredBatch> {
         Some(self.entry(self.batches.find(offset)?))
     }
 
     /// Whether both are the same batches of the same file, after the same prefix.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.chunks, &other.chunks)
-            && self.batches.in_file() == other.batches.in_file()
+            && self.batches.indexes_in_file() == other.batches.indexes_in_file()
     }
 }
 
@@ -83,7 +83,7 @@ impl fmt::Debug for StoredRange {
 pub struct ReplicaLog {
     start: i64,
     /// The batches that were observed one by one.
-    pub(super) entries: Vec<Held>,
+    pub(super) entries: Vec<StoredBatch>,
     /// The batches that were observed as shared ranges. Their offsets can interleave with `entries`.
     pub(super) ranges: Vec<StoredRange>,
     pub(super) high_watermark: Option<i64>,
@@ -104,8 +104,8 @@ impl ReplicaLog {
         self.start
     }
 
-    /// The batch that contains `offset`. See also [`super::logs::Logs::forgotten_before`].
-    pub fn batch_at(&self, offset: i64) -> Option<&Held> {
+    /// The batch that contains `offset`. See also [`super::logs::Logs::pruned_before`].
+    pub fn batch_at(&self, offset: i64) -> Option<&StoredBatch> {
         let at =
             partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset);
         let single = self
@@ -157,7 +157,7 @@ impl ReplicaLog {
                 .is_some_and(|range| range.batches.first().base_offset() == 0)
     }
 
-    pub fn last(&self) -> Option<&Held> {
+    pub fn last(&self) -> Option<&StoredBatch> {
         let Some(range) = self.ranges.last() else {
             return self.entries.last();
         };
@@ -185,8 +185,8 @@ impl ReplicaLog {
     }
 
     pub(super) fn append(&mut self, batch: &Batch) {
-        let prefix = self.begin_append(batch).wrapping_add(identity(batch));
-        self.entries.push(Held {
+        let prefix = self.begin_append(batch).wrapping_add(batch_hash(batch));
+        self.entries.push(StoredBatch {
             batch: batch.clone(),
             prefix,
         });

@@ -15,7 +15,7 @@ use crate::remarks::{Remarks, Skip};
 use crate::signature::signature;
 use crate::strict::exits::justification;
 use crate::violation::{Definition, Violation};
-use crate::{ExitExcuse, ProcessExit, StrictProperty};
+use crate::{ExitJustification, ProcessExit, StrictProperty};
 
 #[derive(Clone, Default)]
 pub(crate) struct Reports {
@@ -92,7 +92,7 @@ impl Reports {
         self.remarks.process_exits.push(ProcessExit {
             violation: Violation::new(at, Some(node), StrictProperty::NoExit.definition(), breach),
             is_refused_start: exit.is_refused_start,
-            excuse: justification(exit),
+            justification: justification(exit),
             circumstances: exit.circumstances.clone(),
         });
     }
@@ -101,18 +101,20 @@ impl Reports {
     /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
-        if let Some(excuse) = last.excuse {
+        if let Some(excuse) = last.justification {
             self.remarks.skipped.extend(match excuse {
-                ExitExcuse::DiskFault | ExitExcuse::OtherCluster => Some(Skip::DiskFault),
-                ExitExcuse::Outage => Some(Skip::Outage),
-                ExitExcuse::UnsupportedLevel => None,
+                ExitJustification::DiskFault | ExitJustification::OtherCluster => {
+                    Some(Skip::DiskFault)
+                }
+                ExitJustification::Outage => Some(Skip::Outage),
+                ExitJustification::UnsupportedLevel => None,
             });
             return None;
         }
         let new = &last.violation;
         let has_reason = |other: &Violation| other.breach.exit_reason() == Some(exit.reason);
         let is_repeated = earlier.iter().any(|other| {
-            other.excuse.is_none()
+            other.justification.is_none()
                 && other.violation.node == new.node
                 && has_reason(&other.violation)
                 && without_restart(&other.circumstances).eq(without_restart(&last.circumstances))

@@ -35,7 +35,7 @@ mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::ResponsesMatchLog;
-    use crate::observation::{AdminChange, Answer, Observed};
+    use crate::observation::{AdminChange, AdminOutcome, Observed};
     use crate::testing::{Harness, voters};
 
     fn key(id: i32) -> ReplicaKey {
@@ -43,7 +43,7 @@ mod tests {
     }
 
     /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
-    fn add_voter(answer: Answer, committed_before: bool) -> Result<(), String> {
+    fn add_voter(answer: AdminOutcome, committed_before: bool) -> Result<(), String> {
         let mut harness = Harness::<ResponsesMatchLog>::default();
         harness.observe(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         harness.observe(1, Observed::HighWatermark(1))?;
@@ -59,11 +59,11 @@ mod tests {
 
     #[test]
     fn a_confirmation_requires_a_commit_and_a_refusal_forbids_it() {
-        assert_eq!(add_voter(Answer::Confirmed, true), Ok(()));
-        assert!(add_voter(Answer::Confirmed, false).is_err());
+        assert_eq!(add_voter(AdminOutcome::Confirmed, true), Ok(()));
+        assert!(add_voter(AdminOutcome::Confirmed, false).is_err());
         for before in [false, true] {
-            assert!(add_voter(Answer::Refused, before).is_err());
-            assert_eq!(add_voter(Answer::SaysNothing, before), Ok(()));
+            assert!(add_voter(AdminOutcome::Refused, before).is_err());
+            assert_eq!(add_voter(AdminOutcome::SaysNothing, before), Ok(()));
         }
     }
 
@@ -76,7 +76,7 @@ mod tests {
         harness.accept(1, Observed::HighWatermark(2));
         let number = 1;
         harness.request(number, &AdminChange::RemoveVoter(key(2)));
-        let answer = Answer::Refused;
+        let answer = AdminOutcome::Refused;
         harness.accept(1, Observed::Answered { number, answer });
     }
 }

@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 use raft_log::batch::{Batch, BatchRange};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{CommittedBatch, identity, records, sets_metadata_version};
+use super::content::{CommittedBatch, batch_hash, records, sets_metadata_version};
 
 /// Number of batches for each stored sum.
 pub(super) const CHUNK_BATCHES: usize = 64;
@@ -43,7 +43,7 @@ impl Summary {
         // The epochs, kinds and versions of the records since the last record that affects how they are checked.
         let mut record_shapes = Vec::new();
         for (index, batch) in file.scan().enumerate() {
-            sum = sum.wrapping_add(identity(&batch));
+            sum = sum.wrapping_add(batch_hash(&batch));
             if (index + 1) % CHUNK_BATCHES == 0 {
                 summary.sums.push(sum);
             }
@@ -56,7 +56,7 @@ impl Summary {
                 !records.is_empty()
                     && records
                         .iter()
-                        .all(|record| is_kind(&record.record) && record.carried().is_none())
+                        .all(|record| is_kind(&record.record) && record.as_opaque().is_none())
             };
             if !has_only(|record| matches!(record, MetadataRecord::NoOp(_))) {
                 summary.without_no_ops.push(index);
@@ -139,7 +139,7 @@ impl SharedBatches {
 
     /// The sum of the hashes of the first `count` batches.
     pub fn sum(&self, count: usize) -> u64 {
-        let start = self.in_file().start;
+        let start = self.indexes_in_file().start;
         self.sum_in_file(start + count)
             .wrapping_sub(self.sum_in_file(start))
     }
@@ -147,7 +147,7 @@ impl SharedBatches {
     /// The sum of the hashes of the first `count` batches of the file.
     pub(super) fn sum_in_file(&self, count: usize) -> u64 {
         let chunk = count / CHUNK_BATCHES;
-        let rest = (chunk * CHUNK_BATCHES..count).map(|index| identity(self.file.batch(index)));
+        let rest = (chunk * CHUNK_BATCHES..count).map(|index| batch_hash(self.file.batch(index)));
         rest.fold(self.summary.sums[chunk], u64::wrapping_add)
     }
 
@@ -221,7 +221,7 @@ impl SharedBatches {
 
     /// The positions in `list`, an index list of the summary, that lie in this range at or after its batch `from`.
     fn positions_in(&self, list: &[usize], from: usize) -> Range<usize> {
-        let Range { start, end } = self.in_file();
+        let Range { start, end } = self.indexes_in_file();
         list.partition_point(|index| *index < start + from)
             ..list.partition_point(|index| *index < end)
     }

@@ -17,12 +17,14 @@ pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
         Observed::CheckpointContent { records, .. } => records,
         _ => &[],
     };
-    records.iter().filter_map(|record| match record.carried() {
-        Some(_) => Some(Skip::UnknownRecord),
-        None => newer_builds(record)
-            .next()
-            .and(Some(Skip::UnknownRecordVersion)),
-    })
+    records
+        .iter()
+        .filter_map(|record| match record.as_opaque() {
+            Some(_) => Some(Skip::UnknownRecord),
+            None => newer_builds(record)
+                .next()
+                .and(Some(Skip::UnknownRecordVersion)),
+        })
 }
 
 /// Tracks committed records of unknown types. The replays assume that these records leave the known metadata unchanged. If the next
@@ -39,8 +41,9 @@ impl UnknownRecords {
     pub(crate) fn on_commit(&mut self, batches: &[CommittedBatch]) {
         if Schemas::Declared.has_new_records() {
             let records = batches.iter().flat_map(CommittedBatch::with_offsets);
-            self.unconfirmed_offsets
-                .extend(records.filter_map(|(offset, record)| record.carried().and(Some(offset))));
+            self.unconfirmed_offsets.extend(
+                records.filter_map(|(offset, record)| record.as_opaque().and(Some(offset))),
+            );
         }
     }
 

@@ -119,7 +119,7 @@ impl VersionsAllowed {
         record: &VersionedRecord,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        if self.metadata_version > 0 && record.carried().is_none() {
+        if self.metadata_version > 0 && record.as_opaque().is_none() {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
             let max_record_version = |version| {

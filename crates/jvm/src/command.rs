@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bytes::BufMut as _;
-use node::external::{Format, Input, Moment, Start, Step};
+use node::external::{CommandContext, FormatCommand, Input, StartCommand, Step};
 
 use crate::mirror::Tree;
 
@@ -23,7 +23,7 @@ pub(crate) struct Target {
 struct Frame(Vec<u8>);
 
 impl Frame {
-    fn new(command: u8, target: Target, moment: Moment) -> Self {
+    fn new(command: u8, target: Target, moment: CommandContext) -> Self {
         let mut out = Vec::with_capacity(256);
         out.put_u8(command);
         out.put_u32(target.id);
@@ -63,7 +63,7 @@ impl Frame {
     }
 }
 
-pub(crate) fn format(target: Target, format: &Format<'_>, tree: &Tree) -> Vec<u8> {
+pub(crate) fn format(target: Target, format: &FormatCommand<'_>, tree: &Tree) -> Vec<u8> {
     let mut out = Frame::new(FORMAT, target, format.moment);
     out.node(tree, format.properties);
     out.list(format.arguments.iter(), Frame::bytes);
@@ -71,7 +71,7 @@ pub(crate) fn format(target: Target, format: &Format<'_>, tree: &Tree) -> Vec<u8
     out.0
 }
 
-pub(crate) fn start(target: Target, start: &Start<'_>, tree: &Tree) -> Vec<u8> {
+pub(crate) fn start(target: Target, start: &StartCommand<'_>, tree: &Tree) -> Vec<u8> {
     let mut out = Frame::new(START, target, start.moment);
     out.node(tree, start.properties);
     for word in start.raft_rng {

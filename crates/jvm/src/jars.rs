@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
 use disk::Disk;
-use node::external::{Driver, DriverError, Format, Handle, Output, Runner, Start};
+use node::external::{Driver, DriverError, FormatCommand, Handle, Output, Runner, StartCommand};
 use releases::Release;
 
 use crate::command;
@@ -66,7 +66,7 @@ impl Jars {
 
     /// The jars to which a release is bound.
     pub fn of(release: Release) -> Option<&'static Jars> {
-        (Runner::of(release)? as &dyn std::any::Any).downcast_ref()
+        (Runner::for_release(release)? as &dyn std::any::Any).downcast_ref()
     }
 
     /// The class path, as the user has named it.
@@ -166,7 +166,7 @@ impl Jars {
 impl Driver for Jars {
     fn format(
         &'static self,
-        format: &Format<'_>,
+        format: &FormatCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
         let (mut tool, tree) = (self.process(), Tree::read(disk, &format.directories)?);
@@ -176,7 +176,7 @@ impl Driver for Jars {
 
     fn start(
         &'static self,
-        start: &Start<'_>,
+        start: &StartCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
         let (mut process, tree) = (self.process(), Tree::read(disk, &start.directories)?);

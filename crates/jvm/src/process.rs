@@ -174,7 +174,7 @@ fn endless_loop_fault() -> Output {
     Output::Fault(Fault {
         severity: Severity::Endless,
         exception: None,
-        place: "",
+        method: "",
         message: "Kafka's code does not return".to_owned(),
     })
 }

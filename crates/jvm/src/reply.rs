@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use bytes::{Buf as _, Bytes};
 use determinism::Time;
 use listener::LeaderAndEpoch;
-use node::external::{Activated, Fault, Metadata, Output, Severity, State};
+use node::external::{ActivationReport, Fault, Metadata, Output, Severity, State};
 use node::{Callback, Listener};
 use raft::{Address, Endpoints, ListenerName, Role, SupportedVersionRange, VoterNode};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
@@ -143,11 +143,11 @@ impl Reader {
                 };
                 Output::Callback(listener, self.callback()?)
             }
-            10 => Output::Taken(self.int()?),
+            10 => Output::RequestDequeued(self.int()?),
             11 => Output::Voters(self.list(Self::voter)?),
             12 => Output::Epochs(self.list(|reader| Some((reader.int()?, reader.long()?)))?),
             13 => Output::Image(self.metadata()?),
-            14 => Output::Activated(Activated {
+            14 => Output::Activated(ActivationReport {
                 epoch: self.int()?,
                 uses_zero_checkpoint: self.flag()?,
                 bootstrap_records: self.int()?,
@@ -160,7 +160,7 @@ impl Reader {
                 exception: Some(self.string()?)
                     .filter(|name| !name.is_empty())
                     .map(intern),
-                place: intern(self.string()?),
+                method: intern(self.string()?),
                 message: self.string()?,
             }),
             16 => Output::State(self.state()?),
@@ -251,7 +251,7 @@ impl Reader {
             log_kraft_version: self.int()?,
             idle_polls: self.long()?,
             waiting_fetches: self.long()?,
-            loaded: self.long()?,
+            loaded_offset: self.long()?,
             is_catching_up: self.flag()?,
             loader_leader: self.leader()?,
             is_registered: self.flag()?,

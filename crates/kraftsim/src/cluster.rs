@@ -7,14 +7,14 @@ use std::time::Duration;
 use determinism::Time;
 use records::NodeId;
 use releases::{Release, Rules};
-use simulator::Down;
+use simulator::DownReason;
 use simulator::invariants::{CustomInvariant, Violation};
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
 use simulator::run::RollingRestart;
 use simulator::run::action::{Nodes, QuorumKind};
 use simulator::run::condition::{Condition, Fact};
 use simulator::scenario::run::{Files, Session};
-use simulator::scenario::verbs::judging::Judging;
+use simulator::scenario::verbs::judging::Assertion;
 use simulator::scenario::{Command, Problem, parse_command};
 
 pub use self::typed::{Action, Error, Request, Response, State, Target};
@@ -70,7 +70,7 @@ impl Cluster {
     /// # Errors
     /// If a line is not a valid declaration.
     pub fn described(declarations: &str) -> Result<Self, Problem> {
-        let locate = |problem: Problem| problem.located(declarations);
+        let locate = |problem: Problem| problem.with_line(declarations);
         let scenario = simulator::scenario::parse(declarations).map_err(locate)?;
         simulator::scenario::check(&scenario).map_err(locate)?;
         if let Some(statement) = scenario
@@ -81,7 +81,9 @@ impl Cluster {
                 statement.command.span.clone(),
                 "this command does not describe the cluster",
             );
-            return Err(locate(problem.suggesting("give it to `Cluster::execute`")));
+            return Err(locate(
+                problem.with_suggestion("give it to `Cluster::execute`"),
+            ));
         }
         // For compatibility, `execute` prints the transcript of scenario version 1 unless version 3 or later is declared.
         let version = scenario.version().filter(|version| *version >= 3);
@@ -108,7 +110,7 @@ impl Cluster {
         let result = self.with_expectations(|session| session.execute(commands));
         result
             .and_then(|output| output)
-            .map_err(|problem| problem.located(commands))
+            .map_err(|problem| problem.with_line(commands))
     }
 
     /// Lets [`Self::execute`] name a release that runs real Kafka jars. Methods that take a release call this themselves.
@@ -187,8 +189,11 @@ impl Cluster {
                 .map(|_| true)
         };
         let wait = |cluster: &mut Self, id| {
-            let mut facts = vec![Fact::Running(Nodes::one(id)), Fact::Working, Fact::Quiet];
-            facts.extend(RollingRestart::broker_is_back(cluster.session.run(), id));
+            let mut facts = vec![Fact::Running(Nodes::single(id)), Fact::Working, Fact::Quiet];
+            facts.extend(RollingRestart::broker_recovery_facts(
+                cluster.session.run(),
+                id,
+            ));
             cluster.run_until(&Condition::all(facts).to_string(), STEP_TIMEOUT)
         };
         let stopped_at =
@@ -223,7 +228,7 @@ impl Cluster {
         });
         response.ok_or_else(|| {
             let problem = Problem::new(0..request.len(), format!("`{request}` got no response"));
-            output.into_iter().fold(problem, Problem::suggesting)
+            output.into_iter().fold(problem, Problem::with_suggestion)
         })
     }
 
@@ -255,8 +260,8 @@ impl Cluster {
         let has_crashed = |id| {
             run.world()
                 .machine(id)
-                .and_then(simulator::Machine::down)
-                .is_some_and(Down::crashed_at_disk)
+                .and_then(simulator::Machine::down_reason)
+                .is_some_and(DownReason::crashed_at_disk)
         };
         if let [clause] = &parsed.clauses[..]
             && let Fact::Exited(nodes, None) = &clause.fact
@@ -326,7 +331,7 @@ impl Cluster {
     /// Adds an invariant, which is checked from now on.
     pub fn must_hold(&mut self, invariant: impl CustomInvariant + 'static) {
         let id = invariant.id();
-        self.session.remark(&format!(
+        self.session.add_comment(&format!(
             "From here on, a program checks its own invariant {id}. This file does not."
         ));
         self.session.run_mut().add_invariant(invariant);
@@ -335,14 +340,14 @@ impl Cluster {
     /// Changes the rules of every release, for processes that start from now on, to model a proposed change to Kafka. The scenario of
     /// the run does not contain the change.
     pub fn propose(&mut self, change: fn(&mut Rules)) {
-        self.session.remark("From here on, a program changes the rules. This file does not, so its output can differ.");
+        self.session.add_comment("From here on, a program changes the rules. This file does not, so its output can differ.");
         self.session.run_mut().change_rules(change);
     }
 }
 
 fn parse_condition(text: &str) -> Result<Condition, Problem> {
     match parse_command(&format!("expect {text}"))? {
-        Command::Judging(Judging::Expect(condition, None)) => Ok(condition),
+        Command::Judging(Assertion::Expect(condition, None)) => Ok(condition),
         _ => Err(Problem::new(
             0..text.len(),
             format!("`{text}` is not a condition"),

@@ -41,14 +41,14 @@ impl Jars {
     /// If the directory does not contain the jars of a supported release, or there is no JDK.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, JarsError> {
         let driver = jvm::Jars::open(path.as_ref()).map_err(JarsError)?;
-        let release = driver.bind(driver.base().of_jars(1));
+        let release = driver.bind(driver.base().with_jars(1));
         Ok(Jars { driver, release })
     }
 
     /// Adds a number to the release name, as in `4.4.0+jars2`. Two builds with the same base release need different names in one cluster.
     #[must_use]
     pub fn numbered(mut self, number: NonZeroU8) -> Self {
-        self.release = self.driver.bind(self.driver.base().of_jars(number.get()));
+        self.release = self.driver.bind(self.driver.base().with_jars(number.get()));
         self
     }
 
@@ -79,7 +79,7 @@ impl Jars {
             0..0,
             "the scenario starts no real node, so there is no verdict on the jars",
         );
-        Err(problem.suggesting(format!("start a controller on {}", self.release)))
+        Err(problem.with_suggestion(format!("start a controller on {}", self.release)))
     }
 
     /// Notes from the runs so far that are not part of any verdict, such as capped RPC versions.

@@ -19,5 +19,9 @@ pub use ::records::{OffsetAndEpoch, ReplicaKey, Uuid};
 pub use image::MetadataImage;
 pub use raft_log::batch::Batch;
 pub use simulator::invariants::logs::ReplicaLog;
-pub use simulator::invariants::observation::{KnownUpTo, ObservedActivation};
+pub use simulator::invariants::observation::{ObservedActivation, ObservedImage};
 pub use simulator::invariants::{CommittedBatch, records};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ObservedImage as KnownUpTo;

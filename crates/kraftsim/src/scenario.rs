@@ -1,9 +1,9 @@
 //! Functions that run a scenario from its text.
 
 use simulator::judge::{Judgement, Transcript};
-use simulator::scenario::run::{Given, Options, ScenarioOutcome, run};
+use simulator::scenario::run::{InputFiles, Options, ScenarioOutcome, run};
 use simulator::scenario::{Problem, parse};
-use simulator::search::Repeatable;
+use simulator::search::ScenarioInputs;
 
 use crate::{Error, Release};
 
@@ -32,11 +32,11 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
 /// Like [`play`], but each release in `jars` replaces the modelled release of the same name.
 pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
-    let locate = |problem: Problem| problem.located(text);
+    let locate = |problem: Problem| problem.with_line(text);
     let scenario = parse(text).map_err(locate)?.with_jars(jars);
     let mut outcome = run(&scenario, &Options::default(), no_files).map_err(locate)?;
     if !jars.is_empty() {
-        outcome.excuse_timing(&scenario, no_files);
+        outcome.remove_timing_mismatches(&scenario, no_files);
     }
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
         *problem = locate(problem.clone());
@@ -62,7 +62,7 @@ pub(crate) fn play_with_jars(text: &str, jars: &[Release]) -> Result<ScenarioOut
 /// As [`play`].
 pub fn judge(text: &str) -> Result<Judgement, Problem> {
     let mut outcome = play(text)?;
-    Repeatable::new(&parse(text)?, &Options::default(), &Given::new())
+    ScenarioInputs::new(&parse(text)?, &Options::default(), &InputFiles::new())
         .attribute(&mut outcome.judgement, outcome.events);
     Ok(outcome.judgement)
 }
@@ -80,7 +80,7 @@ pub fn verify(text: &str) -> Result<(), Error> {
     }
     let first_problem = judgement
         .failed_lines()
-        .chain(judgement.other_output())
+        .chain(judgement.output_mismatches())
         .next();
     first_problem.map_or(Ok(()), |problem| Err(problem.clone().into()))
 }

@@ -23,7 +23,7 @@ pub use simulator::rehearse::{PhaseFault, Step};
 pub use simulator::run::BugOverrides;
 #[doc(hidden)]
 pub use simulator::run::Quirks;
-use simulator::scenario::run::{Options, Refusals, converted};
+use simulator::scenario::run::{Options, Refusals, convert_scenario};
 #[doc(hidden)]
 pub use simulator::upgrade::{Beyond, Ending, Leg, Standing};
 pub use simulator::upgrade::{
@@ -43,7 +43,7 @@ pub use crate::compat::kept;
 /// `kraftsim run` replays the file, and fails only if the run violates a built-in invariant.
 pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
-    let with_output = converted(&text, &Options::default(), Refusals::Allowed, &mut |_| {
+    let with_output = convert_scenario(&text, &Options::default(), Refusals::Allowed, &mut |_| {
         Err(String::new())
     });
     let dir_result = std::path::Path::new(file)

@@ -15,7 +15,7 @@ use crate::{Event, LeaderAndEpoch};
 /// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
 /// The dispatcher reports the events for CB-1 and CB-2 itself. CB-3 concerns both raft and the controller, so their
-/// owner must call [`Contract::observe_sides`].
+/// owner must call [`Contract::observe_leadership`].
 #[derive(Clone, Debug)]
 pub struct Contract {
     local: NodeId,
@@ -118,8 +118,7 @@ impl Contract {
 
     /// Checks CB-3. The arguments are the epoch that raft leads (without having resigned), and the epoch in which
     /// the controller is active. `None` means not leading and not active, respectively.
-    #[deprecated = "RENAME observe_leadership"]
-    pub fn observe_sides(
+    pub fn observe_leadership(
         &mut self,
         now: Time,
         raft_leader_epoch: Option<i32>,

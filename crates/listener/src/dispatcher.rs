@@ -212,7 +212,7 @@ impl Dispatcher {
         self.contract.take_violation()
     }
 
-    /// The contract checker, for [`Contract::observe_sides`].
+    /// The contract checker, for [`Contract::observe_leadership`].
     pub fn contract_mut(&mut self) -> &mut Contract {
         &mut self.contract
     }

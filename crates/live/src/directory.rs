@@ -37,15 +37,14 @@ fn try_lock(file: &File) -> io::Result<()> {
 
 /// The name of the last segment that is not empty, with its size; `None` if there is none.
 fn log_end(entries: &[Entry]) -> Option<String> {
-    entries
-        .iter()
-        .rev()
-        .find_map(|entry| match (FileKind::of_name(&entry.name), entry.kind) {
+    entries.iter().rev().find_map(
+        |entry| match (FileKind::from_name(&entry.name), entry.kind) {
             (FileKind::Segment, EntryKind::File { size: size @ 1.. }) => {
                 Some(log_position(&entry.name, size))
             }
             _ => None,
-        })
+        },
+    )
 }
 
 /// Formats a log position with a fixed width, so that string order equals log order.
@@ -139,7 +138,7 @@ macro_rules! delegate {
 
 impl Disk for Directory {
     fn append(&mut self, file: &str, bytes: &Bytes) -> disk::Result<()> {
-        if FileKind::of_name(path::file_name(file)) == FileKind::Segment {
+        if FileKind::from_name(path::file_name(file)) == FileKind::Segment {
             let size = self.disk.size(file)?.unwrap_or(0) + bytes.len() as u64;
             self.write_marker(&log_position(path::file_name(file), size))?;
         }

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use config::ServerConfig;
 use determinism::Time;
 use disk::DiskError;
-use node::{Ended, Node, StartError};
+use node::{Node, StartError, Termination};
 use releases::Rules;
 use server::{Input, Output, Server};
 use tokio::net::TcpListener;
@@ -90,7 +90,7 @@ impl LiveNode {
         rules: Rules,
         mut start: Start,
         record: Option<File>,
-    ) -> Result<Ended, LiveError> {
+    ) -> Result<Termination, LiveError> {
         let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         (start.wall_clock_ms, start.properties) =
             (unix_time.as_millis() as i64, self.config.lines.clone());
@@ -165,7 +165,7 @@ impl Driver {
     }
 
     /// Runs the event loop until the node exits. The runtime is single-threaded, so socket tasks run only between steps.
-    async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> Result<Ended, LiveError> {
+    async fn run(mut self, mut inbox: mpsc::Receiver<Event>) -> Result<Termination, LiveError> {
         loop {
             let now = self.now();
             let (deadline, _) = self.server.next_due(&self.node, now);
@@ -200,7 +200,7 @@ impl Driver {
         }
     }
 
-    fn receive(&mut self, event: Event) -> Result<Option<Ended>, LiveError> {
+    fn receive(&mut self, event: Event) -> Result<Option<Termination>, LiveError> {
         match event {
             Event::Input(input) => self.step(&input),
             Event::Request(frame, responder) => {
@@ -211,7 +211,7 @@ impl Driver {
         }
     }
 
-    fn step(&mut self, input: &Input) -> Result<Option<Ended>, LiveError> {
+    fn step(&mut self, input: &Input) -> Result<Option<Termination>, LiveError> {
         let now = self.now();
         let step = self
             .server

@@ -76,7 +76,7 @@ impl NetworkPolicy {
             return unsupported("listeners", "the ports 1 to 65535");
         };
         let host = match listener.host.as_deref() {
-            _ if self == NetworkPolicy::Loopback && listener.binds_everywhere() => "127.0.0.1",
+            _ if self == NetworkPolicy::Loopback && listener.binds_all_interfaces() => "127.0.0.1",
             host => host.unwrap_or("0.0.0.0"),
         };
         let voters = config

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use config::{ServerConfig, whole_number};
+use config::{ServerConfig, parse_java_integer};
 use releases::topic_configs::TopicConfig;
-use releases::{Definitions, is_known_key, may_be_secret, may_name};
+use releases::{Definitions, is_known_key, may_be_secret, may_print_key};
 
 use crate::limits::{MAX_IDLE, MAX_REQUEST_BYTES};
 use crate::network::PLUGIN_KEYS;
@@ -69,12 +69,13 @@ impl SocketLimits {
 }
 
 fn request_bytes(config: &ServerConfig) -> Option<usize> {
-    whole_number(config.lines.get(REQUEST_BYTES)?.trim())
+    parse_java_integer(config.lines.get(REQUEST_BYTES)?.trim())
         .filter(|bytes| *bytes <= MAX_REQUEST_BYTES)
 }
 
 fn idle_timeout(config: &ServerConfig) -> Option<Duration> {
-    let idle_timeout = Duration::from_millis(whole_number(config.lines.get(IDLE_MS)?.trim())?);
+    let idle_timeout =
+        Duration::from_millis(parse_java_integer(config.lines.get(IDLE_MS)?.trim())?);
     (idle_timeout <= MAX_IDLE).then_some(idle_timeout)
 }
 
@@ -116,8 +117,7 @@ pub struct IgnoredProperties {
 
 impl IgnoredProperties {
     /// Every property that the node is not known to honour.
-    #[deprecated = "RENAME from_config"]
-    pub fn of(config: &ServerConfig) -> Self {
+    pub fn from_config(config: &ServerConfig) -> Self {
         let is_secret = |key: &String| is_known_key(key) && may_be_secret(key);
         let has_secret = config.lines.keys().any(is_secret);
         let mut ignored = Self::default();
@@ -127,7 +127,7 @@ impl IgnoredProperties {
             .filter(|(key, _)| !is_supported(config, key))
         {
             let has_value = !value.trim_matches('=').is_empty();
-            if may_name(key, has_secret || !has_value) {
+            if may_print_key(key, has_secret || !has_value) {
                 ignored.names.push(key.clone());
             } else {
                 ignored.unnamed += 1;
@@ -164,12 +164,12 @@ mod tests {
             ("rest.of.the.password", ""),
             ("some.plugin.key", "1"),
         ];
-        let new = IgnoredProperties::of(&config(Release::V4_4_0, &extra));
+        let new = IgnoredProperties::from_config(&config(Release::V4_4_0, &extra));
         assert_eq!(new.names, ["num.network.threads", "ssl.key.password"]);
         assert_eq!(new.unnamed, 2);
-        let without_secret = IgnoredProperties::of(&config(Release::V4_4_0, &extra[4..]));
+        let without_secret = IgnoredProperties::from_config(&config(Release::V4_4_0, &extra[4..]));
         assert_eq!(without_secret.names, ["some.plugin.key"]);
-        let old = IgnoredProperties::of(&config(Release::V3_9_2, &extra));
+        let old = IgnoredProperties::from_config(&config(Release::V3_9_2, &extra));
         assert_eq!(
             (&*old.names[0], &old.names[1..]),
             (extra[0].0, &new.names[..])
@@ -187,7 +187,10 @@ mod tests {
             (limits.request_bytes, limits.idle_timeout.as_secs()),
             (100, 3)
         );
-        assert_eq!(IgnoredProperties::of(&lower), IgnoredProperties::default());
+        assert_eq!(
+            IgnoredProperties::from_config(&lower),
+            IgnoredProperties::default()
+        );
         for idle_timeout in ["600001", "-1"] {
             let higher = config(
                 Release::V4_4_0,
@@ -199,7 +202,7 @@ mod tests {
                 (MAX_REQUEST_BYTES, MAX_IDLE)
             );
             assert_eq!(
-                IgnoredProperties::of(&higher).names,
+                IgnoredProperties::from_config(&higher).names,
                 [IDLE_MS, REQUEST_BYTES]
             );
         }

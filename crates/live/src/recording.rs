@@ -11,7 +11,7 @@ use bytes::Bytes;
 use config::ServerConfig;
 use determinism::{Rng, Time};
 use disk::{Disk, EntryKind, path};
-use node::{NodeConfig, NodeRng, NodeStart, Parts};
+use node::{Components, NodeConfig, NodeRng, NodeStart};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use releases::Rules;
@@ -57,7 +57,7 @@ impl Start {
             config: Arc::new(NodeConfig::new(config)),
             rules: Arc::new(rules),
             // Broker sessions expire only with `AllRoles`.
-            parts: Parts::AllRoles,
+            parts: Components::AllRoles,
             chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
         }
@@ -96,7 +96,7 @@ impl Start {
                 };
                 let file = path::join(&folder, &entry.name);
                 let content =
-                    if entry.name == LOCK || FileKind::of_name(&entry.name) == FileKind::Index {
+                    if entry.name == LOCK || FileKind::from_name(&entry.name) == FileKind::Index {
                         Bytes::new()
                     } else if bytes + size > MAX_RECORDED_FILE_BYTES {
                         return Err(LiveError::TooLargeToRecord { dir: dir.clone() });
@@ -218,7 +218,7 @@ impl<R: BufRead> Reader<R> {
         };
         let (micros, name, number, frame, hash): (u64, String, u64, String, u64) =
             serde_json::from_slice(&line).map_err(|_| self.malformed("not a step"))?;
-        let input = Input::of_parts(&name, number, decode_base64(&frame, self.line)?)
+        let input = Input::from_parts(&name, number, decode_base64(&frame, self.line)?)
             .ok_or_else(|| self.malformed("an unknown input"))?;
         let at = Time::from_micros(micros);
         if at < std::mem::replace(&mut self.at, at) {

@@ -200,7 +200,7 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
             (&response[4..11], split_compact_bytes(response, 11).1)
         )],
         _ => {
-            let api = Api::of_code(api_key).unwrap();
+            let api = Api::from_code(api_key).unwrap();
             let is_api_versions = api == Api::Raft(ApiKey::ApiVersions);
             let has_tags = !is_api_versions && version >= api.first_flexible_version();
             let version = if is_api_versions && response[4..6] == UNSUPPORTED_VERSION.to_be_bytes()

@@ -7,8 +7,8 @@ use raft::message::Errors;
 
 use crate::external::ExternalNode;
 use crate::{
-    Destination, Ended, Lifecycle, Node, NodeView, Payload, Process, RaftEvent, RaftObserver,
-    RequestId, Sender, Thread,
+    Destination, Lifecycle, Node, NodeView, Payload, Process, RaftEvent, RaftObserver, RequestId,
+    Sender, Termination, Thread,
 };
 
 /// A modelled process, or one that runs real Kafka classes.
@@ -77,7 +77,7 @@ impl Process for AnyNode {
         now: Time,
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         delegate!(self, node => node.run(thread, event, now, disk, observer))
     }
 

@@ -1,5 +1,16 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
+use crate::AddressMatch;
+use crate::Broker;
+use crate::BrokerState;
+use crate::NodeConfig;
+use determinism::Time;
+use quorum_controller::ControllerResponse;
+use quorum_controller::RequestError;
+use raft::Address;
+use records::Uuid;
+use records::feature::FeatureTable;
+use records::metadata::RegisterBrokerRecord;
 use std::sync::Arc;
 
 use determinism::Digest;
@@ -52,5 +63,45 @@ impl<'a> NodeView<'a> {
     #[doc(hidden)]
     pub fn standing(self, digest: &mut Digest) {
         self.digest_stable_state(digest);
+    }
+}
+
+#[doc(hidden)]
+impl Broker {
+    #[deprecated = "use `from_registration`"]
+    pub fn of_registration(
+        record: &RegisterBrokerRecord,
+        rules: Option<Arc<Rules>>,
+        template: (Arc<NodeConfig>, &'static FeatureTable),
+        ids: [Uuid; 2],
+        now: Time,
+    ) -> Self {
+        Self::from_registration(record, rules, template, ids, now)
+    }
+
+    #[deprecated = "use `on_response`"]
+    pub fn answered(
+        &mut self,
+        now: Time,
+        number: u32,
+        outcome: Option<&Result<ControllerResponse, RequestError>>,
+    ) {
+        self.on_response(now, number, outcome);
+    }
+}
+
+#[doc(hidden)]
+impl BrokerState {
+    #[deprecated = "use `description`"]
+    pub fn words(self) -> &'static str {
+        self.description()
+    }
+}
+
+#[doc(hidden)]
+impl NodeConfig {
+    #[deprecated = "use `match_address`"]
+    pub fn reached_at(&self, address: &Address) -> AddressMatch {
+        self.match_address(address)
     }
 }

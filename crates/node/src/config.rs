@@ -10,15 +10,14 @@ pub struct NodeConfig {
     server: ServerConfig,
     endpoints: Endpoints,
     controller_listener: ListenerName,
-    advertised: Advertised,
+    advertised: AdvertisedRouting,
     /// Only for simulations: see [`NodeConfig::with_small_appends`].
     small_appends: Option<u32>,
 }
 
 /// Which addresses in `advertised.listeners` lead to the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME AdvertisedRouting"]
-pub enum Advertised {
+pub enum AdvertisedRouting {
     /// An advertised address is reachable only if the node listens on its port.
     WhereItListens,
     /// Every advertised address is reachable, because a port may be mapped to another one.
@@ -27,8 +26,7 @@ pub enum Advertised {
 
 /// How closely an address matches a node's controller listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME AddressMatch"]
-pub enum Reach {
+pub enum AddressMatch {
     /// The address does not lead to the node.
     No,
     /// The node listens on this port, but with another host name. Both names may mean the same host.
@@ -58,14 +56,14 @@ impl NodeConfig {
             controller_listener: ListenerName::normalised(controller_listener),
             server,
             endpoints,
-            advertised: Advertised::WhereItListens,
+            advertised: AdvertisedRouting::WhereItListens,
             small_appends: None,
         }
     }
 
     /// The same configuration with another rule for advertised addresses.
     #[must_use]
-    pub fn with_advertised(self, advertised: Advertised) -> Self {
+    pub fn with_advertised(self, advertised: AdvertisedRouting) -> Self {
         NodeConfig { advertised, ..self }
     }
 
@@ -86,7 +84,7 @@ impl NodeConfig {
 
     /// The configuration as a release with these `rules` reads it.
     pub fn read_by(&self, rules: &Rules) -> Result<NodeConfig, ConfigError> {
-        let server = self.server.read_by(rules)?;
+        let server = self.server.reparse_with(rules)?;
         let config = NodeConfig::new(server).with_advertised(self.advertised);
         Ok(config.with_small_appends(self.small_appends))
     }
@@ -111,9 +109,8 @@ impl NodeConfig {
     }
 
     /// Matches `address` against the controller listeners. The node must listen on the port of the
-    /// address. For advertised addresses, see [`Advertised`].
-    #[deprecated = "RENAME match_address"]
-    pub fn reached_at(&self, address: &Address) -> Reach {
+    /// address. For advertised addresses, see [`AdvertisedRouting`].
+    pub fn match_address(&self, address: &Address) -> AddressMatch {
         // Raft requests to a broker's listener fail.
         let is_controller = |listener: &&Listener| {
             let mut names = self.server.controller_listener_names.iter();
@@ -125,25 +122,25 @@ impl NodeConfig {
             .iter()
             .flatten()
             .filter(is_controller);
-        if self.advertised == Advertised::AlsoMapped
+        if self.advertised == AdvertisedRouting::AlsoMapped
             && advertised.any(|listener| address_of(listener) == *address)
         {
-            return Reach::Exact;
+            return AddressMatch::Exact;
         }
         let has_port = |listener: &&Listener| listener.port == i32::from(address.port);
         let mut listeners = self.server.controller_listeners().filter(has_port);
         let Some(first) = listeners.next() else {
-            return Reach::No;
+            return AddressMatch::No;
         };
         let voter = self.server.quorum_voter(self.server.node_id);
         let is_voter_address =
             voter.is_some_and(|voter| voter.host == *address.host && voter.port == address.port);
         if is_voter_address || self.endpoints.iter().any(|(_, local)| local == address) {
-            Reach::Exact
-        } else if first.binds_everywhere() || listeners.any(Listener::binds_everywhere) {
-            Reach::AnyHostAtPort
+            AddressMatch::Exact
+        } else if first.binds_all_interfaces() || listeners.any(Listener::binds_all_interfaces) {
+            AddressMatch::AnyHostAtPort
         } else {
-            Reach::OtherHostAtPort
+            AddressMatch::OtherHostAtPort
         }
     }
 }

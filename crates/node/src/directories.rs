@@ -4,7 +4,7 @@ use config::ServerConfig;
 use config::meta_properties::{FILE_NAME, MetaProperties};
 use determinism::Rng;
 use disk::{Disk, DiskError, path};
-use raft_log::file::{Leftover, read_if_exists, replace};
+use raft_log::file::{TempFileCleanup, read_if_exists, replace};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 
@@ -131,7 +131,7 @@ pub(crate) fn open(
             .expect("the directory was just read");
         meta.directory_id = Some(id);
         let file = path::join(&dir, FILE_NAME);
-        replace(disk, &file, &meta.to_bytes(date), Leftover::Removed)?;
+        replace(disk, &file, &meta.to_bytes(date), TempFileCleanup::Remove)?;
     }
     let metadata = ensemble
         .properties

@@ -4,8 +4,7 @@ use crate::Thread;
 
 /// Why a process has terminated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Termination"]
-pub enum Ended {
+pub enum Termination {
     /// The process halted itself after a fatal fault.
     Fault { thread: Thread, reason: String },
     /// A thread reached an endless loop. Kafka's process would continue without doing anything. The simulated process
@@ -17,17 +16,17 @@ pub enum Ended {
     Stopped,
 }
 
-impl fmt::Display for Ended {
+impl fmt::Display for Termination {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Ended::Fault { thread, reason } => {
+            Termination::Fault { thread, reason } => {
                 write!(f, "fatal fault in the {} thread: {reason}", thread.name())
             }
-            Ended::Hangs { thread, reason } => {
+            Termination::Hangs { thread, reason } => {
                 write!(f, "endless loop in the {} thread: {reason}", thread.name())
             }
-            Ended::CrashedAtDisk => f.write_str("crashed at a disk operation"),
-            Ended::Stopped => f.write_str("stopped"),
+            Termination::CrashedAtDisk => f.write_str("crashed at a disk operation"),
+            Termination::Stopped => f.write_str("stopped"),
         }
     }
 }

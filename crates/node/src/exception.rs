@@ -11,7 +11,7 @@ use quorum_controller::{
 };
 use raft::{Assertion, RaftFault};
 use raft_log::log::{LogAppendError, OpenError};
-use raft_log::{Corrupt, FileKind, Flaw};
+use raft_log::{Corrupt, CorruptionKind, FileKind};
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::Rules;
 
@@ -78,7 +78,7 @@ pub(crate) fn for_raft(fault: &RaftFault) -> Exception {
 pub(crate) fn for_disk(error: &DiskError) -> Exception {
     match error {
         DiskError::NotFound { path, .. } => {
-            let kind = FileKind::of_name(path::file_name(path));
+            let kind = FileKind::from_name(path::file_name(path));
             (kind == FileKind::Checkpoint).then_some("NoSuchFileException")
         }
         DiskError::Failed {
@@ -92,10 +92,10 @@ pub(crate) fn for_disk(error: &DiskError) -> Exception {
 /// Source: `4.4:raft/…/snapshot/RecordsSnapshotReader.java`, `4.4:raft/…/FileQuorumStateStore.java`.
 fn for_corruption(corrupt: &Corrupt) -> Exception {
     match corrupt.flaw? {
-        Flaw::Batch => Some("CorruptRecordException"),
-        Flaw::NoSnapshotHeader => ILLEGAL_STATE,
-        Flaw::EmptyQuorumState => Some("EOFException"),
-        Flaw::JsonSyntax => Some("JsonParseException"),
+        CorruptionKind::Batch => Some("CorruptRecordException"),
+        CorruptionKind::NoSnapshotHeader => ILLEGAL_STATE,
+        CorruptionKind::EmptyQuorumState => Some("EOFException"),
+        CorruptionKind::JsonSyntax => Some("JsonParseException"),
     }
 }
 

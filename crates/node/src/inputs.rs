@@ -53,7 +53,7 @@ impl Node {
             Payload::UpdateFeaturesReply { .. } | Payload::Features { .. } => {}
             Payload::ControllerReply { number, outcome } => {
                 if let Some(broker) = self.broker_mut() {
-                    broker.answered(now, number, Some(&outcome));
+                    broker.on_response(now, number, Some(&outcome));
                 }
             }
             Payload::RegistrationReply { number, outcome } => {
@@ -141,7 +141,7 @@ impl Node {
             }
             RequestId::Controller(number) => {
                 if let Some(broker) = self.broker_mut() {
-                    broker.answered(now, number, None);
+                    broker.on_response(now, number, None);
                 }
             }
             RequestId::Features(_) => {}

@@ -72,7 +72,7 @@ pub(crate) fn has_log(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, D
     for entry in disk.list(&dir)? {
         let has_records = if let Ok(Some(snapshot)) = parse_name(&entry.name) {
             snapshot.state == SnapshotState::Frozen && snapshot.id != BOOTSTRAP_SNAPSHOT_ID
-        } else if FileKind::of_name(&entry.name) == FileKind::Segment {
+        } else if FileKind::from_name(&entry.name) == FileKind::Segment {
             let file = path::join(&dir, &entry.name);
             let content = read_if_exists(disk, &file)?.unwrap_or_default();
             matches!(read_batches(&file, &content, 0).next(), Some(Ok(_)))

@@ -4,12 +4,12 @@
 //! This crate does not know other nodes, the network or the simulation. It receives time, disk and random numbers as
 //! arguments, and returns messages as values.
 //!
-//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Parts`] and [`NodeRng`] (other inputs of a start), `start`
+//! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Components`] and [`NodeRng`] (other inputs of a start), `start`
 //! (the conditions for a start: [`StartRefusal`]), `directories` (the checks of `meta.properties`), [`Node`] (the
 //! running process with its [`Thread`]s; `view` contains its getters), [`RaftObserver`] (observes the calls between
 //! raft and its listeners), [`Payload`] (the messages; `requester` stores the senders that wait for a response),
 //! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
-//! `metadata` combines it with the loader), [`Ended`] (why a process has terminated), [`NodeView`] (what
+//! `metadata` combines it with the loader), [`Termination`] (why a process has terminated), [`NodeView`] (what
 //! observers see of a `Node`, or of real Kafka classes: `external`).
 //!
 //! A single controller, from its formatted directory to its activation:
@@ -95,14 +95,14 @@ pub use callback::{Callback, Listener};
 #[doc(hidden)]
 #[allow(deprecated, reason = "a released path")]
 pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};
-pub use config::{Advertised, NodeConfig, Reach};
+pub use config::{AddressMatch, AdvertisedRouting, NodeConfig};
 pub use directories::DirectoryRefusal;
-pub use ended::Ended;
+pub use ended::Termination;
 pub use exit_reason::ExitReason;
 pub use handled::HandledRequest;
 pub use node::{Lifecycle, Node, RaftEvent};
 pub use node_view::{LoaderView, NodeView};
-pub use parts::Parts;
+pub use parts::Components;
 pub use process::Process;
 pub use protocol::payload::{
     Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
@@ -114,3 +114,10 @@ pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };
 pub use thread::Thread;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    AddressMatch as Reach, AdvertisedRouting as Advertised, Components as Parts,
+    Termination as Ended,
+};

@@ -13,13 +13,13 @@ use releases::Rules;
 use crate::exit_reason::Exit;
 use crate::handled::{HandledRequest, LastHandledRequest};
 use crate::metadata::Metadata;
-use crate::parts::{Listeners, Parts};
+use crate::parts::{Components, Listeners};
 use crate::raft_observer::{ObservedClient, RaftObserver};
 use crate::registrar::Registrar;
 use crate::requester::{ControllerRequester, Requester};
 use crate::{
-    Broker, BrokerFault, Callback, Destination, Ended, ExitReason, IsrExpansions, Listener,
-    NodeConfig, Payload, Thread, exception,
+    Broker, BrokerFault, Callback, Destination, ExitReason, IsrExpansions, Listener, NodeConfig,
+    Payload, Termination, Thread, exception,
 };
 
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).
@@ -35,7 +35,7 @@ pub enum Lifecycle {
     Stopped,
 }
 
-/// One server process: raft with its disk, and the [`Parts`] around it.
+/// One server process: raft with its disk, and the [`Components`] around it.
 ///
 /// * *Inputs*: [`Self::deliver`], [`Self::request_failed`], [`Self::begin_stop`]. They only add work to queues.
 /// * *Running*: [`Self::next_at`] returns the time at which a thread has work, and [`Self::run`] runs one event of
@@ -48,7 +48,7 @@ pub struct Node {
     pub(crate) config: Arc<NodeConfig>,
     pub(crate) rules: Arc<Rules>,
     pub(crate) replica: Replica,
-    parts: Parts,
+    parts: Components,
     pub(crate) listeners: Listeners,
     pub(crate) lifecycle: Lifecycle,
     pub(crate) inbound: VecDeque<(Time, Inbound)>,
@@ -75,7 +75,7 @@ impl Node {
         config: Arc<NodeConfig>,
         rules: Arc<Rules>,
         replica: Replica,
-        parts: Parts,
+        parts: Components,
         listeners: Listeners,
     ) -> Self {
         let mut node = Node {
@@ -122,7 +122,7 @@ impl Node {
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
-                contract.observe_sides(now, None, None);
+                contract.observe_leadership(now, None, None);
             }
         }
     }
@@ -159,7 +159,7 @@ impl Node {
         now: Time,
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         self.callbacks.clear();
         self.handled.0 = None;
         let outcome = match (thread, &mut self.listeners.metadata) {
@@ -188,17 +188,17 @@ impl Node {
                 Ok(()) => metadata
                     .deletion
                     .poll(&self.rules, &metadata.loader, self.config.server(), disk)
-                    .map_err(|_| Ended::CrashedAtDisk),
+                    .map_err(|_| Termination::CrashedAtDisk),
                 Err(fault) => {
                     let reason = fault.to_string();
                     let exit = Exit::new(&fault, exception::for_loader(&fault));
-                    Err(self.record_exit(exit, Ended::Fault { thread, reason }))
+                    Err(self.record_exit(exit, Termination::Fault { thread, reason }))
                 }
             },
             (Thread::Registration, _) => self.run_registration(now, disk),
             (Thread::Snapshots, Some(metadata)) => {
                 let result = metadata.snapshots.run(now, &mut self.replica, disk);
-                result.map_err(|_| Ended::CrashedAtDisk)
+                result.map_err(|_| Termination::CrashedAtDisk)
             }
             (Thread::Loader | Thread::Snapshots, None) => Ok(()),
         };
@@ -218,7 +218,7 @@ impl Node {
     }
 
     /// Records the exit reason, unless another thread has already failed, and returns `termination`.
-    fn record_exit(&mut self, exit: Exit, termination: Ended) -> Ended {
+    fn record_exit(&mut self, exit: Exit, termination: Termination) -> Termination {
         self.exit_reason.get_or_insert(exit);
         termination
     }
@@ -256,7 +256,7 @@ impl Node {
                 registered.find(|(listener, _)| *listener == Listener::Controller)
             && let Some(contract) = self.replica.contract_mut(id)
         {
-            contract.observe_sides(now, leader_epoch, controller.claim_epoch());
+            contract.observe_leadership(now, leader_epoch, controller.claim_epoch());
         }
         if self.violation.is_none() {
             self.violation = self.replica.take_violation();
@@ -287,7 +287,11 @@ impl Node {
         }
     }
 
-    fn run_controller(&mut self, now: Time, observer: &mut impl RaftObserver) -> Result<(), Ended> {
+    fn run_controller(
+        &mut self,
+        now: Time,
+        observer: &mut impl RaftObserver,
+    ) -> Result<(), Termination> {
         let Some(controller) = &mut self.listeners.controller else {
             return Ok(());
         };
@@ -306,7 +310,7 @@ impl Node {
         let event = event.map_err(|fault| {
             let (thread, reason) = (Thread::Controller, fault.to_string());
             let exit = Exit::new(&fault, exception::for_controller(&fault, &self.rules));
-            self.record_exit(exit, Ended::Fault { thread, reason })
+            self.record_exit(exit, Termination::Fault { thread, reason })
         })?;
         if let Some(event) = event {
             observer.ran(event);
@@ -326,7 +330,7 @@ impl Node {
 
     /// Polls the controller registration and the broker. Both need the voter set, which provides the leader's address
     /// (`RaftControllerNodeProvider` in `4.4:core/…/server/NodeToControllerChannelManager.scala`).
-    fn run_registration(&mut self, now: Time, disk: &mut impl Disk) -> Result<(), Ended> {
+    fn run_registration(&mut self, now: Time, disk: &mut impl Disk) -> Result<(), Termination> {
         let leader = self.replica.leader_and_epoch().leader;
         let leader = leader.filter(|id| self.replica.voters().voter(*id).is_some());
         if let Some((to, number, registration)) = self
@@ -347,10 +351,10 @@ impl Node {
             self.replica.shutdown(now, SHUTDOWN_TIMEOUT_MS);
         }
         let requests = requests.map_err(|fault| match fault {
-            BrokerFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
+            BrokerFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
             fault => self.record_exit(
                 Exit::new(&fault, exception::for_broker(&fault)),
-                Ended::Fault {
+                Termination::Fault {
                     thread: Thread::Registration,
                     reason: fault.to_string(),
                 },
@@ -455,14 +459,14 @@ impl MessageQueue for Inbox<'_> {
     }
 }
 
-fn termination(fault: raft::RaftFault) -> Ended {
+fn termination(fault: raft::RaftFault) -> Termination {
     match fault {
-        raft::RaftFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
-        endless @ raft::RaftFault::EndlessRead { .. } => Ended::Hangs {
+        raft::RaftFault::Disk(disk::DiskError::Crash) => Termination::CrashedAtDisk,
+        endless @ raft::RaftFault::EndlessRead { .. } => Termination::Hangs {
             thread: Thread::Raft,
             reason: endless.to_string(),
         },
-        other => Ended::Fault {
+        other => Termination::Fault {
             thread: Thread::Raft,
             reason: other.to_string(),
         },

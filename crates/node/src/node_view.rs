@@ -202,7 +202,7 @@ impl<'a> NodeView<'a> {
             }
             NodeView::External(node) => LoaderView {
                 image: &node.observed.image,
-                offset: node.observed.state.loaded,
+                offset: node.observed.state.loaded_offset,
                 is_catching_up: node.observed.state.is_catching_up,
                 leader: node.observed.state.loader_leader,
                 is_complete: node.observed.is_image_complete,
@@ -224,7 +224,8 @@ impl<'a> NodeView<'a> {
             NodeView::Model(node) => node.controller().map(Controller::image),
             NodeView::External(node) => {
                 let observed = &node.observed;
-                (observed.is_image_complete && observed.state.loaded >= observed.state.last_change)
+                (observed.is_image_complete
+                    && observed.state.loaded_offset >= observed.state.last_change)
                     .then_some(&observed.image)
             }
         }
@@ -320,7 +321,7 @@ impl<'a> NodeView<'a> {
                     state.role as i64,
                     state.log_end,
                     high_watermark,
-                    state.loaded,
+                    state.loaded_offset,
                 ] {
                     digest.write_i64(value);
                 }

@@ -7,8 +7,7 @@ use crate::metadata::Metadata;
 
 /// The components that a process runs in addition to the raft client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Components"]
-pub enum Parts {
+pub enum Components {
     /// All parts of a controller: the network channel, the metadata loader with its subscribers, and the quorum controller.
     Server,
     /// A server in a cluster whose brokers are simulated. Every role of `process.roles` runs, and sessions of brokers expire.
@@ -24,25 +23,27 @@ pub enum Parts {
     Recorder,
 }
 
-impl Parts {
+impl Components {
     pub(crate) fn is_server(self) -> bool {
-        matches!(self, Parts::Server | Parts::AllRoles)
+        matches!(self, Components::Server | Components::AllRoles)
     }
 
     pub(crate) fn background_work(self) -> BackgroundWork {
         match self {
-            Parts::Controller {
+            Components::Controller {
                 background_work, ..
             } => background_work,
-            Parts::Server | Parts::Recorder => BackgroundWork::NoOpRecords,
-            Parts::AllRoles => BackgroundWork::Everything,
+            Components::Server | Components::Recorder => BackgroundWork::NoOpRecords,
+            Components::AllRoles => BackgroundWork::Everything,
         }
     }
 
     pub(crate) fn fatal_faults(self) -> FaultPolicy {
         match self {
-            Parts::Controller { fatal_faults, .. } => fatal_faults,
-            Parts::Server | Parts::AllRoles | Parts::Recorder => FaultPolicy::EndsProcess,
+            Components::Controller { fatal_faults, .. } => fatal_faults,
+            Components::Server | Components::AllRoles | Components::Recorder => {
+                FaultPolicy::EndsProcess
+            }
         }
     }
 }

@@ -6,7 +6,7 @@ use raft::WallClock;
 use raft::message::Errors;
 
 use crate::{
-    Destination, Ended, Lifecycle, Node, Payload, RaftEvent, RaftObserver, RequestId, Sender,
+    Destination, Lifecycle, Node, Payload, RaftEvent, RaftObserver, RequestId, Sender, Termination,
     Thread,
 };
 
@@ -39,7 +39,7 @@ pub trait Process {
         now: Time,
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended>;
+    ) -> Result<(), Termination>;
     /// The next message to send.
     fn poll_send(&mut self) -> Option<(Destination, Payload)>;
     /// Whether the process runs, is shutting down, or can exit.
@@ -74,7 +74,7 @@ impl Process for Node {
         now: Time,
         disk: &mut impl Disk,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         Node::run(self, thread, event, now, disk, observer)
     }
 

@@ -77,7 +77,7 @@ impl Snapshots {
     /// Called when the controller of this process stops being active.
     pub(crate) fn controller_renounced(&mut self) {
         if self.bytes_survive_renounce == Safeguard::Missing {
-            self.generator.forget_bytes();
+            self.generator.reset_byte_count();
         }
     }
 

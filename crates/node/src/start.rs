@@ -22,7 +22,7 @@ use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
 use crate::legacy_file::{Deletion, has_log, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
-use crate::parts::{Listeners, Parts};
+use crate::parts::{Components, Listeners};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
@@ -33,7 +33,7 @@ pub struct NodeStart {
     pub config: Arc<NodeConfig>,
     /// The rules of the process's release.
     pub rules: Arc<Rules>,
-    pub parts: Parts,
+    pub parts: Components,
     /// The random number streams of the process.
     pub chance: NodeRng,
     /// The time of the wall clock at the beginning of the run.
@@ -112,7 +112,7 @@ impl Node {
         let server = config.server();
         check_config(server, &rules)?;
         let is_controller = server.has_role(ProcessRole::Controller);
-        let is_broker = parts == Parts::AllRoles && server.has_role(ProcessRole::Broker);
+        let is_broker = parts == Components::AllRoles && server.has_role(ProcessRole::Broker);
         if !is_controller && !is_broker {
             let reason = "process.roles does not contain controller";
             return Err(StartRefusal::Config(reason.to_owned()).into());
@@ -134,7 +134,7 @@ impl Node {
             other => StartRefusal::Raft(other).into(),
         })?;
         let metadata = match parts {
-            Parts::Server | Parts::AllRoles => {
+            Components::Server | Components::AllRoles => {
                 let listener = replica.register(ReadMode::Later);
                 let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
@@ -146,11 +146,11 @@ impl Node {
                 }
                 Some(metadata)
             }
-            Parts::Controller { .. } | Parts::Recorder => None,
+            Components::Controller { .. } | Components::Recorder => None,
         };
         let controller = match parts {
-            Parts::AllRoles if !is_controller => None,
-            Parts::Server | Parts::AllRoles | Parts::Controller { .. } => {
+            Components::AllRoles if !is_controller => None,
+            Components::Server | Components::AllRoles | Components::Controller { .. } => {
                 let listener = replica.register(ReadMode::Later);
                 let config = ControllerConfig {
                     background_work: parts.background_work(),
@@ -165,7 +165,7 @@ impl Node {
                 );
                 Some(controller.with_rng(streams.controller))
             }
-            Parts::Recorder => {
+            Components::Recorder => {
                 replica.register(ReadMode::AtOnce);
                 None
             }
@@ -182,7 +182,7 @@ fn check_config(server: &config::ServerConfig, rules: &Rules) -> Result<(), Star
     if let Some(cause) = config::preflight::exit_causes(server).first() {
         return Err(StartRefusal::Config(cause.to_string()).into());
     }
-    if let Some(problem) = server.start_problem() {
+    if let Some(problem) = server.startup_error() {
         return Err(StartRefusal::Config(problem).into());
     }
     if server.quorum_voters.is_empty() && !rules.safeguards.voters_can_be_unset.is_present() {

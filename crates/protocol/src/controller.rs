@@ -82,8 +82,7 @@ pub enum ControllerRequest {
 
 impl ControllerRequest {
     /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
-    #[deprecated = "RENAME to_general_variant"]
-    pub fn general_form(&self) -> Option<ControllerRequest> {
+    pub fn to_general_variant(&self) -> Option<ControllerRequest> {
         match self {
             Self::CreateTopics(topics) => Some(Self::CreateConfiguredTopics(topics[..].into())),
             Self::SetConfigs(set) => Some(Self::AlterConfigs(set.into())),

@@ -131,8 +131,7 @@ impl Payload {
     }
 
     /// The id of the request that this message answers; `None` for a request.
-    #[deprecated = "RENAME in_reply_to"]
-    pub fn answers(&self) -> Option<RequestId> {
+    pub fn in_reply_to(&self) -> Option<RequestId> {
         match self {
             Payload::RaftResponse { correlation_id, .. } => Some(RequestId::Raft(*correlation_id)),
             Payload::RegistrationReply { number, .. } => Some(RequestId::Registration(*number)),
@@ -166,8 +165,7 @@ impl Payload {
 
     /// A more specific name, if there is one. `data-fetch-response` is a fetch response with records that raft itself
     /// did not write.
-    #[deprecated = "RENAME subkind"]
-    pub fn narrower_kind(&self) -> Option<&'static str> {
+    pub fn subkind(&self) -> Option<&'static str> {
         match self {
             Payload::RaftResponse {
                 response: Response::Fetch(fetch),

@@ -18,7 +18,7 @@ use crate::wire::{
 
 mod reply;
 
-pub use reply::reply;
+pub use reply::decode_reply;
 
 /// Why a message was lost: it could not be encoded or decoded. This is a bug of the model.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -40,13 +40,12 @@ const DEFAULT_SIZE_BYTES: u64 = 100;
 /// If a version cannot represent a message at all, Kafka's sender does not send it, and makes the error response
 /// itself. In the model the receiver does that, so the message passes unchanged. So do the controller's responses, whose
 /// errors hold more than a code and a text, and requests that have no RPC.
-#[deprecated = "RENAME round_trip"]
-pub fn through_bytes(
+pub fn round_trip(
     payload: Payload,
     sender: &Rules,
     receiver: &Rules,
 ) -> Result<Payload, WireFault> {
-    let Some((number, message)) = untyped(&payload) else {
+    let Some((number, message)) = to_wire_message(&payload) else {
         return round_trip_controller_request(payload, sender, receiver);
     };
     let api = message.kind().api;
@@ -72,9 +71,9 @@ fn round_trip_controller_request(
         Payload::Controller { number, request } => (*number, (**request).clone()),
         _ => return Ok(payload),
     };
-    let converted = ControllerApi::of(&request).and_then(|api| {
+    let converted = ControllerApi::for_request(&request).and_then(|api| {
         let version = version_between(api.into(), sender, receiver)?;
-        Some((version, ControllerMessage::of_request(&request, version)?))
+        Some((version, ControllerMessage::from_request(&request, version)?))
     });
     let Some((version, message)) = converted else {
         return Ok(payload);
@@ -93,14 +92,14 @@ fn round_trip_controller_request(
             Payload::Controller {
                 request: decoded, ..
             },
-        ) if request.general_form().as_ref() == Some(&*decoded) => sent,
+        ) if request.to_general_variant().as_ref() == Some(&*decoded) => sent,
         (_, decoded) => decoded,
     })
 }
 
 /// The encoded size of a raft message. Other messages count as a small constant.
 pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
-    let encoded = untyped(payload).and_then(|(number, message)| {
+    let encoded = to_wire_message(payload).and_then(|(number, message)| {
         let api = message.kind().api;
         let version = version_between(api, sender, receiver)?;
         encode_frame(version, number, message).ok()
@@ -109,8 +108,7 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
 }
 
 /// The correlation id and wire message of a Raft or controller registration payload; `None` for other payloads.
-#[deprecated = "RENAME to_wire_message"]
-pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
+pub fn to_wire_message(payload: &Payload) -> Option<(i32, Message)> {
     match payload {
         Payload::RaftRequest {
             correlation_id,
@@ -149,10 +147,16 @@ fn encode_and_decode(version: i16, number: i32, message: Message) -> Result<Payl
     let bytes = encode_frame(version, number, message)?.slice(SIZE_BYTES..);
     if kind.side == Side::Request {
         let frame = Frame::<RequestHeader>::decode(&bytes)?;
-        Ok(typed(frame.header.correlation_id, frame.message)?)
+        Ok(from_wire_message(
+            frame.header.correlation_id,
+            frame.message,
+        )?)
     } else {
         let frame = Frame::<ResponseHeader>::decode(kind.api, version, &bytes)?;
-        Ok(typed(frame.header.correlation_id, frame.message)?)
+        Ok(from_wire_message(
+            frame.header.correlation_id,
+            frame.message,
+        )?)
     }
 }
 
@@ -197,8 +201,7 @@ pub fn response_frame(
 }
 
 /// Converts a wire message with the correlation id `number` to a payload.
-#[deprecated = "RENAME from_wire_message"]
-pub fn typed(number: i32, message: Message) -> Result<Payload, Unmodelled> {
+pub fn from_wire_message(number: i32, message: Message) -> Result<Payload, Unmodelled> {
     Ok(match message {
         Message::Controller(message) => Payload::Controller {
             number: number.cast_unsigned(),

@@ -16,7 +16,7 @@ use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
 use crate::result::{ControllerResult, WriteFailure, api_failure, check_record_limit};
-use crate::rng::Ids;
+use crate::rng::IdSource;
 use crate::view::View;
 
 // The codes of `4.4:clients/…/common/acl` and `common/resource`.
@@ -30,7 +30,7 @@ const HIGHEST_PERMISSION_TYPE: i8 = 3;
 
 pub(crate) fn create_acls(
     view: View<'_>,
-    ids: &mut Ids,
+    ids: &mut IdSource,
     acls: &[AclBinding],
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (mut records, mut results, mut new_acls) = (Vec::new(), Vec::new(), BTreeSet::new());

@@ -18,7 +18,7 @@ use releases::{ControllerRules, Mutants, mutant};
 
 use crate::bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, version_name};
 use crate::config::{ControllerConfig, ZkMigrationConfig};
-use crate::result::{ControllerResult, Shape};
+use crate::result::{Atomicity, ControllerResult};
 use crate::zk_migration;
 
 /// Whether the activation considers the log empty. The test depends on the release.
@@ -42,7 +42,7 @@ pub struct Activation {
     pub bootstrap_records: usize,
     pub records: Vec<VersionedRecord>,
     /// Whether all records had to be in one batch.
-    pub shape: Shape,
+    pub shape: Atomicity,
     /// Start offset of the transaction that was aborted, if there was one.
     pub aborted_transaction: Option<i64>,
     /// The name of the metadata.version that applies.
@@ -152,7 +152,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     let count = bootstrap.records().len();
     let content = format!(
         "{count} bootstrap record(s) at metadata.version {name} from {}, {}",
-        bootstrap.source().described(),
+        bootstrap.source().description(),
         if supports_transactions {
             "in a metadata transaction"
         } else {
@@ -205,9 +205,9 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
         bootstrap_records: count,
         records,
         shape: if supports_transactions {
-            Shape::MayBeSplit
+            Atomicity::MayBeSplit
         } else {
-            Shape::Atomic
+            Atomicity::Atomic
         },
         aborted_transaction: input.transaction_start,
         metadata_version: name,
@@ -329,7 +329,7 @@ fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, Activati
         source: None,
         bootstrap_records: 0,
         records,
-        shape: Shape::Atomic,
+        shape: Atomicity::Atomic,
         aborted_transaction: input.transaction_start,
         metadata_version: name,
         message: message.join("; "),

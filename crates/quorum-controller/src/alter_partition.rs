@@ -62,10 +62,10 @@ fn alter_isr(
     let topics = view.image().topics();
     let (topic_image, unknown_topic_error) = match request.form {
         AlterPartitionForm::ByName => (
-            topics.named(&topic.name),
+            topics.by_name(&topic.name),
             ErrorCode::UnknownTopicOrPartition,
         ),
-        AlterPartitionForm::ById => (topics.with_id(topic.id), ErrorCode::UnknownTopicId),
+        AlterPartitionForm::ById => (topics.by_id(topic.id), ErrorCode::UnknownTopicId),
     };
     let Some(topic) = topic_image else {
         return Ok(refuse(unknown_topic_error, "there is no such topic"));
@@ -227,7 +227,7 @@ fn assign_replica(
     directory: Uuid,
     records: &mut Vec<VersionedRecord>,
 ) -> PartitionResult<()> {
-    if view.image().topics().with_id(tp.topic).is_none() {
+    if view.image().topics().by_id(tp.topic).is_none() {
         return Ok(refuse(ErrorCode::UnknownTopicId, "there is no such topic"));
     }
     match view.state.partition(tp) {

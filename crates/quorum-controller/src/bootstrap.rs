@@ -26,8 +26,7 @@ pub enum BootstrapSource {
 
 impl BootstrapSource {
     /// Describes the source for log messages.
-    #[deprecated = "RENAME description"]
-    pub fn described(&self) -> String {
+    pub fn description(&self) -> String {
         match self {
             BootstrapSource::LegacyFile(path) => {
                 format!("the legacy file {path}")
@@ -184,7 +183,7 @@ impl BootstrapMetadata {
                 source,
             }),
             None => Err(BootstrapRefusal::NoMetadataVersion {
-                source_name: source.described(),
+                source_name: source.description(),
                 records: records.len(),
             }),
         }
@@ -195,7 +194,7 @@ impl BootstrapMetadata {
         let minimum = features.minimum_bootstrap;
         if version < minimum {
             return Err(BootstrapRefusal::BelowMinimum {
-                source_name: self.source.described(),
+                source_name: self.source.description(),
                 found: version_name(features, version),
                 minimum: version_name(features, minimum),
             });
@@ -209,7 +208,7 @@ impl BootstrapMetadata {
         features: &FeatureTable,
     ) -> Result<MetadataVersion, BootstrapRefusal> {
         known_version(features, self.level).map_err(|reason| BootstrapRefusal::UnknownLevel {
-            source_name: self.source.described(),
+            source_name: self.source.description(),
             reason,
         })
     }

@@ -1,9 +1,10 @@
 //! Aliases for names that earlier kraftsim releases exported.
 
+use crate::BootstrapSource;
 use crate::{Controller, ControllerRng, FatalFault};
 
 pub mod chance {
-    pub use crate::rng::{ControllerRng, Ids};
+    pub use crate::rng::{ControllerRng, IdSource as Ids};
 
     #[deprecated = "use `ControllerRng`"]
     pub type Chance = ControllerRng;
@@ -24,5 +25,13 @@ impl Controller {
     #[doc(hidden)]
     pub fn outlived_faults(&self) -> &[FatalFault] {
         self.survived_faults()
+    }
+}
+
+#[doc(hidden)]
+impl BootstrapSource {
+    #[deprecated = "use `description`"]
+    pub fn described(&self) -> String {
+        self.description()
     }
 }

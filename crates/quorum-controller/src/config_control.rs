@@ -199,7 +199,7 @@ fn config_records(
     let ConfigResource { kind, name } = resource;
     let resource_type = *kind as i8;
     let configs = view.image().configs();
-    let mut new_configs: BTreeMap<&str, &str> = configs.of(resource_type, name).collect();
+    let mut new_configs: BTreeMap<&str, &str> = configs.for_resource(resource_type, name).collect();
     let mut records = Vec::new();
     for (key, value) in values {
         // For a node, even an unchanged value is written, so that the node reads it again (KAFKA-14136).
@@ -405,7 +405,7 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
     }
     for (id, ()) in view.state.configured_nodes.in_order() {
         let name = id.to_string();
-        let mut overrides = configs.of(broker_type, &name).peekable();
+        let mut overrides = configs.for_resource(broker_type, &name).peekable();
         if overrides.peek().is_none() {
             // The node was configured with another spelling of its number, such as 007. Kafka's lookup then returns null.
             let text = format!("node {id} has no configuration under the name {name}");

@@ -158,10 +158,7 @@ impl ControlState {
     }
 
     pub(crate) fn partition(&self, tp: TopicPartition) -> Option<&PartitionRecord> {
-        self.image
-            .topics()
-            .with_id(tp.topic)?
-            .partition(tp.partition)
+        self.image.topics().by_id(tp.topic)?.partition(tp.partition)
     }
 
     /// Applies the record at `offset`.
@@ -256,13 +253,13 @@ impl ControlState {
     fn update_name_indexes(&mut self, record: &MetadataRecord) {
         match record {
             MetadataRecord::Topic(record) => {
-                if let Some(old_topic) = self.image.topics().with_id(record.topic_id) {
+                if let Some(old_topic) = self.image.topics().by_id(record.topic_id) {
                     self.orphaned_names.insert(old_topic.name().to_owned());
                 }
                 self.add_colliding_name(&record.name);
             }
             MetadataRecord::RemoveTopic(record) => {
-                let topic = self.image.topics().with_id(record.topic_id);
+                let topic = self.image.topics().by_id(record.topic_id);
                 let Some(name) = topic.map(|topic| topic.name().to_owned()) else {
                     return;
                 };
@@ -286,7 +283,7 @@ impl ControlState {
         let Some(node) = name.parse().ok().filter(|_| kind == BROKER) else {
             return;
         };
-        let mut configs = self.image.configs().of(kind, name).peekable();
+        let mut configs = self.image.configs().for_resource(kind, name).peekable();
         if configs.peek().is_none() {
             self.configured_nodes.add(node);
         }
@@ -296,7 +293,7 @@ impl ControlState {
     }
 
     fn partitions_of(&self, record: &RemoveTopicRecord) -> Vec<PartitionRecord> {
-        let topic = self.image.topics().with_id(record.topic_id);
+        let topic = self.image.topics().by_id(record.topic_id);
         topic.map_or_else(Vec::new, |topic| topic.partitions().cloned().collect())
     }
 
@@ -412,7 +409,7 @@ fn partitions_in(
             let record = checkpoint
                 .bulk
                 .topics()
-                .with_id(topic)?
+                .by_id(topic)?
                 .partition(partition)?;
             Some((TopicPartition { topic, partition }, record))
         })

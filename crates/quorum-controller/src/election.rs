@@ -40,7 +40,7 @@ pub(crate) fn elect_unclean_leaders(
         if records.len() >= MAX_ELECTIONS {
             break;
         }
-        let topic = view.image().topics().with_id(tp.topic);
+        let topic = view.image().topics().by_id(tp.topic);
         if topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()))
             && !view.state.partition(tp).is_some_and(has_leader)
         {

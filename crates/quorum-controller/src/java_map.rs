@@ -40,7 +40,7 @@ impl<'a, V> JavaMap<'a, V> {
             .map_or(self.insertions, |entry| entry.0);
         self.insertions += 1;
         self.entries.insert(key, (sequence, value));
-        self.table = self.table.holding(self.entries.len());
+        self.table = self.table.grown_to_fit(self.entries.len());
     }
 
     pub(crate) fn contains(&self, key: &str) -> bool {

@@ -97,6 +97,6 @@ pub use request::{
     ControllerResponse, Endpoint, FeatureUpdate, NewTopic, Reply, RequestError, RequestId,
     SetConfigs, UpdateFeatures,
 };
-pub use result::Shape;
-pub use rng::{ControllerRng, Ids};
+pub use result::Atomicity;
+pub use rng::{ControllerRng, IdSource};
 pub use topic_config::is_valid_config;

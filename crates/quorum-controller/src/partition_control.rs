@@ -27,7 +27,7 @@ pub(crate) fn create_partitions(
     let (topics, mut results) = without_duplicates(&request.topics, |spec| &spec.topic);
     if AdminRules::of(view.rules.release).limits_new_partitions {
         check_partition_count(topics.iter().filter_map(|spec| {
-            let topic = view.image().topics().named(&spec.topic)?;
+            let topic = view.image().topics().by_name(&spec.topic)?;
             let current_count = topic.partitions().count();
             Some((i64::from(spec.count) - current_count as i64).max(0))
         }))?;
@@ -58,7 +58,7 @@ fn add_partitions(
 ) -> Result<(), ApiError> {
     let refuse = |error, text: String| Err(ApiError::new(error, text));
     let name = &spec.topic;
-    let Some(topic) = view.image().topics().named(name) else {
+    let Some(topic) = view.image().topics().by_name(name) else {
         return refuse(
             ErrorCode::UnknownTopicOrPartition,
             format!("there is no topic {name}"),

@@ -168,7 +168,10 @@ fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError
         ConfiguredNodeNames::NodeIds => {}
     }
     let is_node = record.resource_type == BROKER && !name.is_empty();
-    let mut existing = view.image().configs().of(record.resource_type, name);
+    let mut existing = view
+        .image()
+        .configs()
+        .for_resource(record.resource_type, name);
     if is_node && name.parse::<i32>().is_err() && existing.next().is_none() {
         return Err(ReplayError::NotANodeId { name: name.clone() });
     }

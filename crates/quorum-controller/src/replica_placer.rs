@@ -232,8 +232,8 @@ mod tests {
     #[test]
     fn placement_matches_recorded_kafka_run() {
         let brokers = || [11, 12].map(|id| broker(id, "", false));
-        let mut rng = Draws::like_java(3 * 1000 + 10 + 1);
-        rng.keep_log();
+        let mut rng = Draws::from_java_seed(3 * 1000 + 10 + 1);
+        rng.enable_log();
         let placement = place(3, 2, brokers(), &mut rng).unwrap();
         assert_eq!(placement, [vec![12, 11], vec![11, 12], vec![11, 12]]);
         let placement = place(1, 1, brokers(), &mut rng).unwrap();
@@ -257,7 +257,7 @@ mod tests {
             }).collect();
             let unfenced: BTreeSet<i32> =
                 all.iter().filter(|b| !b.is_fenced).map(|b| b.id).collect();
-            let placement = place(partitions, factor, all.clone(), &mut Draws::like_java(seed));
+            let placement = place(partitions, factor, all.clone(), &mut Draws::from_java_seed(seed));
             if unfenced.is_empty() {
                 prop_assert_eq!(placement, Err(PlacementError::NoneUsable));
             } else if factor as usize > all.len() {

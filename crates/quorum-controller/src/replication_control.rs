@@ -43,11 +43,7 @@ pub(crate) fn change_partition(
     configure: impl FnOnce(&mut PartitionChange<'_>),
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
     let missing = || WriteFailure::Unexpected(format!("there is no partition {}", tp.to_text()));
-    let topic = view
-        .image()
-        .topics()
-        .with_id(tp.topic)
-        .ok_or_else(missing)?;
+    let topic = view.image().topics().by_id(tp.topic).ok_or_else(missing)?;
     let partition = topic.partition(tp.partition).ok_or_else(missing)?;
     let has_directory = |broker: i32| {
         let index = partition.replicas.iter().position(|id| *id == broker);
@@ -87,7 +83,7 @@ pub(crate) fn apply_broker_transition(
         BrokerTransition::Unfence(NodeId(id)) => broker == id || view.is_broker_active(broker),
     };
     for tp in partitions {
-        let topic = view.image().topics().with_id(tp.topic);
+        let topic = view.image().topics().by_id(tp.topic);
         let is_unclean = topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()));
         let record = change_partition(view, *tp, &may_lead, |change| {
             if is_unclean {

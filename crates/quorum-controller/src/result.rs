@@ -9,10 +9,13 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::request::{ControllerResponse, Execution, Outcomes, RequestError};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::Atomicity as Shape;
+
 /// Whether the records can be split into several appends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Atomicity"]
-pub enum Shape {
+pub enum Atomicity {
     /// All records must be in one append.
     Atomic,
     /// The records are split into as many appends as the limit requires.
@@ -23,7 +26,7 @@ pub enum Shape {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerResult {
     pub records: Vec<VersionedRecord>,
-    pub shape: Shape,
+    pub shape: Atomicity,
 }
 
 impl ControllerResult {
@@ -31,7 +34,7 @@ impl ControllerResult {
     pub fn atomic(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
-            shape: Shape::Atomic,
+            shape: Atomicity::Atomic,
         }
     }
 
@@ -47,7 +50,7 @@ impl ControllerResult {
     pub fn splittable(records: Vec<VersionedRecord>) -> Self {
         ControllerResult {
             records,
-            shape: Shape::MayBeSplit,
+            shape: Atomicity::MayBeSplit,
         }
     }
 }

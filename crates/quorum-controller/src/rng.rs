@@ -11,13 +11,12 @@ pub struct ControllerRng {
     /// Random numbers for the placement of replicas.
     pub placer: Draws,
     /// Ids of new topics and ACLs.
-    pub ids: Ids,
+    pub ids: IdSource,
 }
 
 /// The source of new ids.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME IdSource"]
-pub enum Ids {
+pub enum IdSource {
     /// Random ids from a seeded generator.
     Drawn(Rng),
     /// Sequential ids, like those of the Java driver that runs real Kafka in differential tests. Holds the last number used.
@@ -29,22 +28,22 @@ impl ControllerRng {
     pub fn from_rng(rng: &Rng) -> Self {
         ControllerRng {
             placer: Draws::from_rng(rng.fork("placer")),
-            ids: Ids::Drawn(rng.fork("ids")),
+            ids: IdSource::Drawn(rng.fork("ids")),
         }
     }
 }
 
-impl Ids {
+impl IdSource {
     pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
         // Newer Kafka releases skip ids that contain a dash. Only sequential ids follow that rule, because only they are
         // compared with Kafka's ids, and the random ids of a seed must stay stable.
         let skips_dashes =
-            matches!(self, Ids::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
+            matches!(self, IdSource::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
         loop {
             let mut bytes = [0; 16];
             match self {
-                Ids::Drawn(rng) => bytes = rng.bytes16(),
-                Ids::Counted(last) => {
+                IdSource::Drawn(rng) => bytes = rng.bytes16(),
+                IdSource::Counted(last) => {
                     *last += 1;
                     bytes[..8].copy_from_slice(b"01234567");
                     bytes[8..].copy_from_slice(&last.to_be_bytes());
@@ -65,7 +64,7 @@ mod tests {
 
     #[test]
     fn sequential_ids_match_the_java_driver() {
-        let mut ids = Ids::Counted(0);
+        let mut ids = IdSource::Counted(0);
         assert_eq!(
             ids.next_id(Release::V4_4_0).to_string(),
             "MDEyMzQ1RjeAAAAAAAAAAQ"
@@ -74,7 +73,7 @@ mod tests {
             ids.next_id(Release::V4_4_0).to_string(),
             "MDEyMzQ1RjeAAAAAAAAAAg"
         );
-        let after_247 = |release| Ids::Counted(247).next_id(release).to_string();
+        let after_247 = |release| IdSource::Counted(247).next_id(release).to_string();
         assert_eq!(after_247(Release::V4_0_0), "MDEyMzQ1RjeAAAAAAAAA-A");
         assert_eq!(after_247(Release::V4_4_0), "MDEyMzQ1RjeAAAAAAAAA_A");
     }

@@ -100,7 +100,7 @@ pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> 
     let configured: i32 = value.parse().map_err(|_| {
         WriteFailure::Unexpected(format!("min.insync.replicas of {topic} is {value:?}"))
     })?;
-    let partition_zero = view.image().topics().named(topic);
+    let partition_zero = view.image().topics().by_name(topic);
     let partition_zero = partition_zero.and_then(|topic| topic.partition(0));
     let replicas = partition_zero.map_or(0, |partition| partition.replicas.len() as i32);
     Ok(configured.min(replicas))

@@ -81,13 +81,13 @@ pub(crate) fn delete_topics(
     let mut records = Vec::new();
     let mut results = Vec::with_capacity(names.len());
     for name in names {
-        let existing = stable_state.and_then(|state| state.image().topics().named(name));
+        let existing = stable_state.and_then(|state| state.image().topics().by_name(name));
         let outcome = match existing.map(TopicImage::id) {
             None => {
                 let text = format!("there is no topic {name}");
                 Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
             }
-            Some(id) if view.image().topics().with_id(id).is_none() => {
+            Some(id) if view.image().topics().by_id(id).is_none() => {
                 let text = format!("topic {name} is deleted already");
                 Err(ApiError::new(ErrorCode::UnknownTopicId, text))
             }

@@ -80,7 +80,7 @@ impl<'a> View<'a> {
 
     /// Whether a topic has this name, or had it before its id was used with another name.
     pub(crate) fn is_name_taken(self, name: &str) -> bool {
-        self.image().topics().named(name).is_some() || self.state.orphaned_names.contains(name)
+        self.image().topics().by_name(name).is_some() || self.state.orphaned_names.contains(name)
     }
 
     /// Looks up a partition by topic name and index.
@@ -89,7 +89,7 @@ impl<'a> View<'a> {
         topic: &str,
         index: i32,
     ) -> Result<(TopicPartition, &'a PartitionRecord), ApiError> {
-        if let Some(topic) = self.image().topics().named(topic)
+        if let Some(topic) = self.image().topics().by_name(topic)
             && let Some(partition) = topic.partition(index)
         {
             return Ok((TopicPartition::new(topic.id(), index), partition));

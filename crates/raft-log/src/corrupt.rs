@@ -13,8 +13,7 @@ pub enum Damage {
 
 /// A kind of corruption for which Kafka throws a specific exception.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME CorruptionKind"]
-pub enum Flaw {
+pub enum CorruptionKind {
     /// The length, the magic or the checksum of a batch is wrong.
     Batch,
     NoSnapshotHeader,
@@ -34,7 +33,7 @@ pub struct Corrupt {
     pub found: String,
     pub damage: Damage,
     /// Selects the exception that Kafka throws; `None` if there is no specific one.
-    pub flaw: Option<Flaw>,
+    pub flaw: Option<CorruptionKind>,
 }
 
 impl Corrupt {
@@ -69,7 +68,7 @@ impl Corrupt {
         }
     }
 
-    pub(crate) fn with_flaw(mut self, flaw: Flaw) -> Corrupt {
+    pub(crate) fn with_flaw(mut self, flaw: CorruptionKind) -> Corrupt {
         self.flaw = Some(flaw);
         self
     }

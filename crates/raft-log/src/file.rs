@@ -66,14 +66,11 @@ fn remove_empty_directory(
 
 /// Whether the `.tmp` file is removed when replacing a file fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME TempFileCleanup"]
-pub enum Leftover {
+pub enum TempFileCleanup {
     /// The file stays, for `leader-epoch-checkpoint` and `partition.metadata`.
-    #[deprecated = "RENAME Keep"]
-    Stays,
+    Keep,
     /// The file is removed, for `quorum-state` and `meta.properties`.
-    #[deprecated = "RENAME Remove"]
-    Removed,
+    Remove,
 }
 
 /// Replaces a file like Kafka: it writes a new file with the suffix `.tmp`, syncs it, renames it, and syncs the
@@ -82,7 +79,7 @@ pub fn replace(
     disk: &mut dyn Disk,
     path: &str,
     content: &Bytes,
-    cleanup: Leftover,
+    cleanup: TempFileCleanup,
 ) -> Result<(), DiskError> {
     replace_with_optional_sync(disk, path, content, cleanup, Step::Done)
 }
@@ -93,7 +90,7 @@ pub(crate) fn replace_with_optional_sync(
     disk: &mut dyn Disk,
     path: &str,
     content: &Bytes,
-    cleanup: Leftover,
+    cleanup: TempFileCleanup,
     sync: Step,
 ) -> Result<(), DiskError> {
     let temporary = format!("{path}.tmp");
@@ -103,7 +100,7 @@ pub(crate) fn replace_with_optional_sync(
         disk.sync(&temporary)?;
     }
     match rename_over(disk, &temporary, path) {
-        Err(error @ DiskError::Failed { .. }) if cleanup == Leftover::Removed => {
+        Err(error @ DiskError::Failed { .. }) if cleanup == TempFileCleanup::Remove => {
             remove_if_exists(disk, &temporary)?;
             Err(error)
         }

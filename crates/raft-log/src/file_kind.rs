@@ -48,8 +48,7 @@ impl FileKind {
     }
 
     /// The kind of the file with this name.
-    #[deprecated = "RENAME from_name"]
-    pub fn of_name(name: &str) -> FileKind {
+    pub fn from_name(name: &str) -> FileKind {
         match name {
             "bootstrap.checkpoint" => return FileKind::Legacy,
             "quorum-state" => return FileKind::QuorumState,
@@ -68,7 +67,7 @@ impl FileKind {
         let suffixes = [".deleted", ".part", ".tmp", ".swap", ".cleaned"];
         let stem = suffixes.iter().find_map(|suffix| name.strip_suffix(suffix));
         if let Some(stem) = stem {
-            return FileKind::of_name(stem);
+            return FileKind::from_name(stem);
         }
         match name.rsplit_once('.').map(|(_, extension)| extension) {
             Some("log") => FileKind::Segment,
@@ -94,8 +93,7 @@ impl FileKind {
     }
 
     /// The kind of a file without a known name, recognized by its first bytes.
-    #[deprecated = "RENAME from_content"]
-    pub fn of_content(content: &[u8]) -> FileKind {
+    pub fn from_content(content: &[u8]) -> FileKind {
         // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit.
         let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
         if is_batch {
@@ -149,18 +147,18 @@ mod tests {
             ("README.md", FileKind::Unknown),
             ("x.deleted", FileKind::Unknown),
         ] {
-            assert_eq!(FileKind::of_name(name), kind, "{name}");
+            assert_eq!(FileKind::from_name(name), kind, "{name}");
         }
     }
 
     #[test]
     fn files_are_recognized_by_content() {
         assert_eq!(
-            FileKind::of_content(b"{\"leaderEpoch\":1}"),
+            FileKind::from_content(b"{\"leaderEpoch\":1}"),
             FileKind::QuorumState
         );
-        assert_eq!(FileKind::of_content(b"node.id=1\n"), FileKind::Properties);
-        assert_eq!(FileKind::of_content(b"\x7fELF\xff"), FileKind::Unknown);
-        assert_eq!(FileKind::of_content(b""), FileKind::Unknown);
+        assert_eq!(FileKind::from_content(b"node.id=1\n"), FileKind::Properties);
+        assert_eq!(FileKind::from_content(b"\x7fELF\xff"), FileKind::Unknown);
+        assert_eq!(FileKind::from_content(b""), FileKind::Unknown);
     }
 }

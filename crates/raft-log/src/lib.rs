@@ -25,6 +25,7 @@
 
 pub mod batch;
 pub mod checkpoint;
+mod compat;
 mod corrupt;
 pub mod file;
 pub mod file_kind;
@@ -40,10 +41,14 @@ mod source_kind;
 mod text;
 mod varint;
 
-pub use corrupt::{Corrupt, Damage, Flaw};
+pub use corrupt::{Corrupt, CorruptionKind, Damage};
 pub use disk::{Memo, SharedFiles};
 pub use file::ReadError;
 pub use file_kind::FileKind;
 pub use segment_offsets::SegmentOffsets;
 pub use source_kind::SourceKind;
 pub use text::quoted;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::CorruptionKind as Flaw;

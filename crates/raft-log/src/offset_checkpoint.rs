@@ -9,10 +9,14 @@ use crate::text::{checkpoint_entries, number, quoted};
 pub const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 pub const LOG_STARTS: &str = "log-start-offset-checkpoint";
 pub const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
-#[deprecated = "RENAME CLEANER_OFFSETS"]
-pub const CLEANED: &str = "cleaner-offset-checkpoint";
+pub const CLEANER_OFFSETS: &str = "cleaner-offset-checkpoint";
 /// The names of all four files.
-pub const FILE_NAMES: [&str; 4] = [HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS, CLEANED];
+pub const FILE_NAMES: [&str; 4] = [
+    HIGH_WATERMARKS,
+    LOG_STARTS,
+    RECOVERY_POINTS,
+    CLEANER_OFFSETS,
+];
 
 /// The offsets in the file, each with the directory name of its partition.
 pub fn parse(file: &str, bytes: &Bytes) -> Result<Vec<(String, i64)>, Corrupt> {

@@ -10,9 +10,9 @@ use records::{NodeId, ReplicaKey, Uuid};
 use serde::Deserialize as _;
 use serde_json::value::RawValue;
 
-use crate::file::{Leftover, ReadError, read_if_exists, remove_if_exists, replace};
+use crate::file::{ReadError, TempFileCleanup, read_if_exists, remove_if_exists, replace};
 use crate::text::{lines, quoted};
-use crate::{Corrupt, Flaw};
+use crate::{Corrupt, CorruptionKind};
 
 /// Name of the file in the partition's directory.
 pub const FILE_NAME: &str = "quorum-state";
@@ -109,13 +109,13 @@ impl QuorumStateFile {
     /// Reads the first line of the file. Kafka ignores all other lines (4.4:raft/…/FileQuorumStateStore.java).
     pub fn parse(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
         thread_local!(static PARSED: RecentResults<QuorumStateFile> = const { RecentResults::new() });
-        PARSED.with(|recent| recent.get_or(bytes, || Self::parse_json(file, bytes)))
+        PARSED.with(|recent| recent.get_or_try_compute(bytes, || Self::parse_json(file, bytes)))
     }
 
     fn parse_json(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
         let Some(line) = lines(file, bytes)?.first().copied() else {
             let empty = Corrupt::torn(file, 0, "a line of JSON", "an empty file");
-            return Err(empty.with_flaw(Flaw::EmptyQuorumState));
+            return Err(empty.with_flaw(CorruptionKind::EmptyQuorumState));
         };
         let fields = Fields::parse(file, line.text, line.text)?;
         let (leader_id, voted_id) = (fields.number("leaderId")?, fields.number("votedId")?);
@@ -189,7 +189,7 @@ impl QuorumStateFile {
     /// Writes and syncs the file at `path`, with the same operations as Kafka.
     pub fn write(&self, disk: &mut dyn Disk, path: &str) -> Result<(), disk::DiskError> {
         remove_if_exists(disk, &format!("{path}.tmp"))?;
-        replace(disk, path, &self.to_bytes(), Leftover::Removed)
+        replace(disk, path, &self.to_bytes(), TempFileCleanup::Remove)
     }
 }
 
@@ -235,7 +235,7 @@ impl<'a> Fields<'a> {
                     )
                 } else {
                     Corrupt {
-                        flaw: error.is_syntax().then_some(Flaw::JsonSyntax),
+                        flaw: error.is_syntax().then_some(CorruptionKind::JsonSyntax),
                         ..Corrupt::invalid(file, at, "a JSON object", error.to_string())
                     }
                 })

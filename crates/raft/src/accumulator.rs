@@ -4,7 +4,7 @@ use listener::AppendError;
 use raft_log::batch::{BATCH_OVERHEAD, Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
 use records::EncodeError;
 use records::control::ControlRecord;
-use records::metadata::{USUAL_SIZE, VersionedRecord};
+use records::metadata::{RECORD_BUFFER_CAPACITY, VersionedRecord};
 use releases::raft::BatchDrain;
 
 use crate::buffer_pool::{BufferId, BufferPool};
@@ -291,7 +291,7 @@ fn to_append_error(index: usize, error: &EncodeError) -> AppendError {
 fn encode(records: &[VersionedRecord]) -> Result<Vec<Vec<u8>>, AppendError> {
     let mut values = Vec::with_capacity(records.len());
     for (index, record) in records.iter().enumerate() {
-        let mut value = Vec::with_capacity(USUAL_SIZE);
+        let mut value = Vec::with_capacity(RECORD_BUFFER_CAPACITY);
         record
             .encode(&mut value)
             .map_err(|error| to_append_error(index, &error))?;

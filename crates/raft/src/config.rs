@@ -127,8 +127,7 @@ impl WallClock {
 
     /// This clock after a jump. A negative number moves it back.
     #[must_use]
-    #[deprecated = "RENAME shifted_by"]
-    pub fn moved_by(self, ms: i64) -> Self {
+    pub fn shifted_by(self, ms: i64) -> Self {
         WallClock {
             at_start_ms: self.at_start_ms.saturating_add(ms),
             ..self
@@ -137,8 +136,7 @@ impl WallClock {
 
     /// This clock with a drift of `drift_ppm` microseconds per second from `now` on. It runs at half speed at the slowest.
     #[must_use]
-    #[deprecated = "RENAME with_drift"]
-    pub fn gaining(self, drift_ppm: i32, now: Time) -> Self {
+    pub fn with_drift(self, drift_ppm: i32, now: Time) -> Self {
         let drift_ppm = drift_ppm.max(-(MICROS_PER_SECOND as i32) / 2);
         let adjustment_ms = drift_ms(self.drift_ppm, now) - drift_ms(drift_ppm, now);
         WallClock {
@@ -148,8 +146,7 @@ impl WallClock {
     }
 
     /// Whether the clock has no drift.
-    #[deprecated = "RENAME is_drift_free"]
-    pub fn keeps_pace(self) -> bool {
+    pub fn is_drift_free(self) -> bool {
         self.drift_ppm == 0
     }
 }
@@ -203,7 +200,7 @@ mod tests {
         let exact = WallClock::starting_at(1_000);
         assert_eq!(exact.millis(Time::from_secs(2)), 3_000);
         for drift_ppm in [-500_000, -50_000, -1, 1, 50_000, 300_000] {
-            let drifting = exact.gaining(drift_ppm, Time::from_secs(100));
+            let drifting = exact.with_drift(drift_ppm, Time::from_secs(100));
             let millis_at = |second| drifting.millis(Time::from_secs(second));
             assert!(
                 (millis_at(100) - 101_000).abs() <= 1,
@@ -216,10 +213,10 @@ mod tests {
                 let time = drifting.time_of(ms);
                 assert!((drifting.millis(time) - ms).abs() <= 1, "{drift_ppm} {ms}");
             }
-            let corrected = drifting.gaining(0, Time::from_secs(110));
+            let corrected = drifting.with_drift(0, Time::from_secs(110));
             assert!((corrected.millis(Time::from_secs(110)) - millis_at(110)).abs() <= 1);
         }
-        assert_eq!(exact.moved_by(-5_000).millis(Time::from_secs(1)), -3_000);
+        assert_eq!(exact.shifted_by(-5_000).millis(Time::from_secs(1)), -3_000);
         assert_eq!(exact.time_of(i64::MAX), Time::MAX);
     }
 }

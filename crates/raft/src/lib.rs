@@ -49,6 +49,7 @@
 
 mod accumulator;
 mod buffer_pool;
+mod compat;
 mod config;
 mod control_batch;
 mod election;
@@ -72,6 +73,10 @@ pub use determinism::{Draw, Draws};
 pub use fault::{Assertion, RaftFault};
 pub use message_queue::MessageQueue;
 pub use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange, message, wire};
-pub use replica::{CreateSnapshotError, Replica, Waiting};
+pub use replica::{CreateSnapshotError, Replica, WaitState};
 pub use role::Role;
 pub use voter_set::{VoterNode, VoterSet};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::WaitState as Waiting;

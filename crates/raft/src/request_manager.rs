@@ -255,7 +255,7 @@ impl RequestManager {
         }
         self.connections.push(connection);
         self.peak_connections = self.peak_connections.max(self.connections.len());
-        let table = HashTable::new().holding(self.peak_connections);
+        let table = HashTable::new().grown_to_fit(self.peak_connections);
         table.sort(&mut self.connections, |connection| connection.name_hash);
     }
 
@@ -311,7 +311,7 @@ mod tests {
     #[test]
     fn the_search_for_a_bootstrap_server_starts_at_random() {
         let mut manager = manager();
-        let mut draws = Draws::like_java(1);
+        let mut draws = Draws::from_java_seed(1);
         draws.prescribe([1, 1]);
         let server = manager.find_ready_bootstrap_server(0, &mut draws);
         assert_eq!(server.map(|node| node.id), Some(-3));

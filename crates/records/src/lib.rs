@@ -29,8 +29,9 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-#[doc(hidden)]
 pub mod build;
+#[doc(hidden)]
+mod compat;
 pub mod control;
 #[doc(hidden)]
 pub mod digest_text;

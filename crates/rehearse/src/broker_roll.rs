@@ -7,7 +7,7 @@ use engine::run::Run;
 use records::NodeId;
 use releases::Release;
 use scenario::action::ClientAction;
-use world::STOP_LIMIT;
+use world::STOP_TIMEOUT;
 
 use crate::broker_outcome::OldBroker;
 use crate::facts::{max_level, supported_range, underlying_feature};
@@ -43,7 +43,7 @@ impl PlanRunner<'_> {
     pub(super) fn stop_registered(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
-        if !self.cluster.run_until(STOP_LIMIT, is_down) {
+        if !self.cluster.run_until(STOP_TIMEOUT, is_down) {
             return false;
         }
         self.brokers.record_outage(&self.cluster.run, &[id]);

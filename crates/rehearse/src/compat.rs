@@ -1,7 +1,13 @@
 //! The names of earlier releases. They keep working, and nothing else in this crate uses them.
 
+use crate::Rehearsal;
+use crate::diagnose::Cause;
+use crate::diagnose::FileLocation;
+use crate::diagnose::NodeFacts;
+use crate::verdict::ProblemKind;
 use records::NodeId;
 use releases::Release;
+use std::collections::BTreeSet;
 
 use crate::Plan;
 use crate::diagnose::{RecoveryProcedure, Trial};
@@ -84,6 +90,16 @@ impl Beyond {
 
 #[doc(hidden)]
 impl Trial {
+    #[deprecated = "use `always_has_leader`"]
+    pub fn always_leads(&self) -> bool {
+        self.always_has_leader()
+    }
+
+    #[deprecated = "use `improves_on`"]
+    pub fn helps_after(&self, before: &Trial) -> bool {
+        self.improves_on(before)
+    }
+
     pub fn is_well(&self) -> bool {
         self.is_healthy()
     }
@@ -91,11 +107,48 @@ impl Trial {
 
 #[doc(hidden)]
 impl RecoveryProcedure {
+    #[deprecated = "use `affected_nodes`"]
+    pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
+        self.affected_nodes(plan)
+    }
+
     pub fn tried_on(&self, plan: &Plan) -> Plan {
         self.applied_to(plan)
     }
 
     pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
         self.votes_with_current_log(id)
+    }
+}
+
+#[doc(hidden)]
+impl Cause {
+    #[deprecated = "use `description`"]
+    pub fn meaning(self) -> &'static str {
+        self.description()
+    }
+}
+
+#[doc(hidden)]
+impl NodeFacts {
+    #[deprecated = "use `finalized_metadata_version`"]
+    pub fn finalized(&self) -> Option<&(FileLocation, i16)> {
+        self.finalized_metadata_version()
+    }
+}
+
+#[doc(hidden)]
+impl ProblemKind {
+    #[deprecated = "use `is_top_level`"]
+    pub fn is_on_top(&self) -> bool {
+        self.is_top_level()
+    }
+}
+
+#[doc(hidden)]
+impl crate::upgrade::Finding {
+    #[deprecated = "use `matches`"]
+    pub fn shows_in(&self, rehearsal: &Rehearsal) -> bool {
+        self.matches(rehearsal)
     }
 }

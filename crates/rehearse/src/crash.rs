@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::observer::JournalEvent;
-use world::{Detail, Machine, TraceEvent};
+use world::{Machine, TraceEvent, TraceOptions};
 
 use super::plan::{CrashPoint, Plan, Step};
 use super::plan_runner::PlanRunner;
@@ -11,9 +11,9 @@ use super::plan_runner::PlanRunner;
 /// Returns a crash point for every disk operation of a plan, and for every message arrival while the cluster is not quiet.
 pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut runner = PlanRunner::new(plan);
-    runner.cluster.run.record_trace(Detail {
+    runner.cluster.run.record_trace(TraceOptions {
         messages: true,
-        ..Detail::default()
+        ..TraceOptions::default()
     });
     let mut busy_periods = Vec::new();
     let steps = plan.steps.iter().map(Some);

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use config::ServerConfig;
 use determinism::Time;
 use disk::{Disk, path};
-use node::{Advertised, NodeConfig};
+use node::{AdvertisedRouting, NodeConfig};
 use raft_log::quorum_state;
 use records::NodeId;
 use scenario::action::{DiskAction, Nodes};
@@ -47,7 +47,7 @@ impl Plan {
             return Some(node.config.clone());
         }
         let server = ServerConfig::parse(&self.quirks.rules(node.release).ok()?, lines).ok()?;
-        Some(NodeConfig::new(server).with_advertised(Advertised::AlsoMapped))
+        Some(NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped))
     }
 
     /// The id with which a node starts after the edits.
@@ -85,7 +85,7 @@ impl PlanRunner<'_> {
             Edit::Move { node, from, to } => self.edit(*node, |disk| rename(disk, from, to)),
             Edit::Format(format) => {
                 let nodes =
-                    Nodes::some(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
+                    Nodes::from_ids(edit.nodes().into_iter().map(|id| self.plan.renumbered(id)));
                 // A selector such as `all` needs no translation.
                 let mut format = format.clone();
                 if nodes.0.len() == format.nodes.0.len() {
@@ -127,7 +127,7 @@ impl PlanRunner<'_> {
         let id = self.plan.renumbered(id);
         if let Some(disk) = self.cluster.run.world_mut().disk_mut(id) {
             edit(disk);
-            disk.settle();
+            disk.sync_all();
         }
     }
 }
@@ -141,7 +141,7 @@ fn rename(disk: &mut SimDisk, from: &str, to: &str) {
     let nested_files = disk
         .files_in(from)
         .map(|file| (path::join(from, file.name), path::join(to, file.name)));
-    let single_file = disk.look(from).map(|_| (from.to_owned(), to.to_owned()));
+    let single_file = disk.peek(from).map(|_| (from.to_owned(), to.to_owned()));
     let files: Vec<(String, String)> = nested_files.chain(single_file).collect();
     remove(disk, to);
     for (from, to) in files {

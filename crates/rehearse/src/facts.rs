@@ -12,7 +12,7 @@ use records::feature::{
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
-use scenario::action::{Change, RELEASE_VERSION};
+use scenario::action::{RELEASE_VERSION, UpgradeType};
 use world::{Machine, World};
 
 use crate::plan::Step;
@@ -123,7 +123,7 @@ pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     let mut levels = vec![(underlying_feature(feature), *level)];
     if let Some(newest) = Line::ALL.last().filter(|_| feature == RELEASE_VERSION) {
         for (name, level) in FeatureTable::of(*newest).default_levels(MetadataVersion(*level)) {
-            if *change != Change::Upgrade || level > 0 {
+            if *change != UpgradeType::Upgrade || level > 0 {
                 levels.push((name, level));
             }
         }

@@ -51,7 +51,7 @@ impl PlanRunner<'_> {
         let is_possible = requested.iter().all(|(feature, level)| {
             supported_range(feature, active.rules()).is_some_and(|range| range.contains(*level))
         });
-        if !is_possible || self.run().is_granted() {
+        if !is_possible || self.run().last_request_succeeded() {
             requested.clear();
         }
         let leftover = |id, owner, max_level: &dyn Fn(&str) -> i16| LeftoverRegistration {

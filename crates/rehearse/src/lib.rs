@@ -57,10 +57,10 @@ pub use plan::{
 pub use raft_log::SegmentOffsets;
 pub(crate) use run::rehearse_in;
 pub use run::{first_leader, rehearse, rehearse_against};
-pub use text::{describe_releases, sequence};
-pub use timings::{RunGroup, RunKey, Timings};
+pub use text::{describe_releases, join_ids};
+pub use timings::{RunGroup, RunKey, RunResults};
 pub use tools::ToolOutput;
-pub use world::{FoundDirectory, LoadedNode, WantIn, load};
+pub use world::{EntryFilter, LoadedNode, ScannedDirectory, load};
 
 #[doc(hidden)]
 pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};

@@ -46,7 +46,7 @@ pub(super) fn changes_state(batch: &Batch) -> bool {
         matches!(
             record.record,
             MetadataRecord::NoOp(_) | MetadataRecord::RegisterController(_)
-        ) && record.carried().is_none()
+        ) && record.as_opaque().is_none()
     };
     !records(batch).iter().all(is_rewritten)
 }

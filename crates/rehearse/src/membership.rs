@@ -3,7 +3,7 @@
 use records::NodeId;
 use releases::Release;
 use scenario::action::{
-    ClientAction, DiskAction, Format, FormatVoters, Formatted, MetadataRequest,
+    ClientAction, DiskAction, Format, FormatVoters, MetadataRequest, ReformatPolicy,
 };
 
 use crate::plan::StartOrder;
@@ -27,7 +27,7 @@ impl PlanRunner<'_> {
             self.format(id, release);
         }
         self.stopped.remove(&id);
-        self.cluster.director.next_runs(id, release);
+        self.cluster.director.set_next_release(id, release);
         self.start(&[id], &StartOrder::default());
     }
 
@@ -44,8 +44,8 @@ impl PlanRunner<'_> {
         let is_static = !server.quorum_voters.is_empty();
         let voters = (!is_static).then_some(FormatVoters::NoInitialControllers);
         self.cluster.act(DiskAction::Format(Format {
-            formatted: Some(Formatted::Again),
-            ..Format::plain([id], Some(release), voters)
+            formatted: Some(ReformatPolicy::Again),
+            ..Format::new([id], Some(release), voters)
         }));
     }
 

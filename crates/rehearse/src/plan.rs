@@ -8,7 +8,7 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
 use scenario::Spanned;
-use scenario::action::{Change, ClientAction, DiskPoint, Format};
+use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
 use world::{EPOCH_MS, SimDisk};
 
 /// What is to be rehearsed: a first start of all nodes, then steps.
@@ -83,7 +83,7 @@ pub enum Step {
     UpdateFeature {
         feature: String,
         level: i16,
-        change: Change,
+        change: UpgradeType,
     },
     AddVoter(NodeId),
     RemoveVoter(NodeId),
@@ -300,10 +300,10 @@ impl Plan {
     }
 }
 
-pub(super) fn update_request(feature: &str, level: String, change: Change) -> ClientAction {
+pub(super) fn update_request(feature: &str, level: String, change: UpgradeType) -> ClientAction {
     ClientAction::UpdateFeature {
-        feature: Spanned::made(feature.to_owned()),
-        level: Spanned::made(level),
+        feature: Spanned::unspanned(feature.to_owned()),
+        level: Spanned::unspanned(level),
         change,
         execution: Execution::Apply,
     }

@@ -6,14 +6,14 @@ use std::convert::Infallible;
 use config::ProcessRole;
 use determinism::Time;
 use engine::observer::log_reader;
-use engine::run::{RollingRestart, Run, Setting};
+use engine::run::{ClusterSpec, RollingRestart, Run};
 use node::NodeConfig;
 use records::NodeId;
 use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use scenario::{Command, Spanned};
 use search::cluster::{Cluster, Faults, Supervision};
-use world::{Machine, STOP_LIMIT, World};
+use world::{Machine, STOP_TIMEOUT, World};
 
 use super::broker_outcome::BrokerMonitor;
 use super::facts::{quorum_needs, unused_brokers};
@@ -59,11 +59,11 @@ pub(super) struct PlanRunner<'a> {
 impl<'a> PlanRunner<'a> {
     /// Creates the plan's nodes from their given directories, without starting them.
     pub(super) fn new(plan: &'a Plan) -> Self {
-        let mut setting = Setting::default();
+        let mut setting = ClusterSpec::default();
         let configured = plan.configured();
         let declarations = preamble::declarations(&configured);
         for declaration in &declarations {
-            setting.take(declaration, &(0..0));
+            setting.apply(declaration, &(0..0));
         }
         let mut world = World::new(plan.seed);
         for node in &configured.nodes {
@@ -74,14 +74,14 @@ impl<'a> PlanRunner<'a> {
                 *disk = node.disk.clone();
             }
         }
-        let run = Run::over(world, setting);
+        let run = Run::with_world(world, setting);
         let releases = configured.nodes.iter();
         let releases = releases.map(|node| (node.id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
         let supervision = Supervision::OfTheKilled;
         PlanRunner::with_cluster(
             plan,
-            Cluster::over(run, preamble, releases.collect(), supervision),
+            Cluster::from_run(run, preamble, releases.collect(), supervision),
         )
     }
 
@@ -110,10 +110,10 @@ impl<'a> PlanRunner<'a> {
             Some(CrashPoint::Disk { node, nth }) => {
                 let point = DiskPoint { what: None, nth };
                 self.cluster
-                    .act(ProcessAction::CrashAt(Nodes::one(node), point));
+                    .act(ProcessAction::CrashAt(Nodes::single(node), point));
             }
             Some(CrashPoint::Message { node, at }) => {
-                let crash = ProcessAction::Crash(Nodes::one(node));
+                let crash = ProcessAction::Crash(Nodes::single(node));
                 self.cluster.director.act_at(at, crash);
             }
         }
@@ -203,7 +203,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn request(&mut self, step: &Step) {
         match step {
             Step::CreateTopic(name, partitions) => self.send(ClientAction::CreateTopic {
-                name: Spanned::made(name.clone()),
+                name: Spanned::unspanned(name.clone()),
                 partitions: *partitions,
             }),
             Step::UpdateFeature {
@@ -241,7 +241,7 @@ impl<'a> PlanRunner<'a> {
         match order {
             StartOrder::ByChance if down.len() > 1 => {
                 let purpose = format!("pauses between starts at {now}");
-                let mut pauses = self.run().world().stream(&purpose);
+                let mut pauses = self.run().world().fork_rng(&purpose);
                 let mut pause = || Time::from_micros(pauses.below(START_SPREAD.as_micros()));
                 delays = down.iter().map(|id| (*id, pause())).collect();
             }
@@ -268,7 +268,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn stop(&mut self, ids: &[NodeId]) {
         self.record_outage(ids);
         for id in ids {
-            self.cluster.director.hold(*id);
+            self.cluster.director.disable_restart(*id);
         }
         let running = ids.iter().filter(|id| self.run().is_up(**id));
         let running: Vec<NodeId> = running.copied().collect();
@@ -276,16 +276,16 @@ impl<'a> PlanRunner<'a> {
             return;
         }
         self.cluster
-            .act(ProcessAction::Stop(Nodes::some(running.clone()), None));
+            .act(ProcessAction::Stop(Nodes::from_ids(running.clone()), None));
         let all_down = |run: &Run| running.iter().all(|id| !run.is_up(*id));
-        self.run_until(STOP_LIMIT, all_down);
+        self.run_until(STOP_TIMEOUT, all_down);
         self.brokers.record_outage(&self.cluster.run, &running);
     }
 
     /// Sets the release and the configuration of the node's next process.
     fn apply_changes(&mut self, id: NodeId, changes: &NodeChanges) {
         if let Some(release) = changes.releases.get(&id) {
-            self.cluster.director.next_runs(id, *release);
+            self.cluster.director.set_next_release(id, *release);
         }
         if let Some(config) = changes.configs.get(&id) {
             self.configure(id, config);
@@ -295,7 +295,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn configure(&mut self, id: NodeId, config: &NodeConfig) {
         let before = self.run().setting().properties_of(id);
         for declaration in preamble::config_changes(id, &before, &config.server().lines) {
-            self.cluster.note(declaration);
+            self.cluster.record_declaration(declaration);
         }
         self.replication.configure(config.server());
         let rules = self.cluster.machine(id).rules().clone();
@@ -354,7 +354,7 @@ impl<'a> PlanRunner<'a> {
     fn send_with_retries(&mut self, request: &ClientAction) {
         self.send(request.clone());
         for _ in 1..self.plan.attempts {
-            if self.run().is_granted() {
+            if self.run().last_request_succeeded() {
                 return;
             }
             self.cluster.run_for(RETRY_BACKOFF);
@@ -371,7 +371,7 @@ impl<'a> PlanRunner<'a> {
 
     fn kill(&mut self, id: NodeId) {
         self.record_outage(&[id]);
-        self.cluster.hold_down(id);
+        self.cluster.crash_without_restart(id);
         let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.phase_limit, has_leader);
         self.brokers.record_outage(&self.cluster.run, &[id]);
@@ -383,14 +383,14 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn begin_fault(&mut self, fault: &PhaseFault) {
         match fault {
             PhaseFault::Crash(node, point) => {
-                let crash = ProcessAction::CrashAt(Nodes::one(*node), point.clone());
+                let crash = ProcessAction::CrashAt(Nodes::single(*node), point.clone());
                 self.cluster.act(crash);
             }
             PhaseFault::LeadersCutOff => {
-                let rng = self.run().world().stream("leaders cut off");
+                let rng = self.run().world().fork_rng("leaders cut off");
                 self.cluster
                     .director
-                    .begin_stage_faults(Faults::of_leaders(rng));
+                    .begin_stage_faults(Faults::isolating_leaders(rng));
             }
         }
     }
@@ -400,12 +400,13 @@ impl<'a> PlanRunner<'a> {
         match fault {
             PhaseFault::Crash(node, _) => {
                 let has_fired = self.run().unfired_faults().is_empty();
-                self.cluster.act(ProcessAction::Disarm(Nodes::one(*node)));
+                self.cluster
+                    .act(ProcessAction::Disarm(Nodes::single(*node)));
                 has_fired
             }
             PhaseFault::LeadersCutOff => {
                 self.cluster.director.end_faults(&self.cluster.run);
-                self.cluster.director.faults_done() > faults_before
+                self.cluster.director.fault_count() > faults_before
             }
         }
     }
@@ -450,5 +451,5 @@ impl<'a> PlanRunner<'a> {
 }
 
 fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
+    Spanned::unspanned(NodeSelector::Number(id))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use engine::run::Setting;
+use engine::run::ClusterSpec;
 use records::NodeId;
 use releases::{is_known_key, may_be_secret};
 use scenario::Spanned;
@@ -21,7 +21,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
         let mut ids: Vec<Spanned<NodeId>> = Vec::new();
         for config in configs.filter(|config| config.server().has_role(role)) {
             if ids.iter().all(|id| id.value != config.node_id()) {
-                ids.push(Spanned::made(config.node_id()));
+                ids.push(Spanned::unspanned(config.node_id()));
             }
         }
         ids
@@ -38,9 +38,9 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     declarations.push(Declaration::RandomDelays);
     declarations.push(Declaration::Clock(plan.clock_ms));
     declarations.extend(plan.quirks.declarations());
-    let mut setting = Setting::default();
+    let mut setting = ClusterSpec::default();
     for declaration in &declarations {
-        setting.take(declaration, &(0..0));
+        setting.apply(declaration, &(0..0));
     }
     for node in &plan.nodes {
         let id = node.id();
@@ -53,8 +53,8 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
 /// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
 pub(super) fn config_changes(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
-    let node = Some(Spanned::made(id));
-    let spanned = |key: &str| Spanned::made(key.to_owned());
+    let node = Some(Spanned::unspanned(id));
+    let spanned = |key: &str| Spanned::unspanned(key.to_owned());
     let unset = before.keys().filter(|key| !after.contains_key(*key));
     let unset = unset.map(|key| Declaration::Unset {
         node: node.clone(),

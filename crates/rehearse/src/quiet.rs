@@ -56,8 +56,8 @@ impl ClusterState {
         }
         // A process that was killed is about to be started again, and so is one that never ran.
         let has_exited = |machine: &Machine| {
-            let down = machine.down();
-            down.is_some_and(|down| down.by_itself() || down.hangs())
+            let down = machine.down_reason();
+            down.is_some_and(|down| down.is_error_exit() || down.hangs())
         };
         settled &= nodes().all(|node| {
             node.registration_state() != RegistrationState::Pending && !node.waits_to_join()

@@ -52,7 +52,7 @@ fn rollback_obstacle(
     trial.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
     let run = &trial.cluster.run;
     let exit = |machine: &Machine| {
-        let down = machine.down().filter(|down| down.by_itself())?;
+        let down = machine.down_reason().filter(|down| down.is_error_exit())?;
         Some(format!("node {} exits: {down}", machine.id()))
     };
     if let Some(exit) = run.world().machines().find_map(exit) {

@@ -7,7 +7,7 @@ use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use search::cluster::{Cluster, SCRIPTED_BROKERS};
-use world::{Down, Machine, SimDisk, World};
+use world::{DownReason, Machine, SimDisk, World};
 
 use super::diagnose::findings;
 use super::facts::{QuorumFacts, has_running_leader, replaced_voters};
@@ -158,7 +158,7 @@ fn run_phase(
     if let Some(fault) = fault {
         runner.begin_fault(fault);
     }
-    let faults_before = runner.cluster.director.faults_done();
+    let faults_before = runner.cluster.director.fault_count();
     let crashes = runner.run().observer().crashes_at_disk();
     if let Some(step) = step {
         auditor.record_step(step);
@@ -232,8 +232,9 @@ fn observe_phase(
 ) -> PhaseOutcome {
     let run = runner.run();
     let (world, leader) = (run.world(), run.active());
-    let is_alive =
-        |machine: &Machine| machine.process().is_some() || machine.down().is_some_and(Down::hangs);
+    let is_alive = |machine: &Machine| {
+        machine.process().is_some() || machine.down_reason().is_some_and(DownReason::hangs)
+    };
     let is_any_alive = world.machines().any(is_alive);
     let responses = run.observer().journal()[before.journal..].iter();
     let responses = responses.filter_map(|entry| match (&entry.what, &entry.data) {
@@ -282,8 +283,8 @@ fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
     let outcome = NodeOutcome {
         release: machine.rules().release,
         refusal: machine
-            .down()
-            .filter(|down| down.by_itself())
+            .down_reason()
+            .filter(|down| down.is_error_exit())
             .map(ToString::to_string),
         exit: machine.exit_reason(),
         exception: machine.exit_exception(),
@@ -292,7 +293,7 @@ fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
             .filter(|node| has_running_leader(world, *node))
             .and_then(|node| node.leader_and_epoch().leader),
         hangs: machine
-            .down()
+            .down_reason()
             .filter(|down| down.hangs())
             .map(ToString::to_string),
         warnings: warnings.to_vec(),

@@ -3,7 +3,7 @@
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
 use scenario::Spanned;
-use scenario::action::{Change, ClientAction};
+use scenario::action::{ClientAction, UpgradeType};
 use search::cluster::Cluster;
 
 use super::plan::Step;
@@ -44,11 +44,11 @@ impl StepAudit {
             // Few paths enable this feature. Enabling it changes configs, and a controller that does not support it rejects the request.
             self.upgrade_brokers(cluster);
             let [feature, level] = ["eligible.leader.replicas.version", "1"]
-                .map(|word| Spanned::made(word.to_owned()));
+                .map(|word| Spanned::unspanned(word.to_owned()));
             cluster.request(ClientAction::UpdateFeature {
                 feature,
                 level,
-                change: Change::Upgrade,
+                change: UpgradeType::Upgrade,
                 execution: Execution::Apply,
             });
         }

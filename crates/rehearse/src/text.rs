@@ -6,7 +6,7 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 use releases::Release;
-use scenario::action::Change;
+use scenario::action::UpgradeType;
 
 use super::facts::level_name;
 use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
@@ -19,7 +19,7 @@ impl fmt::Display for Step {
                 write!(f, "roll{}, ", describe_update(changes, " to "))?;
                 match order {
                     RollOrder::LeaderLast => f.write_str("the leader last"),
-                    RollOrder::Given(ids) => write!(f, "nodes {}", sequence(ids)),
+                    RollOrder::Given(ids) => write!(f, "nodes {}", join_ids(ids)),
                 }
             }
             Step::UpdateFeature {
@@ -28,9 +28,9 @@ impl fmt::Display for Step {
                 change,
             } => {
                 let verb = match change {
-                    Change::Upgrade => "upgrade",
-                    Change::Downgrade => "downgrade",
-                    Change::UnsafeDowngrade => "unsafe downgrade of",
+                    UpgradeType::Upgrade => "upgrade",
+                    UpgradeType::Downgrade => "downgrade",
+                    UpgradeType::UnsafeDowngrade => "unsafe downgrade of",
                 };
                 write!(f, "{verb} {feature} to {}", level_name(feature, *level))
             }
@@ -83,8 +83,7 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
 }
 
 /// Joins node ids with commas, in the given order.
-#[deprecated = "RENAME join_ids"]
-pub fn sequence(ids: &[NodeId]) -> String {
+pub fn join_ids(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }

@@ -13,8 +13,7 @@ use super::plan::CrashPoint;
 
 /// Rehearsals of one plan with several seeds, grouped by outcome.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME RunResults"]
-pub struct Timings {
+pub struct RunResults {
     /// The outcomes, the most frequent first. Ties are in order of first occurrence.
     pub endings: Vec<RunGroup>,
     /// The distinct losses of all runs.
@@ -40,10 +39,10 @@ pub struct RunKey {
     pub crash: Option<CrashPoint>,
 }
 
-impl Timings {
+impl RunResults {
     /// Groups rehearsals of the same plan.
     pub fn of(rehearsals: impl IntoIterator<Item = Rehearsal>) -> Self {
-        let mut results = Timings::default();
+        let mut results = RunResults::default();
         for rehearsal in rehearsals {
             results.add(rehearsal);
         }

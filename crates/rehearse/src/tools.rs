@@ -5,7 +5,7 @@ use engine::run::Run;
 use raft::message::{DescribeQuorumResponse, ReplicaStateInfo, Response, VoterListeners};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, Uuid};
-use releases::client::{ClientForms, FeatureTableForm};
+use releases::client::{ClientFormats, FeatureTableFormat};
 use scenario::action::ClientAction;
 use world::AdminResponse;
 
@@ -28,7 +28,8 @@ pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     let mut add = |command, lines: Option<Vec<String>>| {
         outputs.extend(lines.map(|lines| ToolOutput { command, lines }));
     };
-    if let Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) = run.answers().last() {
+    if let Some((_, AdminResponse::Raft(Response::DescribeQuorum(quorum)))) = run.responses().last()
+    {
         let (status, replication) = (status(run, quorum), replication(quorum));
         add("kafka-metadata-quorum describe --status", status);
         add("kafka-metadata-quorum describe --replication", replication);
@@ -155,7 +156,7 @@ fn features(run: &Run) -> Option<Vec<String>> {
         .supported_features(UnstableFeatureVersions::Disabled);
     ranges.sort_unstable_by_key(|(name, _)| *name);
     let epoch = node.model()?.features_epoch()?;
-    let form = ClientForms::of(rules.features.line).feature_table;
+    let form = ClientFormats::of(rules.features.line).feature_table;
     let line = |(name, range): (&str, records::feature::VersionRange)| {
         let level = match name {
             METADATA_VERSION => metadata_version,
@@ -165,10 +166,10 @@ fn features(run: &Run) -> Option<Vec<String>> {
         };
         let [min, max, level] = [range.min, range.max, level].map(|level| level_name(name, level));
         match form {
-            FeatureTableForm::Tabs => format!(
+            FeatureTableFormat::Tabs => format!(
                 "Feature: {name}\tSupportedMinVersion: {min}\tSupportedMaxVersion: {max}\tFinalizedVersionLevel: {level}\tEpoch: {epoch}"
             ),
-            FeatureTableForm::Columns => format!(
+            FeatureTableFormat::Columns => format!(
                 "Feature: {name:42}SupportedMinVersion: {min:17}SupportedMaxVersion: {max:17}FinalizedVersionLevel: {level:17}Epoch: {epoch}"
             ),
         }

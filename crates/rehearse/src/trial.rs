@@ -6,7 +6,7 @@ use crate::inventory::Entity;
 use crate::loss::Loss;
 use crate::messages::Messages;
 use crate::outcome::PhaseOutcome;
-use crate::timings::Timings;
+use crate::timings::RunResults;
 
 /// A summary of the runs of one plan with several seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,7 +31,7 @@ pub struct Trial {
 
 impl Trial {
     /// Summarizes the runs of one plan.
-    pub fn of(results: &Timings) -> Self {
+    pub fn of(results: &RunResults) -> Self {
         let runs = || results.endings.iter().map(|group| &group.example.phases);
         let left_out = results.last_phases().flat_map(PhaseOutcome::unhealthy);
         let missing = runs().flatten().flat_map(|phase| &phase.audit.missing);
@@ -60,28 +60,26 @@ impl Trial {
     }
 
     /// Whether a controller is active at the end of every run.
-    #[deprecated = "RENAME always_has_leader"]
-    pub fn always_leads(&self) -> bool {
+    pub fn always_has_leader(&self) -> bool {
         self.led_by.values().sum::<usize>() == self.runs
     }
 
     /// Whether every run has a leader that all nodes follow, and loses nothing.
     pub fn is_healthy(&self) -> bool {
-        self.always_leads()
+        self.always_has_leader()
             && self.without_version == 0
             && self.left_out.is_empty()
             && !self.has_losses()
     }
 
     /// Whether this result justifies a recovery procedure: every run has a leader, and something improved since `before`.
-    #[deprecated = "RENAME improves_on"]
-    pub fn helps_after(&self, before: &Trial) -> bool {
-        let has_improved = !before.always_leads()
+    pub fn improves_on(&self, before: &Trial) -> bool {
+        let has_improved = !before.always_has_leader()
             || before.without_version > 0
             || self.left_out.len() < before.left_out.len()
             || self.missing.len() < before.missing.len()
             || (before.has_losses() && !self.has_losses());
-        self.always_leads() && self.without_version == 0 && has_improved
+        self.always_has_leader() && self.without_version == 0 && has_improved
     }
 
     pub fn has_losses(&self) -> bool {

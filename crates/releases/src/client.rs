@@ -4,10 +4,13 @@ use records::feature::Line;
 
 use crate::rule::value_at;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{ClientFormats as ClientForms, FeatureTableFormat as FeatureTableForm};
+
 /// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ClientFormats"]
-pub struct ClientForms {
+pub struct ClientFormats {
     /// The highest error code that the line knows (`clients/…/common/protocol/Errors.java`).
     pub highest_error_code: i16,
     /// How `ALTER_PARTITION` identifies topics.
@@ -18,7 +21,7 @@ pub struct ClientForms {
     /// The text format of the replies to brokers.
     pub broker_replies: ReplyText,
     /// How `kafka-features describe` prints a feature (`tools/…/FeatureCommand.java`).
-    pub feature_table: FeatureTableForm,
+    pub feature_table: FeatureTableFormat,
 }
 
 /// How a request identifies topics.
@@ -49,17 +52,16 @@ pub enum ReplyText {
 
 /// The column separator of `kafka-features describe`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME FeatureTableFormat"]
-pub enum FeatureTableForm {
+pub enum FeatureTableFormat {
     Tabs,
     /// Spaces that align the columns.
     Columns,
 }
 
-impl ClientForms {
+impl ClientFormats {
     /// The formats of `line`.
-    pub fn of(line: Line) -> ClientForms {
-        ClientForms {
+    pub fn of(line: Line) -> ClientFormats {
+        ClientFormats {
             highest_error_code: value_at(
                 line,
                 119,
@@ -84,8 +86,8 @@ impl ClientForms {
             broker_replies: value_at(line, ReplyText::Class, &[(Line::V4_2, ReplyText::Record)]),
             feature_table: value_at(
                 line,
-                FeatureTableForm::Tabs,
-                &[(Line::V4_3, FeatureTableForm::Columns)],
+                FeatureTableFormat::Tabs,
+                &[(Line::V4_3, FeatureTableFormat::Columns)],
             ),
         }
     }

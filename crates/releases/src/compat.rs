@@ -1,5 +1,10 @@
 //! Aliases that keep code written for earlier kraftsim releases compiling.
 
+use crate::ActiveRule;
+use crate::Release;
+use crate::RuleError;
+use crate::UnknownRelease;
+use crate::definitions::Comparison;
 use crate::{KnownBug, Rules};
 
 pub mod quirk {
@@ -12,5 +17,43 @@ impl Rules {
     #[doc(hidden)]
     pub fn quirks(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
         self.active_bugs()
+    }
+}
+
+#[doc(hidden)]
+impl Comparison {
+    #[deprecated = "use `description`"]
+    pub fn words(self) -> &'static str {
+        self.description()
+    }
+}
+
+#[doc(hidden)]
+impl KnownBug {
+    #[deprecated = "use `is_outside_fault_model`"]
+    pub fn is_outside_the_contract(&self) -> bool {
+        self.is_outside_fault_model()
+    }
+}
+
+#[doc(hidden)]
+impl UnknownRelease {
+    #[deprecated = "use `rule_error`"]
+    pub fn of_rules(&self) -> Option<RuleError> {
+        self.rule_error()
+    }
+}
+
+#[doc(hidden)]
+impl Release {
+    #[deprecated = "use `DEFAULT_UPGRADE_POOL`"]
+    pub const DRAWN: [Release; 12] = Self::DEFAULT_UPGRADE_POOL;
+}
+
+#[doc(hidden)]
+impl Rules {
+    #[deprecated = "use `active_rules`"]
+    pub fn in_force(&self) -> Vec<ActiveRule> {
+        self.active_rules()
     }
 }

@@ -9,6 +9,10 @@ use std::sync::OnceLock;
 
 use crate::Release;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::Validator as Valid;
+
 /// The keys that a release knows.
 #[derive(Debug)]
 pub struct Definitions {
@@ -30,7 +34,7 @@ pub struct Definition {
     pub kind: ValueKind,
     /// The value if the key is missing.
     pub default: Default,
-    pub valid: Valid,
+    pub valid: Validator,
 }
 
 /// The type of a value (`4.4:clients/…/common/config/ConfigDef.java`, `parseType`).
@@ -63,8 +67,7 @@ pub enum Default {
 
 /// The values that are accepted.
 #[derive(Clone, Debug, PartialEq)]
-#[deprecated = "RENAME Validator"]
-pub enum Valid {
+pub enum Validator {
     /// All values of the type.
     Any,
     /// Integers in a range, and possibly one more number.
@@ -125,8 +128,7 @@ pub enum Comparison {
 
 impl Comparison {
     /// The relation in words, such as `at least`.
-    #[deprecated = "RENAME description"]
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Comparison::AtLeast => "at least",
             Comparison::AtMost => "at most",
@@ -269,21 +271,21 @@ fn parse_definition(columns: &[&'static str]) -> Definition {
     }
 }
 
-fn parse_validator(kind: ValueKind, text: &'static str) -> Valid {
+fn parse_validator(kind: ValueKind, text: &'static str) -> Validator {
     let words = |list: &'static str| list.split(',').filter(|word| !word.is_empty()).collect();
     match text {
-        "-" | "nonnull" => return Valid::Any,
-        "nonempty" => return Valid::NonEmpty,
-        "voters" => return Valid::Voters,
-        "servers" => return Valid::Servers,
-        "metadata-version" => return Valid::MetadataVersion,
+        "-" | "nonnull" => return Validator::Any,
+        "nonempty" => return Validator::NonEmpty,
+        "voters" => return Validator::Voters,
+        "servers" => return Validator::Servers,
+        "metadata-version" => return Validator::MetadataVersion,
         _ => {}
     }
     match text.split_once(':') {
-        Some(("in", list)) => Valid::OneOf(words(list)),
-        Some(("any-case", list)) => Valid::OneOfAnyCase(words(list)),
-        Some(("list", list)) => Valid::ListOf(words(list)),
-        Some((distinct, list)) => Valid::Distinct {
+        Some(("in", list)) => Validator::OneOf(words(list)),
+        Some(("any-case", list)) => Validator::OneOfAnyCase(words(list)),
+        Some(("list", list)) => Validator::ListOf(words(list)),
+        Some((distinct, list)) => Validator::Distinct {
             words: words(list),
             needs_item: distinct.contains("nonempty"),
         },
@@ -292,16 +294,16 @@ fn parse_validator(kind: ValueKind, text: &'static str) -> Valid {
 }
 
 /// Reads `MIN..MAX` or `MIN..MAX,ALSO`. A missing bound means that there is no limit.
-fn parse_range(kind: ValueKind, text: &str) -> Valid {
+fn parse_range(kind: ValueKind, text: &str) -> Validator {
     let (range, also) = text.split_once(',').unwrap_or((text, ""));
     let (min, max) = range.split_once("..").expect("a range has two bounds");
     if kind == ValueKind::Double {
-        return Valid::Decimal {
+        return Validator::Decimal {
             min: min.parse().unwrap_or(f64::NEG_INFINITY),
             max: max.parse().unwrap_or(f64::INFINITY),
         };
     }
-    Valid::Whole {
+    Validator::Whole {
         min: min.parse().unwrap_or(i64::MIN),
         max: max.parse().unwrap_or(i64::MAX),
         also: also.parse().ok(),
@@ -347,7 +349,7 @@ mod tests {
         assert_eq!(roles(Release::V4_1_2).default, Default::Required);
         assert_eq!(
             roles(Release::V4_4_0).valid,
-            Valid::Distinct {
+            Validator::Distinct {
                 words: vec!["broker", "controller"],
                 needs_item: true
             }

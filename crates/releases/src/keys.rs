@@ -8,6 +8,10 @@ use crate::supported_configs::is_group_or_metrics_config;
 use crate::topic_configs::TopicConfig;
 use crate::{Definitions, Release};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::split_listener_prefix as of_listener;
+
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
 const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
@@ -36,8 +40,7 @@ pub fn known_keys() -> impl Iterator<Item = &'static str> {
 /// Splits a key that applies only to one listener, or to one SASL mechanism of a listener, into its prefix and the
 /// actual key: `listener.name.NAME.[MECHANISM.]KEY` (`4.4:core/…/server/DynamicBrokerConfig.scala`,
 /// `ListenerConfigRegex`).
-#[deprecated = "RENAME split_listener_prefix"]
-pub fn of_listener(key: &str) -> (&str, &str) {
+pub fn split_listener_prefix(key: &str) -> (&str, &str) {
     let rest = key.strip_prefix("listener.name.");
     let Some((_, rest)) = rest.and_then(|rest| rest.split_once('.')) else {
         return ("", key);
@@ -61,14 +64,14 @@ fn provider_suffix(key: &str) -> Option<&str> {
 pub fn is_known_key(key: &str) -> bool {
     let is_provider_key = |suffix: &str| suffix == "class" || suffix.starts_with("param.");
     provider_suffix(key).is_some_and(is_provider_key)
-        || defined_keys().contains_key(of_listener(key).1)
+        || defined_keys().contains_key(split_listener_prefix(key).1)
         || AUTHORIZER_KEYS.contains(&key)
 }
 
 /// Whether a configuration value of a node or a resource may be a credential. Like Kafka, this function returns true
 /// for keys that no release knows (`4.4:core/…/server/KafkaConfig.scala`, `maybeSensitive`).
 pub fn may_be_secret(key: &str) -> bool {
-    if let Some(is_password) = defined_keys().get(of_listener(key).1) {
+    if let Some(is_password) = defined_keys().get(split_listener_prefix(key).1) {
         return *is_password;
     }
     let is_public = provider_suffix(key) == Some("class")
@@ -81,8 +84,7 @@ pub fn may_be_secret(key: &str) -> bool {
 /// Whether a key of a properties file may be printed. If a multi-line password lacks a backslash, its next line is read as a key, so
 /// an unknown key is shown only if it looks like a key, and if the file has no secret.
 #[doc(hidden)]
-#[deprecated = "RENAME may_print_key"]
-pub fn may_name(key: &str, file_has_secret: bool) -> bool {
+pub fn may_print_key(key: &str, file_has_secret: bool) -> bool {
     let is_key_char =
         |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     is_known_key(key) || (!file_has_secret && key.contains('.') && key.chars().all(is_key_char))
@@ -168,7 +170,7 @@ mod tests {
             assert!(!is_known_key(key), "{key}");
         }
         assert_eq!(
-            of_listener("listener.name.x.scram-sha-256.sasl.jas.config"),
+            split_listener_prefix("listener.name.x.scram-sha-256.sasl.jas.config"),
             ("listener.name.x.scram-sha-256.", "sasl.jas.config")
         );
     }

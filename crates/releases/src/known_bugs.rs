@@ -83,8 +83,7 @@ impl KnownBug {
 
     /// Whether the bug affects only runs that exceed the fault model. Searches do not try removing such a bug: its fix
     /// changes the timing of many runs, so a failure would mostly disappear by chance.
-    #[deprecated = "RENAME is_outside_fault_model"]
-    pub fn is_outside_the_contract(&self) -> bool {
+    pub fn is_outside_fault_model(&self) -> bool {
         OUTSIDE_FAULT_MODEL.contains(&self.id)
     }
 

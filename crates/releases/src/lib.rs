@@ -60,13 +60,13 @@ pub mod variation;
 pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
 pub use change::RuleChange;
-pub use client::ClientForms;
+pub use client::ClientFormats;
 #[doc(hidden)]
 pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
-pub use keys::{is_known_key, known_keys, may_be_secret, may_name, of_listener};
+pub use keys::{is_known_key, known_keys, may_be_secret, may_print_key, split_listener_prefix};
 pub use known_bugs::{KNOWN_BUGS, KnownBug, UnknownBug};
 pub use listener::ListenerRules;
 pub use loader::LoaderRules;
@@ -80,4 +80,10 @@ pub use rules::Rules;
 pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
 pub use supported_configs::SupportedConfigs;
-pub use variation::{RuleInForce, Variation};
+pub use variation::{ActiveRule, Variation};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    ActiveRule as RuleInForce, ClientFormats as ClientForms, split_listener_prefix as of_listener,
+};

@@ -3,6 +3,10 @@
 //! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into every release.
 //! [`mutant!`](crate::mutant!) guards the buggy code.
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::MutantCategory as Damage;
+
 /// Whether this build has the feature `mutants`.
 pub const ENABLED: bool = cfg!(feature = "mutants");
 
@@ -17,8 +21,7 @@ macro_rules! mutant {
 
 /// The category of a mutant. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME MutantCategory"]
-pub enum Damage {
+pub enum MutantCategory {
     /// The state in memory differs from the state on disk.
     Memory,
     /// A metadata transaction that stays open, or is aborted.
@@ -43,36 +46,36 @@ pub enum Damage {
     Upgrades,
 }
 
-impl Damage {
+impl MutantCategory {
     /// All kinds, in the order of `mutants.md`.
-    pub const ALL: [Damage; 11] = [
-        Damage::Memory,
-        Damage::Transactions,
-        Damage::PowerLoss,
-        Damage::Checkpoints,
-        Damage::Answers,
-        Damage::Resignation,
-        Damage::PreVote,
-        Damage::Images,
-        Damage::Quorum,
-        Damage::Brokers,
-        Damage::Upgrades,
+    pub const ALL: [MutantCategory; 11] = [
+        MutantCategory::Memory,
+        MutantCategory::Transactions,
+        MutantCategory::PowerLoss,
+        MutantCategory::Checkpoints,
+        MutantCategory::Answers,
+        MutantCategory::Resignation,
+        MutantCategory::PreVote,
+        MutantCategory::Images,
+        MutantCategory::Quorum,
+        MutantCategory::Brokers,
+        MutantCategory::Upgrades,
     ];
 
     /// The heading in `mutants.md`.
     pub fn title(self) -> &'static str {
         match self {
-            Damage::Memory => "Memory and files differ",
-            Damage::Transactions => "Metadata transactions",
-            Damage::PowerLoss => "Power loss",
-            Damage::Checkpoints => "Snapshots",
-            Damage::Answers => "Responses to admin requests",
-            Damage::Resignation => "Leaders that must resign",
-            Damage::PreVote => "Pre-votes",
-            Damage::Images => "Images",
-            Damage::Quorum => "Elections, replication and bootstrap",
-            Damage::Brokers => "Brokers and partitions",
-            Damage::Upgrades => "Upgrades and rollbacks",
+            MutantCategory::Memory => "Memory and files differ",
+            MutantCategory::Transactions => "Metadata transactions",
+            MutantCategory::PowerLoss => "Power loss",
+            MutantCategory::Checkpoints => "Snapshots",
+            MutantCategory::Answers => "Responses to admin requests",
+            MutantCategory::Resignation => "Leaders that must resign",
+            MutantCategory::PreVote => "Pre-votes",
+            MutantCategory::Images => "Images",
+            MutantCategory::Quorum => "Elections, replication and bootstrap",
+            MutantCategory::Brokers => "Brokers and partitions",
+            MutantCategory::Upgrades => "Upgrades and rollbacks",
         }
     }
 }
@@ -111,7 +114,7 @@ macro_rules! mutants {
             }
 
             /// The category of the mutant.
-            pub fn damage(self) -> Damage {
+            pub fn damage(self) -> MutantCategory {
                 match self {
                     $($(Mutant::$variant => Damage::$category,)*)*
                 }
@@ -359,7 +362,7 @@ impl Mutant {
 
 #[cfg(test)]
 mod tests {
-    use super::{Damage, Mutant};
+    use super::{Mutant, MutantCategory};
     use crate::Release;
 
     #[test]
@@ -387,7 +390,7 @@ mod tests {
 
     #[test]
     fn every_category_has_a_mutant() {
-        for damage in Damage::ALL {
+        for damage in MutantCategory::ALL {
             let has_mutant = Mutant::ALL.iter().any(|mutant| mutant.damage() == damage);
             assert!(has_mutant, "{damage:?}");
         }

@@ -171,15 +171,14 @@ impl FromStr for Release {
 
 impl UnknownRelease {
     /// The error in the rule changes, if the name has the form `RELEASE+…` with a known release.
-    #[deprecated = "RENAME rule_error"]
-    pub fn of_rules(&self) -> Option<RuleError> {
+    pub fn rule_error(&self) -> Option<RuleError> {
         parse(&self.given)?.err()
     }
 }
 
 impl fmt::Display for UnknownRelease {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(error) = self.of_rules() {
+        if let Some(error) = self.rule_error() {
             return error.fmt(f);
         }
         match self.not_modelled() {

@@ -145,8 +145,7 @@ releases! {
 impl Release {
     /// The releases from which random upgrade paths are drawn by default. The list does not grow, because a seed must
     /// keep generating the same path.
-    #[deprecated = "RENAME DEFAULT_UPGRADE_POOL"]
-    pub const DRAWN: [Release; 12] = [
+    pub const DEFAULT_UPGRADE_POOL: [Release; 12] = [
         Release::V3_9_1,
         Release::V3_9_2,
         Release::V4_0_0,

@@ -4,23 +4,26 @@ use std::fmt;
 
 use crate::{RuleRow, Rules};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ActiveRule as RuleInForce;
+
 /// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME ActiveRule"]
-pub enum RuleInForce {
+pub enum ActiveRule {
     /// The component, the rule's name, and the name of its current behaviour.
     Rule([&'static str; 3]),
     /// The id of an active known bug.
     Quirk(&'static str),
 }
 
-impl fmt::Display for RuleInForce {
+impl fmt::Display for ActiveRule {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            RuleInForce::Rule([component, name, behaviour]) => {
+            ActiveRule::Rule([component, name, behaviour]) => {
                 write!(f, "{component}.{name} = {behaviour}")
             }
-            RuleInForce::Quirk(id) => f.write_str(id),
+            ActiveRule::Quirk(id) => f.write_str(id),
         }
     }
 }
@@ -28,15 +31,14 @@ impl fmt::Display for RuleInForce {
 /// Rules that get another behaviour, and known bugs that are removed. The default changes nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Variation {
-    pub varied: Vec<RuleInForce>,
+    pub varied: Vec<ActiveRule>,
     /// Selects the new behaviour of a rule with more than two behaviours.
     pub choice: u64,
 }
 
 impl Rules {
     /// The active known bugs, and all rules that none of them sets and that have another possible behaviour.
-    #[deprecated = "RENAME active_rules"]
-    pub fn in_force(&self) -> Vec<RuleInForce> {
+    pub fn active_rules(&self) -> Vec<ActiveRule> {
         let can_vary = |row: &RuleRow| {
             let field = Some((row.room, row.name));
             row.behaviours.len() > 1
@@ -45,9 +47,9 @@ impl Rules {
                     .all(|bug| bug.field.split_once('.') != field)
         };
         let rules = self.rows().into_iter().filter(can_vary);
-        let rules = rules.map(|row| RuleInForce::Rule([row.room, row.name, row.behaviour.name]));
+        let rules = rules.map(|row| ActiveRule::Rule([row.room, row.name, row.behaviour.name]));
         rules
-            .chain(self.active_bugs().map(|bug| RuleInForce::Quirk(bug.id)))
+            .chain(self.active_bugs().map(|bug| ActiveRule::Quirk(bug.id)))
             .collect()
     }
 
@@ -56,14 +58,14 @@ impl Rules {
         if variation.varied.is_empty() {
             return;
         }
-        let mut active = self.in_force();
+        let mut active = self.active_rules();
         active.retain(|rule| variation.varied.contains(rule));
         for rule in &active {
-            if let RuleInForce::Quirk(id) = rule {
+            if let ActiveRule::Quirk(id) = rule {
                 *self = self.without(id).expect("an active bug is known");
             }
         }
-        let is_varied = &|rule| active.contains(&RuleInForce::Rule(rule));
+        let is_varied = &|rule| active.contains(&ActiveRule::Rule(rule));
         self.config.vary(is_varied, variation.choice);
         self.storage.vary(is_varied, variation.choice);
         self.bootstrap.vary(is_varied, variation.choice);
@@ -84,7 +86,7 @@ mod tests {
     use crate::Release;
 
     /// The rules that are different after the variation.
-    fn changed_rules(release: Release, varied: &[RuleInForce], choice: u64) -> Vec<RuleRow> {
+    fn changed_rules(release: Release, varied: &[ActiveRule], choice: u64) -> Vec<RuleRow> {
         let mut rules = release.rules();
         let (before, varied) = (rules.rows(), varied.to_vec());
         rules.vary(&Variation { varied, choice });
@@ -98,10 +100,10 @@ mod tests {
     #[test]
     fn each_variation_changes_one_rule_and_can_give_it_every_other_behaviour() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
-            for rule in release.rules().in_force() {
+            for rule in release.rules().active_rules() {
                 let rows = changed_rules(release, &[rule], u64::MAX);
                 assert_eq!(rows.len(), 1, "{release}: {rule}");
-                if let RuleInForce::Rule([_, name, _]) = rule {
+                if let ActiveRule::Rule([_, name, _]) = rule {
                     assert_eq!(rows[0].name, name);
                     let others = rows[0].behaviours.len() - 1;
                     let behaviour =
@@ -115,12 +117,12 @@ mod tests {
 
     #[test]
     fn the_rules_of_another_release_change_nothing() {
-        let active = Release::V3_9_2.rules().in_force();
-        let mut inactive = Release::V4_4_0.rules().in_force();
+        let active = Release::V3_9_2.rules().active_rules();
+        let mut inactive = Release::V4_4_0.rules().active_rules();
         inactive.retain(|rule| !active.contains(rule));
         assert_eq!(changed_rules(Release::V3_9_2, &inactive, 0), []);
         // Without KAFKA-14145, 3.9 has the behaviour of 4.4. That behaviour must not be varied a second time.
-        inactive.push(RuleInForce::Quirk("KAFKA-14145"));
+        inactive.push(ActiveRule::Quirk("KAFKA-14145"));
         assert_eq!(
             changed_rules(Release::V3_9_2, &inactive, 0)[0]
                 .behaviour

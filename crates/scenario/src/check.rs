@@ -10,12 +10,12 @@ use records::NodeId;
 use releases::Rules;
 
 use super::command::Command;
-use super::document::{Demand, Scenario, Statement, statements};
+use super::document::{ExpectedOutcome, Scenario, Statement, statements};
 use super::known;
 use super::limits::{MAX_COMMANDS, MAX_NODES};
-use super::verbs::judging::Judging;
-use super::verbs::looking::Looking;
-use super::verbs::time::{Else, Timing};
+use super::verbs::judging::Assertion;
+use super::verbs::looking::Inspection;
+use super::verbs::time::{ElseInvariant, Timing};
 use crate::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
     NetworkAction, NodeSelector, Nodes, ProcessAction,
@@ -30,10 +30,10 @@ const MAX_CLOCK_DRIFT: Time = Time::from_millis(500);
 /// the world must come before all others. Only commands that take no time can follow `at` and `when`.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
-    checker.part(scenario)?;
+    checker.check_part(scenario)?;
     if checker.members.is_empty() {
         return Err(Problem::new(0..0, "this scenario has no controllers")
-            .suggesting("begin with a line such as `controllers 1 2 3`"));
+            .with_suggestion("begin with a line such as `controllers 1 2 3`"));
     }
     Ok(())
 }
@@ -47,7 +47,7 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
             let message = format!("a scenario executes at most {MAX_COMMANDS} commands");
             let span = statement.command.span.clone();
             return Err(
-                Problem::new(span, message).suggesting("repeat less, or make two scenarios")
+                Problem::new(span, message).with_suggestion("repeat less, or make two scenarios")
             );
         }
     }
@@ -57,15 +57,15 @@ fn check_command_count(scenario: &Scenario) -> CheckResult {
 fn check_prefix(statement: &Statement) -> CheckResult {
     let (command, demand) = (&statement.command.value, &statement.demand);
     let message = match demand.value {
-        Demand::Any if !command.can_lack_effect() => {
+        ExpectedOutcome::Any if !command.can_lack_effect() => {
             "`try` is only for commands that change or configure something"
         }
-        Demand::Refusal if !command.can_be_refused() => {
+        ExpectedOutcome::Refusal if !command.can_be_refused() => {
             "only a format, a start or a request can be refused"
         }
         _ => return Ok(()),
     };
-    Err(Problem::new(demand.span.clone(), message).suggesting("remove this word"))
+    Err(Problem::new(demand.span.clone(), message).with_suggestion("remove this word"))
 }
 
 fn command_count(statement: &Statement) -> u64 {
@@ -98,13 +98,12 @@ pub struct Checker {
 type CheckResult = Result<(), Problem>;
 
 fn reject(span: &Span, message: impl Into<String>, hint: &str) -> CheckResult {
-    Err(Problem::new(span.clone(), message).suggesting(hint))
+    Err(Problem::new(span.clone(), message).with_suggestion(hint))
 }
 
 impl Checker {
     /// Checks the next commands of a scenario.
-    #[deprecated = "RENAME check_part"]
-    pub fn part(&mut self, scenario: &Scenario) -> CheckResult {
+    pub fn check_part(&mut self, scenario: &Scenario) -> CheckResult {
         self.needs_quantifiers |= scenario.has_default(VersionDefault::Quantifiers);
         for statement in scenario.all_statements() {
             self.check_command(&statement.command.value, &statement.command.span)?;
@@ -129,13 +128,13 @@ impl Checker {
             Command::Judging(assertion) => {
                 self.end_header(span)?;
                 match assertion {
-                    Judging::Expect(condition, invariant) => {
+                    Assertion::Expect(condition, invariant) => {
                         self.check_condition(condition)?;
                         check_else(invariant)
                     }
-                    Judging::Never(condition) => self.check_condition(condition),
-                    Judging::Audit => Ok(()),
-                    Judging::Violation(id) => known::check_violation(id),
+                    Assertion::Never(condition) => self.check_condition(condition),
+                    Assertion::Audit => Ok(()),
+                    Assertion::Violation(id) => known::check_violation(id),
                 }
             }
         }
@@ -298,7 +297,7 @@ impl Checker {
             node.span.clone(),
             format!("there is no node {node} in this scenario"),
         )
-        .suggesting(if members.is_empty() {
+        .with_suggestion(if members.is_empty() {
             "declare the nodes first, as in `controllers 1 2 3`".to_owned()
         } else {
             format!("it has {}", members.join(" "))
@@ -435,16 +434,16 @@ impl Checker {
         }
     }
 
-    fn check_inspection(&self, inspection: &Looking) -> CheckResult {
+    fn check_inspection(&self, inspection: &Inspection) -> CheckResult {
         match inspection {
-            Looking::Files(nodes)
-            | Looking::Log(nodes, _)
-            | Looking::Image(nodes)
-            | Looking::Registrations(nodes)
-            | Looking::Callbacks(nodes)
-            | Looking::Versions(nodes) => self.check_nodes(nodes),
-            Looking::Diff(a, b) => self.check_node(a).and(self.check_node(b)),
-            Looking::Quorum | Looking::Timeline => Ok(()),
+            Inspection::Files(nodes)
+            | Inspection::Log(nodes, _)
+            | Inspection::Image(nodes)
+            | Inspection::Registrations(nodes)
+            | Inspection::Callbacks(nodes)
+            | Inspection::Versions(nodes) => self.check_nodes(nodes),
+            Inspection::Diff(a, b) => self.check_node(a).and(self.check_node(b)),
+            Inspection::Quorum | Inspection::Timeline => Ok(()),
         }
     }
 }
@@ -455,18 +454,18 @@ fn check_saved(name: &Spanned<String>, saved_names: &[String], save_command: &st
         return Ok(());
     }
     let problem = Problem::new(name.span.clone(), format!("nothing is saved as `{name}`"));
-    let problem = problem.suggesting(format!("`{save_command} as {name}` comes first"));
+    let problem = problem.with_suggestion(format!("`{save_command} as {name}` comes first"));
     Err(problem.suggest_nearest(&name.value, saved_names.iter().map(String::as_str)))
 }
 
 /// Checks that the id after `else` is a liveness property.
-fn check_else(invariant: &Else) -> CheckResult {
+fn check_else(invariant: &ElseInvariant) -> CheckResult {
     let Some(id) = invariant else { return Ok(()) };
     if LIVENESS.contains(&id.value.as_str()) {
         return Ok(());
     }
     let problem = format!("`{id}` is not an invariant that `else` accepts");
     let problem = Problem::new(id.span.clone(), problem);
-    let problem = problem.suggesting(format!("`else` accepts {}", LIVENESS.join(", ")));
+    let problem = problem.with_suggestion(format!("`else` accepts {}", LIVENESS.join(", ")));
     Err(problem.suggest_nearest(&id.value, LIVENESS.iter().copied()))
 }

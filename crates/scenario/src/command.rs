@@ -9,7 +9,7 @@ use super::grammar::{Input, ParseResult, abort, keyword};
 use super::verbs::client::client;
 use super::verbs::declaration::declaration;
 use super::verbs::disk::disk;
-use super::verbs::judging::{Judging, assertion};
+use super::verbs::judging::{Assertion, assertion};
 use super::verbs::looking::inspection;
 use super::verbs::machine::machine;
 use super::verbs::network::network;
@@ -17,7 +17,7 @@ use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
 pub use crate::verbs::syntax::Command;
-use crate::verbs::syntax::Demand;
+use crate::verbs::syntax::ExpectedOutcome;
 use crate::{Action, Condition, Problem};
 
 impl Command {
@@ -34,7 +34,7 @@ impl Command {
     /// The command's condition, if it has one. The condition of a nested command is not included.
     pub fn condition(&self) -> Option<&Condition> {
         match self {
-            Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
+            Command::Judging(Assertion::Expect(condition, _) | Assertion::Never(condition))
             | Command::Timing(
                 Timing::RunUntil(condition, ..)
                 | Timing::RunWhile(condition, ..)
@@ -100,11 +100,11 @@ impl Command {
 }
 
 /// Parses the optional `try` or `refused` prefix, which sets the command's expected outcome.
-pub(crate) fn demand(input: &mut Input<'_>) -> ParseResult<Option<(Demand, crate::Span)>> {
+pub(crate) fn demand(input: &mut Input<'_>) -> ParseResult<Option<(ExpectedOutcome, crate::Span)>> {
     let word = |word, demand| keyword(word).map(move |span| (demand, span));
     opt(alt((
-        word("try", Demand::Any),
-        word("refused", Demand::Refusal),
+        word("try", ExpectedOutcome::Any),
+        word("refused", ExpectedOutcome::Refusal),
     )))
     .parse_next(input)
 }
@@ -113,7 +113,7 @@ pub(crate) fn command(input: &mut Input<'_>) -> ParseResult<Command> {
     if let Some((_, span)) = demand(input)? {
         let problem = Problem::new(span, "this word is not allowed here");
         let hint = "write one `try` or `refused` at the beginning of the line";
-        return abort(input, problem.suggesting(hint));
+        return abort(input, problem.with_suggestion(hint));
     }
     alt((
         declaration.map(Command::Declaration),

@@ -7,6 +7,10 @@ use records::NodeId;
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{OnNode as On, Polarity as Sense};
+
 /// A conjunction of clauses about the cluster state. After each event, it evaluates to true, false or unknown.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
@@ -18,7 +22,7 @@ pub struct Condition {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clause {
     /// Whether the fact is negated with `no`.
-    pub sense: Sense,
+    pub sense: Polarity,
     pub fact: Fact,
 }
 
@@ -26,7 +30,7 @@ impl Condition {
     /// The condition that all these facts hold.
     pub fn all(facts: impl IntoIterator<Item = Fact>) -> Self {
         let clause = |fact| Clause {
-            sense: Sense::Holds,
+            sense: Polarity::Holds,
             fact,
         };
         Condition {
@@ -43,8 +47,7 @@ impl From<Fact> for Condition {
 
 /// Whether the fact of a clause must hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Polarity"]
-pub enum Sense {
+pub enum Polarity {
     Holds,
     /// `no …`
     HoldsNot,
@@ -63,8 +66,7 @@ pub enum Count {
 
 impl Count {
     /// Whether `actual` satisfies the requirement.
-    #[deprecated = "RENAME matches"]
-    pub const fn admits(self, actual: i64) -> bool {
+    pub const fn matches(self, actual: i64) -> bool {
         match self {
             Count::Exactly(bound) => actual == bound,
             Count::AtLeast(bound) => actual >= bound,
@@ -144,19 +146,19 @@ pub enum Fact {
     /// The highest epoch of any running node.
     Epoch(Count),
     /// The log end offset.
-    LogEnd(Count, On),
+    LogEnd(Count, OnNode),
     /// The high watermark.
-    Committed(Count, On),
+    Committed(Count, OnNode),
     /// The committed metadata.version.
-    MetadataVersion(Option<String>, On),
+    MetadataVersion(Option<String>, OnNode),
     /// A committed feature level.
-    Feature(String, i16, On),
+    Feature(String, i16, OnNode),
     /// The source of the bootstrap records of the last activation.
-    Source(SourceKind, On),
+    Source(SourceKind, OnNode),
     /// Number of bootstrap records that the last activation wrote.
-    BootstrapRecords(Count, On),
+    BootstrapRecords(Count, OnNode),
     /// Number of committed records of a type in the log.
-    Records(String, Count, On),
+    Records(String, Count, OnNode),
     /// The file exists on a disk.
     File(Spanned<FileRef>),
     /// The logs contain the same batches.
@@ -166,7 +168,7 @@ pub enum Fact {
     /// The response to the last request has the error code of this name.
     Response(String),
     /// The log ends inside a metadata transaction.
-    OpenTransaction(On),
+    OpenTransaction(OnNode),
     /// The processes of these nodes, or any process, have fetched a snapshot from a leader.
     FetchedSnapshot(Option<Nodes>),
     /// The active controller can commit a write now, because it replicates to a majority of the voters.
@@ -176,7 +178,7 @@ pub enum Fact {
     /// These brokers are unfenced, and in the ISR of each of their partitions that has a leader.
     InIsr(Nodes),
     /// The committed metadata, by default those of the active controller, contain this entity.
-    Exists(Box<Entity>, On),
+    Exists(Box<Entity>, OnNode),
     /// A fact about a group of nodes, with `any of` or `all of` before them.
     Quantified(Quantifier, Box<Fact>),
 }
@@ -220,5 +222,4 @@ pub enum Entity {
 }
 
 /// The optional `on NODE` argument. With `None`, each fact uses its own default node.
-#[deprecated = "RENAME OnNode"]
-pub type On = Option<Spanned<NodeSelector>>;
+pub type OnNode = Option<Spanned<NodeSelector>>;

@@ -16,7 +16,7 @@ use super::known;
 use super::nodes::{node, nodes};
 use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
-use crate::condition::{Clause, Condition, Fact, On, PartitionState, Quantifier, Sense};
+use crate::condition::{Clause, Condition, Fact, OnNode, PartitionState, Polarity, Quantifier};
 use crate::entity::{count, entity};
 
 const VERSION_HINT: &str = "a metadata.version such as 4.4-IV2";
@@ -29,7 +29,7 @@ pub(crate) fn condition(input: &mut Input<'_>) -> ParseResult<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> ParseResult<Clause> {
-    let sense = opt(keyword("no")).map(|no| no.map_or(Sense::Holds, |_| Sense::HoldsNot));
+    let sense = opt(keyword("no")).map(|no| no.map_or(Polarity::Holds, |_| Polarity::HoldsNot));
     (sense, fact)
         .map(|(sense, fact)| Clause { sense, fact })
         .parse_next(input)
@@ -61,7 +61,7 @@ struct GroupParser {
 
 impl GroupParser {
     /// Parses an optional quantifier. Returns the implied selector, or `None` if the caller must still parse the nodes.
-    fn quantifier(&self, input: &mut Input<'_>) -> ParseResult<On> {
+    fn quantifier(&self, input: &mut Input<'_>) -> ParseResult<OnNode> {
         let any = (keyword("any"), opt(keyword("of")))
             .map(|(_, of_keyword)| (Quantifier::Any, of_keyword));
         let all = (keyword("all"), keyword("of"))
@@ -75,7 +75,7 @@ impl GroupParser {
             peek(nodes).value(None),
             empty
                 .verify(|(): &()| of_keyword.is_none())
-                .value(Some(Spanned::made(NodeSelector::All))),
+                .value(Some(Spanned::unspanned(NodeSelector::All))),
         )))
         .parse_next(input)
     }
@@ -91,7 +91,7 @@ impl GroupParser {
         |input| self.quantifier(input)?.map_or_else(|| node(input), Ok)
     }
 
-    fn on(&self) -> impl Fn(&mut Input<'_>) -> ParseResult<On> {
+    fn on(&self) -> impl Fn(&mut Input<'_>) -> ParseResult<OnNode> {
         |input| opt(preceded(keyword("on"), self.node())).parse_next(input)
     }
 }
@@ -204,6 +204,6 @@ pub(crate) fn metadata_version(input: &mut Input<'_>) -> ParseResult<String> {
     .map(|version| version.value)
 }
 
-fn on(input: &mut Input<'_>) -> ParseResult<On> {
+fn on(input: &mut Input<'_>) -> ParseResult<OnNode> {
     opt(preceded(keyword("on"), node)).parse_next(input)
 }

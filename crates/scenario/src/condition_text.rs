@@ -4,7 +4,7 @@
 use std::fmt;
 
 use crate::action::Nodes;
-use crate::condition::{Condition, Count, Fact, On, Quantifier, Sense};
+use crate::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
 use crate::condition_table::standard_name;
 use crate::token::{quoted, word_or_quoted};
 
@@ -13,8 +13,8 @@ impl fmt::Display for Condition {
         for (i, clause) in self.clauses.iter().enumerate() {
             let and = if i == 0 { "" } else { " and " };
             let no = match clause.sense {
-                Sense::Holds => "",
-                Sense::HoldsNot => "no ",
+                Polarity::Holds => "",
+                Polarity::HoldsNot => "no ",
             };
             write!(f, "{and}{no}")?;
             clause.fact.fmt(f)?;
@@ -46,7 +46,7 @@ fn format_nodes(fact: &Fact, nodes: &Nodes) -> String {
 impl fmt::Display for Fact {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let group = |nodes: &Nodes| format_nodes(self, nodes);
-        let suffix = |word: &str, on: &On| match on {
+        let suffix = |word: &str, on: &OnNode| match on {
             Some(node) => format!("{word}{}", group(&Nodes(vec![node.clone()]))),
             None => String::new(),
         };

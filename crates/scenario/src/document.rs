@@ -10,7 +10,11 @@ use super::token::word_or_quoted;
 use super::verbs::time::Timing;
 use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction, ProcessAction};
-pub use crate::verbs::syntax::{Demand, ScenarioLine, Statement};
+pub use crate::verbs::syntax::{ExpectedOutcome, ScenarioLine, Statement};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ExpectedOutcome as Demand;
 
 /// A whole scenario, including comments and blank lines.
 ///
@@ -24,21 +28,19 @@ pub struct Scenario {
 
 impl Statement {
     /// Creates a statement that has no source position.
-    #[deprecated = "RENAME new"]
-    pub fn made(command: Command) -> Self {
+    pub fn new(command: Command) -> Self {
         Statement {
-            command: Spanned::made(command),
+            command: Spanned::unspanned(command),
             comment: None,
-            expected: Spanned::made(Vec::new()),
-            demand: Spanned::made(Demand::Effect),
+            expected: Spanned::unspanned(Vec::new()),
+            demand: Spanned::unspanned(ExpectedOutcome::Effect),
         }
     }
 }
 
 impl Scenario {
     /// Creates a scenario from commands and a header comment. Uses format version 1, which allows commands to have no effect.
-    #[deprecated = "RENAME from_commands"]
-    pub fn made(comment: &str, script: &[Command]) -> Self {
+    pub fn from_commands(comment: &str, script: &[Command]) -> Self {
         let comment = comment
             .split('\n')
             .map(|line| ScenarioLine::Comment(format!(" {line}")));
@@ -59,7 +61,7 @@ impl Scenario {
     #[doc(hidden)]
     #[must_use]
     pub fn in_version(&self, new_version: u32) -> Self {
-        let mut scenario = self.without_demands();
+        let mut scenario = self.with_outcomes_unchecked();
         for line in &mut scenario.lines {
             if let ScenarioLine::Statement(statement) = line
                 && let Command::Declaration(Declaration::Version(version)) =
@@ -111,17 +113,15 @@ impl Scenario {
 
     /// Returns a copy with `try` before every command that allows it, because an added fault can make a command ineffective.
     #[must_use]
-    #[deprecated = "RENAME with_outcomes_unchecked"]
-    pub fn without_demands(&self) -> Self {
+    pub fn with_outcomes_unchecked(&self) -> Self {
         let mut scenario = self.clone();
         allow_any_outcome(&mut scenario.lines, |_| true);
         scenario
     }
 
-    /// Like [`Self::without_demands`], but admin requests keep their required result.
+    /// Like [`Self::with_outcomes_unchecked`], but admin requests keep their required result.
     #[must_use]
-    #[deprecated = "RENAME with_only_requests_checked"]
-    pub fn with_demands_on_requests(&self) -> Self {
+    pub fn with_only_requests_checked(&self) -> Self {
         let mut scenario = self.clone();
         allow_any_outcome(&mut scenario.lines, |command| !command.is_request());
         scenario
@@ -209,7 +209,7 @@ pub fn statements(lines: &[ScenarioLine]) -> impl Iterator<Item = &Statement> {
 }
 
 fn line_for(command: Command) -> ScenarioLine {
-    ScenarioLine::Statement(Statement::made(command))
+    ScenarioLine::Statement(Statement::new(command))
 }
 
 fn starts_jars(command: &Command) -> bool {
@@ -228,7 +228,7 @@ fn allow_any_outcome(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bo
             match &mut statement.command.value {
                 Command::Timing(Timing::Repeat(_, body)) => allow_any_outcome(body, is_selected),
                 command if command.can_lack_effect() && is_selected(command) => {
-                    statement.demand.value = Demand::Any;
+                    statement.demand.value = ExpectedOutcome::Any;
                 }
                 _ => {}
             }

@@ -18,15 +18,15 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
             }
             _ => format!("`{word}` is not a time"),
         };
-        return Err(error(message).suggesting("write a number and a unit, such as 2s"));
+        return Err(error(message).with_suggestion("write a number and a unit, such as 2s"));
     }
     if unit.is_empty() {
         return Err(error(format!("`{word}` is a time without a unit"))
-            .suggesting(format!("write `{word}s` or `{word}ms`")));
+            .with_suggestion(format!("write `{word}s` or `{word}ms`")));
     }
     let Some((_, micros)) = Time::UNITS.iter().find(|(name, _)| *name == unit) else {
         return Err(error(format!("`{unit}` is not a unit of time"))
-            .suggesting("units are us, ms, s, min, h"));
+            .with_suggestion("units are us, ms, s, min, h"));
     };
     scale_decimal(amount, *micros)
         .map(Time::from_micros)
@@ -37,7 +37,7 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
             }
             let max_hours = u64::MAX / Time::UNITS[0].1;
             error(format!("`{word}` is too long"))
-                .suggesting(format!("the longest time is {max_hours}h"))
+                .with_suggestion(format!("the longest time is {max_hours}h"))
         })
 }
 
@@ -68,7 +68,7 @@ fn scale_decimal(amount: &str, unit: u64) -> Option<u64> {
 /// The duration in a readable form: whole hours, minutes, seconds or milliseconds if possible, else seconds or
 /// milliseconds with a fraction.
 pub fn print(time: Time) -> String {
-    time.with_unit()
+    time.format_with_unit()
 }
 
 #[cfg(test)]

@@ -95,7 +95,7 @@ impl FurthestFailure {
         let word = token.kind.as_written();
         if let Some(Expected::AtMost(max)) = self.expected.last() {
             let problem = Problem::new(token.span.clone(), format!("`{word}` is too large"));
-            return problem.suggesting(format!("the largest number here is {max}"));
+            return problem.with_suggestion(format!("the largest number here is {max}"));
         }
         let problem = Problem::new(token.span.clone(), format!("`{word}` is not {expected}"));
         let synonym = SYNONYMS
@@ -103,9 +103,9 @@ impl FurthestFailure {
             .find(|(_, synonyms)| synonyms.contains(&word));
         let synonym = synonym.and_then(|(keyword, _)| self.words().find(|known| known == keyword));
         match synonym.or_else(|| nearest(word, self.words())) {
-            Some(suggestion) => problem.suggesting(format!("did you mean `{suggestion}`?")),
+            Some(suggestion) => problem.with_suggestion(format!("did you mean `{suggestion}`?")),
             None if self.expected.contains(&CONDITION) => {
-                problem.suggesting("`kraftsim explain conditions` lists them")
+                problem.with_suggestion("`kraftsim explain conditions` lists them")
             }
             None => problem,
         }

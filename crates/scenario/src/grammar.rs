@@ -80,7 +80,7 @@ pub(crate) fn nested<'t, T>(
 /// The error for commands that are nested too deeply.
 pub(crate) fn nesting_error(span: Span) -> Problem {
     let message = format!("commands are nested more than {MAX_DEPTH} levels deep");
-    Problem::new(span, message).suggesting("docs/limits.md lists the limits")
+    Problem::new(span, message).with_suggestion("docs/limits.md lists the limits")
 }
 
 /// Parses the keyword `word`, and returns its span.
@@ -321,20 +321,23 @@ pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
     let Some((word, span)) = peek_word(input) else {
         return fail(input, Expected::Kind("a release such as 4.4.0"));
     };
-    let parse_error = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {
+    let parse_error = match Release::parse_jars_name(word).map_or_else(|| word.parse(), Ok) {
         Ok(release) => {
             input.next_token();
             return Ok(release);
         }
         Err(parse_error) => parse_error,
     };
-    if let Some(error) = parse_error.of_rules() {
+    if let Some(error) = parse_error.rule_error() {
         return abort(input, Problem::new(span.clone(), error.to_string()));
     }
     if crate::rule_file::is_rule_file(word) {
         let message = "only a scenario file can name a rule-set file";
         let hint = "write its rules here, as in 4.4.0+both_files=LegacyFile";
-        return abort(input, Problem::new(span.clone(), message).suggesting(hint));
+        return abort(
+            input,
+            Problem::new(span.clone(), message).with_suggestion(hint),
+        );
     }
     let names: Vec<String> = Release::ALL.iter().map(ToString::to_string).collect();
     let problem = Problem::new(span.clone(), format!("there is no release `{word}`"));
@@ -344,7 +347,7 @@ pub(crate) fn release(input: &mut Input<'_>) -> ParseResult<Release> {
         (None, Some(closest)) => format!("did you mean {closest}? There are {}", names.join(", ")),
         (None, None) => format!("there are {}", names.join(", ")),
     };
-    abort(input, problem.suggesting(suggestion))
+    abort(input, problem.with_suggestion(suggestion))
 }
 
 /// Parses the `NAME=LEVEL` of a feature.

@@ -1,14 +1,14 @@
 //! Handles the `any of` and `all of` quantifiers of a [`Fact`], a predicate on the cluster state.
 
 use crate::action::{NodeSelector, Nodes};
-use crate::condition::{Clause, Fact, On, Quantifier, Sense};
-use crate::verbs::judging::Judging;
+use crate::condition::{Clause, Fact, OnNode, Polarity, Quantifier};
+use crate::verbs::judging::Assertion;
 use crate::{Command, Problem, Span, Spanned};
 
 /// The field of a fact that selects the nodes on which it is evaluated.
 enum NodeField<'a> {
     Nodes(&'a mut Nodes),
-    On(&'a mut On),
+    On(&'a mut OnNode),
 }
 
 fn node_field(fact: &mut Fact) -> Option<NodeField<'_>> {
@@ -39,7 +39,7 @@ fn node_field(fact: &mut Fact) -> Option<NodeField<'_>> {
 /// The nodes on which a per-node fact is evaluated; `None` for other facts, including quantified facts.
 pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
     if let Fact::MetadataVersion(_, None) | Fact::Feature(_, _, None) = fact {
-        return Some(Nodes(vec![Spanned::made(NodeSelector::Running)]));
+        return Some(Nodes(vec![Spanned::unspanned(NodeSelector::Running)]));
     }
     Some(match node_field(&mut fact.clone())? {
         NodeField::Nodes(nodes) => nodes.clone(),
@@ -48,8 +48,7 @@ pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
 }
 
 /// Returns a copy of `fact` that applies to `nodes`. If the fact takes a single selector, the first one is used.
-#[deprecated = "RENAME with_nodes"]
-pub fn about(fact: &Fact, nodes: Nodes) -> Fact {
+pub fn with_nodes(fact: &Fact, nodes: Nodes) -> Fact {
     let mut fact = fact.clone();
     match node_field(&mut fact) {
         Some(NodeField::Nodes(field)) => *field = nodes,
@@ -60,10 +59,9 @@ pub fn about(fact: &Fact, nodes: Nodes) -> Fact {
 }
 
 /// The fact with a quantifier before its nodes; unchanged if it cannot have one.
-#[deprecated = "RENAME with_quantifier"]
-pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
+pub fn with_quantifier(quantifier: Quantifier, fact: &Fact) -> Fact {
     match nodes_of(fact) {
-        Some(nodes) => Fact::Quantified(quantifier, Box::new(about(fact, nodes))),
+        Some(nodes) => Fact::Quantified(quantifier, Box::new(with_nodes(fact, nodes))),
         None => fact.clone(),
     }
 }
@@ -71,7 +69,7 @@ pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
 /// Whether a clause could mean either `any of` or `all of` its nodes. `follows_never` is true if it follows `never`.
 pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
-    let is_negated = follows_never || clause.sense == Sense::HoldsNot;
+    let is_negated = follows_never || clause.sense == Polarity::HoldsNot;
     nodes_of(&clause.fact).is_some_and(|nodes| match nodes.0.as_slice() {
         [] => false,
         [only] => is_negated && matches!(only.value, Brokers | Controllers | Followers | Running),
@@ -83,7 +81,7 @@ pub(crate) fn is_ambiguous(clause: &Clause, follows_never: bool) -> bool {
 /// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
 /// clause.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
-    let follows_never = matches!(command, Command::Judging(Judging::Never(_)));
+    let follows_never = matches!(command, Command::Judging(Assertion::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
     let fact = clauses
         .find(|clause| is_ambiguous(clause, follows_never))?
@@ -92,11 +90,12 @@ pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     if nodes.0.first()?.value == NodeSelector::All {
         nodes.0.remove(0);
     }
-    let intended = about(&fact, nodes);
-    let [any, all] = [Quantifier::Any, Quantifier::All].map(|word| quantified(word, &intended));
+    let intended = with_nodes(&fact, nodes);
+    let [any, all] =
+        [Quantifier::Any, Quantifier::All].map(|word| with_quantifier(word, &intended));
     let message = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
     let advice = format!("write `{any}` for at least one of them, or `{all}` for all at once");
-    Some(Problem::new(span.clone(), message).suggesting(advice))
+    Some(Problem::new(span.clone(), message).with_suggestion(advice))
 }
 
 impl Fact {

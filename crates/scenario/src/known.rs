@@ -62,7 +62,7 @@ pub(super) fn check_property(key: &Spanned<String>) -> Result<(), Problem> {
     let message = format!("no release has a property `{name}`");
     let problem = Problem::new(key.span.clone(), message);
     Err(match nearest_key(name) {
-        Some(suggestion) => problem.suggesting(format!("did you mean `{suggestion}`?")),
+        Some(suggestion) => problem.with_suggestion(format!("did you mean `{suggestion}`?")),
         None => problem,
     })
 }
@@ -136,7 +136,7 @@ pub(super) fn check_file(path: &str, span: &Span) -> Result<(), Problem> {
             span.clone(),
             format!("no file of a controller is called `{path}`"),
         )
-        .suggesting(format!("did you mean `{suggestion}`?"))),
+        .with_suggestion(format!("did you mean `{suggestion}`?"))),
     }
 }
 
@@ -191,5 +191,5 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
         ),
         _ => (format!("`{level}` is not a level"), "write a whole number"),
     };
-    Err(Problem::new(level.span.clone(), problem).suggesting(suggestion))
+    Err(Problem::new(level.span.clone(), problem).with_suggestion(suggestion))
 }

@@ -4,7 +4,7 @@
 use crate::condition_table::standard_name;
 use crate::group::is_ambiguous;
 use crate::token::tokenize;
-use crate::verbs::judging::Judging;
+use crate::verbs::judging::Assertion;
 use crate::{Command, Problem, parse, parse_command};
 
 /// Replaces legacy keywords, and inserts `all of` where a group of nodes needs a quantifier. Every line keeps its meaning.
@@ -12,8 +12,7 @@ use crate::{Command, Problem, parse, parse_command};
 /// # Errors
 ///
 /// If the text is not a valid scenario.
-#[deprecated = "RENAME modernize_syntax"]
-pub fn respelled(text: &str) -> Result<String, Problem> {
+pub fn modernize_syntax(text: &str) -> Result<String, Problem> {
     let mut updated = text.to_owned();
     for statement in parse(text)?.all_statements().into_iter().rev() {
         let span = statement.command.span.clone();
@@ -56,7 +55,7 @@ fn modernize_line(line: &str) -> Result<String, Problem> {
 }
 
 fn ambiguous_clauses(command: &Command) -> usize {
-    let follows_never = matches!(command, Command::Judging(Judging::Never(_)));
+    let follows_never = matches!(command, Command::Judging(Assertion::Never(_)));
     let clauses = command
         .condition()
         .into_iter()
@@ -69,13 +68,13 @@ fn ambiguous_clauses(command: &Command) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::respelled;
+    use super::modernize_syntax;
 
     #[test]
     fn only_conditions_change() {
         let original = "try when quiet  and no down 1,2 create-topic quiet # quiet\r\nat 60s never metadata-version 4.0-IV3 and working\n";
         let updated = "try when quiescent  and no down all of 1,2 create-topic quiet # quiet\r\n\
                    at 60s never metadata-version 4.0-IV3 on all of running and ready\n";
-        assert_eq!(respelled(original).unwrap(), updated);
+        assert_eq!(modernize_syntax(original).unwrap(), updated);
     }
 }

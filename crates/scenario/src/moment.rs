@@ -4,9 +4,12 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{FORMAT_HINT as FORM, format as shown};
+
 /// Description of the accepted form, for error messages. The upper limit is that of `jiff`.
-#[deprecated = "RENAME FORMAT_HINT"]
-pub const FORM: &str =
+pub const FORMAT_HINT: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
 
 /// Reads a time and returns it in ms since 1970.
@@ -30,8 +33,7 @@ pub fn parse(word: &str) -> Option<i64> {
 }
 
 /// Formats a Unix time in milliseconds as RFC 3339, or as a plain number if it is out of range.
-#[deprecated = "RENAME format"]
-pub fn shown(millis: i64) -> String {
+pub fn format(millis: i64) -> String {
     Timestamp::from_millisecond(millis)
         .map_or_else(|_| millis.to_string(), |timestamp| timestamp.to_string())
 }

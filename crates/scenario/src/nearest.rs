@@ -1,4 +1,4 @@
-use releases::{known_keys, of_listener};
+use releases::{known_keys, split_listener_prefix};
 
 /// The most similar word in `known`, if it is similar enough to be what the user meant.
 ///
@@ -24,7 +24,7 @@ pub fn nearest<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> Opti
 
 /// The property of `server.properties` that the user probably meant with `key`, with the same listener prefix.
 pub fn nearest_key(key: &str) -> Option<String> {
-    let (prefix, base_key) = of_listener(key);
+    let (prefix, base_key) = split_listener_prefix(key);
     nearest(base_key, known_keys()).map(|suggestion| format!("{prefix}{suggestion}"))
 }
 

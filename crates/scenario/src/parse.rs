@@ -8,7 +8,7 @@ use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
 use super::command::{Command, command, demand};
-use super::document::{Demand, Scenario, ScenarioLine, Statement};
+use super::document::{ExpectedOutcome, Scenario, ScenarioLine, Statement};
 use super::furthest::FurthestFailure;
 use super::grammar::{end_of_line, nesting_error};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
@@ -32,7 +32,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         end: text.len(),
     };
     match parse_line(&line)? {
-        ParsedLine::Statement(statement) if statement.demand.value == Demand::Effect => {
+        ParsedLine::Statement(statement) if statement.demand.value == ExpectedOutcome::Effect => {
             Ok(statement.command.value)
         }
         _ => Err(Problem::new(0..text.len(), "there is no command here")),
@@ -178,8 +178,11 @@ fn parse_line(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
         Ok(Some(command)) => Ok(ParsedLine::Statement(Statement {
             command: Spanned::new(command, span),
             comment: lexed.comment,
-            expected: Spanned::made(Vec::new()),
-            demand: Spanned::new(prefix.unwrap_or(Demand::Effect), first.span.start..start),
+            expected: Spanned::unspanned(Vec::new()),
+            demand: Spanned::new(
+                prefix.unwrap_or(ExpectedOutcome::Effect),
+                first.span.start..start,
+            ),
         })),
         Err(_) => Err(input.state.into_problem(&lexed.tokens, span.end)),
     }
@@ -198,7 +201,7 @@ fn check_version(text: &str) -> Result<(), Problem> {
                 "this scenario has version {version}, and this kraftsim reads up to version {VERSION}"
             );
             return Err(Problem::new(start..start + text.trim_end().len(), message)
-                .suggesting("use a newer kraftsim"));
+                .with_suggestion("use a newer kraftsim"));
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 use std::fmt;
 
-use super::span::{Place, Span};
+use super::span::{LineColumn, Span};
 
 /// An error in the text of a scenario, with its position. It means bad input, not a failed expectation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -11,7 +11,7 @@ pub struct Problem {
     pub message: String,
     /// The word that was probably meant, or a hint.
     pub suggestion: Option<String>,
-    /// The line of `span`, once the text is known: see [`Self::located`].
+    /// The line of `span`, once the text is known: see [`Self::with_line`].
     pub line: Option<usize>,
 }
 
@@ -28,8 +28,7 @@ impl Problem {
 
     /// Adds a suggestion to the error.
     #[must_use]
-    #[deprecated = "RENAME with_suggestion"]
-    pub fn suggesting(mut self, suggestion: impl Into<String>) -> Self {
+    pub fn with_suggestion(mut self, suggestion: impl Into<String>) -> Self {
         self.suggestion = Some(suggestion.into());
         self
     }
@@ -41,29 +40,27 @@ impl Problem {
         known: impl IntoIterator<Item = &'a str>,
     ) -> Self {
         match crate::nearest::nearest(word, known) {
-            Some(suggestion) => self.suggesting(format!("did you mean `{suggestion}`?")),
+            Some(suggestion) => self.with_suggestion(format!("did you mean `{suggestion}`?")),
             None => self,
         }
     }
 
     /// Adds the line number in the parsed text, for callers that do not [render](Self::render) it.
     #[must_use]
-    #[deprecated = "RENAME with_line"]
-    pub fn located(mut self, text: &str) -> Self {
-        self.line = (self.span.end > 0).then(|| self.place(text).line);
+    pub fn with_line(mut self, text: &str) -> Self {
+        self.line = (self.span.end > 0).then(|| self.position(text).line);
         self
     }
 
     /// Line and column in the parsed text.
-    #[deprecated = "RENAME position"]
-    pub fn place(&self, text: &str) -> Place {
-        Place::of(text, self.span.start)
+    pub fn position(&self, text: &str) -> LineColumn {
+        LineColumn::from_offset(text, self.span.start)
     }
 
     /// Formats the error: `name:line:column: message`, then the line with carets below the position, and the
     /// suggestion.
     pub fn render(&self, name: &str, text: &str) -> String {
-        let Place { line, column } = self.place(text);
+        let LineColumn { line, column } = self.position(text);
         let source = text.lines().nth(line - 1).unwrap_or("");
         let span_text = text.get(self.span.clone()).unwrap_or("");
         let width = span_text

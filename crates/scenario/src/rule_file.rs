@@ -10,7 +10,7 @@ const VERSION: &str = "1";
 const FORMAT_HINT: &str = "a rule set has `version = 1`, `base = \"4.4.0\"`, and `[rules]` with lines such as `both_files = \"LegacyFile\"`";
 
 fn format_error(span: Span, message: impl Into<String>) -> Problem {
-    Problem::new(span, message).suggesting(FORMAT_HINT)
+    Problem::new(span, message).with_suggestion(FORMAT_HINT)
 }
 
 /// Whether a word names a rule-set file, and not a release.
@@ -37,7 +37,7 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
     if !matches!(version.get_ref(), DeValue::Integer(number) if number.as_str() == VERSION) {
         let message = format!("this kraftsim reads rule sets of version {VERSION}");
         let hint = "write `version = 1`, or use a newer kraftsim for a newer file";
-        return Err(Problem::new(version.span(), message).suggesting(hint));
+        return Err(Problem::new(version.span(), message).with_suggestion(hint));
     }
     for key in table.keys() {
         if !["version", "base", "rules"].contains(&&**key.get_ref()) {
@@ -82,7 +82,7 @@ fn read_changes(
             );
             Ok(())
         }
-        _ => Err(invalid("expected a behaviour in quotes".to_owned()).suggesting(FORMAT_HINT)),
+        _ => Err(invalid("expected a behaviour in quotes".to_owned()).with_suggestion(FORMAT_HINT)),
     }
 }
 
@@ -159,7 +159,7 @@ mod tests {
             (HEADER.replace("4.4.0", "4.9") + "[rules]", 2),
         ] {
             let problem = rule_set(&text).unwrap_err();
-            assert_eq!(problem.place(&text).line, line, "{text}");
+            assert_eq!(problem.position(&text).line, line, "{text}");
         }
     }
 }

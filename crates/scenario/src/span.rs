@@ -18,8 +18,7 @@ impl<T> Spanned<T> {
     }
 
     /// A value without a position.
-    #[deprecated = "RENAME unspanned"]
-    pub const fn made(value: T) -> Self {
+    pub const fn unspanned(value: T) -> Self {
         Spanned { value, span: 0..0 }
     }
 }
@@ -46,19 +45,17 @@ impl<T: fmt::Display> fmt::Display for Spanned<T> {
 
 /// Line and column, both counted from 1, as an editor shows them. The column counts characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME LineColumn"]
-pub struct Place {
+pub struct LineColumn {
     pub line: usize,
     pub column: usize,
 }
 
-impl Place {
+impl LineColumn {
     /// The line and column of byte `offset` in `text`. If `offset` is beyond the end, the result is the end.
-    #[deprecated = "RENAME from_offset"]
-    pub fn of(text: &str, offset: usize) -> Place {
+    pub fn from_offset(text: &str, offset: usize) -> LineColumn {
         let before = text.get(..offset).unwrap_or(text);
         let line_start = before.rfind('\n').map_or(0, |newline| newline + 1);
-        Place {
+        LineColumn {
             line: before.matches('\n').count() + 1,
             column: before[line_start..].chars().count() + 1,
         }
@@ -67,13 +64,22 @@ impl Place {
 
 #[cfg(test)]
 mod tests {
-    use super::Place;
+    use super::LineColumn;
 
     #[test]
     fn columns_count_characters() {
         let text = "title\nsé x\n";
-        assert_eq!(Place::of(text, 0), Place { line: 1, column: 1 });
-        assert_eq!(Place::of(text, 10), Place { line: 2, column: 4 });
-        assert_eq!(Place::of(text, 99), Place { line: 3, column: 1 });
+        assert_eq!(
+            LineColumn::from_offset(text, 0),
+            LineColumn { line: 1, column: 1 }
+        );
+        assert_eq!(
+            LineColumn::from_offset(text, 10),
+            LineColumn { line: 2, column: 4 }
+        );
+        assert_eq!(
+            LineColumn::from_offset(text, 99),
+            LineColumn { line: 3, column: 1 }
+        );
     }
 }

@@ -1,6 +1,5 @@
 //! Splits a line into words with winnow. Each token has its position in the whole text.
 
-use determinism::is_hidden;
 use winnow::combinator::{alt, cut_err, delimited, preceded, repeat};
 use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::*;
@@ -56,12 +55,11 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
             let end = start + line.trim_end().len();
             if line[token_start - start..].starts_with('$') {
                 let escapes = r#"close it with " on the same line; its escapes are \n, \r, \t, \", \\ and \u{2028}"#;
-                return Err(
-                    Problem::new(token_start..end, "this text cannot be read").suggesting(escapes)
-                );
+                return Err(Problem::new(token_start..end, "this text cannot be read")
+                    .with_suggestion(escapes));
             }
             return Err(Problem::new(token_start..end, "this text is not closed")
-                .suggesting("close it with \" on the same line"));
+                .with_suggestion("close it with \" on the same line"));
         };
         lexed.tokens.push(Token {
             kind,
@@ -124,7 +122,7 @@ fn word(input: &mut Input<'_>) -> LexResult<TokenKind> {
 
 /// Whether a character is a line break, or an invisible character that a terminal or a browser could alter.
 fn needs_escape(c: char) -> bool {
-    c != '\t' && is_hidden(c)
+    c != '\t' && determinism::needs_escape(c)
 }
 
 /// `text` in double quotes, so that [`tokenize`] can read it again.

@@ -55,8 +55,7 @@ impl Scenario {
     }
 
     /// Whether every command must take effect, which is the case from version 2.
-    #[deprecated = "RENAME requires_effects"]
-    pub fn demands_effects(&self) -> bool {
+    pub fn requires_effects(&self) -> bool {
         self.has_default(VersionDefault::Effects)
     }
 
@@ -84,10 +83,9 @@ impl Scenario {
 }
 
 /// The text with a `version` line, which is 1 unless it declares a later version. Invalid text is returned unchanged.
-#[deprecated = "RENAME with_version_line"]
-pub fn versioned(text: &str) -> String {
+pub fn with_version_line(text: &str) -> String {
     match super::parse(text) {
-        Ok(scenario) if !scenario.demands_effects() => {
+        Ok(scenario) if !scenario.requires_effects() => {
             scenario.with_declaration(text, &Declaration::Version(1))
         }
         _ => text.to_owned(),

@@ -45,8 +45,7 @@ impl Evidence {
 }
 
 /// A run that can be repeated with bugs fixed, in order to attribute its failures.
-#[deprecated = "RENAME Rerunnable"]
-pub trait Subject {
+pub trait Rerunnable {
     /// Whether real nodes take part. A bug cannot be removed from them, and a symptom alone must not excuse a failure of a patched build.
     fn has_jars(&self) -> bool {
         false
@@ -103,7 +102,7 @@ pub trait Subject {
 }
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
-pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
+pub fn attribute(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
     if subject.has_jars() {
         return vec![Vec::new(); run.failures.len()];
     }
@@ -120,7 +119,7 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Know
 
 /// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
 /// the same exit before it. A failure without any is new.
-pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
+pub fn causes(subject: &dyn Rerunnable, run: &Evidence) -> Vec<Vec<&'static str>> {
     if subject.has_jars() {
         return vec![Vec::new(); run.failures.len()];
     }
@@ -142,13 +141,13 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
 /// finding causes the same exit, because the exit remains after the fix.
 #[doc(hidden)]
 pub fn bugs_that_exit_first(
-    subject: &dyn Subject,
+    subject: &dyn Rerunnable,
     run: &Evidence,
     failure: &Failure,
 ) -> Vec<&'static str> {
     let rows = KNOWN_FAILURES
         .iter()
-        .filter(|row| failure.exit.is_some() && failure.is_of(row));
+        .filter(|row| failure.exit.is_some() && failure.matches_known(row));
     let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
     ids.retain(|id| {
         KnownBug::named(id)
@@ -161,7 +160,7 @@ pub fn bugs_that_exit_first(
 /// change a run only from the moment at which it reaches the bug.
 pub(crate) fn changes_most_runs(bug: &KnownBug) -> bool {
     bug.only_delays()
-        || bug.is_outside_the_contract()
+        || bug.is_outside_fault_model()
         || bug.affects.is_empty()
         || bug.id == "KAFKA-18345"
 }
@@ -169,7 +168,7 @@ pub(crate) fn changes_most_runs(bug: &KnownBug) -> bool {
 type Bugs = Vec<&'static KnownBug>;
 
 struct Attribution<'a> {
-    subject: &'a dyn Subject,
+    subject: &'a dyn Rerunnable,
     run: &'a Evidence,
     present_bugs: Bugs,
     reruns: BTreeMap<Vec<&'static str>, Option<Evidence>>,
@@ -178,7 +177,7 @@ struct Attribution<'a> {
 }
 
 impl<'a> Attribution<'a> {
-    fn new(subject: &'a dyn Subject, run: &'a Evidence) -> Self {
+    fn new(subject: &'a dyn Rerunnable, run: &'a Evidence) -> Self {
         Attribution {
             subject,
             run,
@@ -193,7 +192,7 @@ impl<'a> Attribution<'a> {
 
     fn matches_row(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
         let holds = |needed| self.subject.circumstances_of(failure, at).contains(needed);
-        failure.is_of(row) && row.needs.iter().all(holds)
+        failure.matches_known(row) && row.needs.iter().all(holds)
     }
 
     fn preconditions(bug: &KnownBug) -> &'static [Circumstance] {
@@ -401,7 +400,7 @@ impl<'a> Attribution<'a> {
                 || other.exit.is_some()
                     && KNOWN_FAILURES
                         .iter()
-                        .any(|row| row.finding.is_some() && other.is_of(row))
+                        .any(|row| row.finding.is_some() && other.matches_known(row))
         };
         let others = fixed.failures.iter().map(|(other, _)| other);
         let remaining = others
@@ -437,7 +436,7 @@ impl<'a> Attribution<'a> {
 }
 
 /// Whether the failure also happens without the injected mutants.
-pub fn is_independent_of_mutants(subject: &dyn Subject, failure: &Failure) -> bool {
+pub fn is_independent_of_mutants(subject: &dyn Rerunnable, failure: &Failure) -> bool {
     let mutants = subject.mutants();
     mutants.is_empty()
         || subject
@@ -446,7 +445,7 @@ pub fn is_independent_of_mutants(subject: &dyn Subject, failure: &Failure) -> bo
 }
 
 /// The failures of other schedules without any known bug.
-fn control_failures(subject: &dyn Subject, present_bugs: &[&'static KnownBug]) -> Vec<Failure> {
+fn control_failures(subject: &dyn Rerunnable, present_bugs: &[&'static KnownBug]) -> Vec<Failure> {
     let ids: Vec<&str> = present_bugs.iter().map(|bug| bug.id).collect();
     let runs = (1..=CONTROL_SCHEDULES).filter_map(|schedule| subject.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.failures)

@@ -1,5 +1,29 @@
 //! Compatibility with earlier kraftsim releases.
 
+use crate::Sweep;
+use crate::SweepPoint;
+use crate::SweepRun;
+use crate::cluster::Cluster;
+use crate::cluster::ClusterShape;
+use crate::cluster::Supervision;
+use crate::explore::CoverageEvent;
+use crate::explore::ImpossibleSelection;
+use crate::explore::Recipe;
+use crate::explore::RecipeError;
+use crate::explore::Selection;
+use crate::explore::Situation;
+use determinism::Rng;
+use engine::playback::InputFiles;
+use engine::playback::Options;
+use engine::playback::ScenarioOutcome;
+use engine::run::BugOverrides;
+use engine::run::Run;
+use invariants::known_failures::KnownFailure;
+use releases::ActiveRule;
+use scenario::Command;
+use scenario::Scenario;
+use scenario::action::Declaration;
+use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 
 use determinism::Time;
@@ -21,8 +45,9 @@ impl Exploration {
     #[doc(hidden)]
     pub fn compare(&self, outcome: &SeedOutcome, baseline: Release) -> Comparison<Failure> {
         let on_baseline = self.with_jars(baseline);
-        let rerun =
-            |side: &Exploration, schedule| failures(&side.seed_under(outcome.seed, schedule));
+        let rerun = |side: &Exploration, schedule| {
+            failures(&side.run_with_schedule(outcome.seed, schedule))
+        };
         Comparison::of(
             (failures(outcome), |schedule| rerun(self, schedule)),
             (failures(&on_baseline.seed(outcome.seed)), |schedule| {
@@ -40,5 +65,123 @@ impl Director {
 
     pub fn begin_strikes(&mut self, faults: Faults) {
         self.begin_stage_faults(faults);
+    }
+}
+
+#[doc(hidden)]
+impl Cluster {
+    #[deprecated = "use `from_run`"]
+    pub fn over(
+        run: Run,
+        preamble: Vec<Command>,
+        releases: BTreeMap<NodeId, Release>,
+        supervision: Supervision,
+    ) -> Self {
+        Self::from_run(run, preamble, releases, supervision)
+    }
+
+    #[deprecated = "use `record_declaration`"]
+    pub fn note(&mut self, declaration: Declaration) {
+        self.record_declaration(declaration);
+    }
+
+    #[deprecated = "use `crash_without_restart`"]
+    pub fn hold_down(&mut self, id: NodeId) {
+        self.crash_without_restart(id);
+    }
+}
+
+#[doc(hidden)]
+impl Faults {
+    #[deprecated = "use `isolating_leaders`"]
+    pub fn of_leaders(rng: Rng) -> Self {
+        Self::isolating_leaders(rng)
+    }
+}
+
+#[doc(hidden)]
+impl ClusterShape {
+    #[deprecated = "use `with_bug_overrides`"]
+    #[must_use]
+    pub fn with_quirks(self, bugs: BugOverrides) -> Self {
+        self.with_bug_overrides(bugs)
+    }
+}
+
+#[doc(hidden)]
+impl Exploration {
+    #[deprecated = "use `from_recipe`"]
+    pub fn of_recipe(
+        recipe: Recipe,
+        releases: &[Release],
+        bugs: BugOverrides,
+    ) -> Result<Self, RecipeError> {
+        Self::from_recipe(recipe, releases, bugs)
+    }
+
+    #[deprecated = "use `with_selection`"]
+    pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
+        self.with_selection(selection)
+    }
+
+    #[deprecated = "use `coverage_goals`"]
+    pub fn to_reach(&self) -> BTreeSet<CoverageEvent> {
+        self.coverage_goals()
+    }
+
+    #[deprecated = "use `bug_overrides`"]
+    pub fn quirks(&self) -> &BugOverrides {
+        self.bug_overrides()
+    }
+}
+
+#[doc(hidden)]
+impl SeedOutcome {
+    #[deprecated = "use `effective_rules`"]
+    pub fn rules_taken(&self, rules: &[ActiveRule]) -> Vec<ActiveRule> {
+        self.effective_rules(rules)
+    }
+}
+
+#[doc(hidden)]
+impl Situation {
+    #[deprecated = "use `description`"]
+    pub fn words(self) -> &'static str {
+        self.description()
+    }
+
+    #[deprecated = "use `supports_voters`"]
+    pub fn takes(self, voters: u64) -> bool {
+        self.supports_voters(voters)
+    }
+}
+
+#[doc(hidden)]
+impl Failure {
+    #[deprecated = "use `matches_known`"]
+    pub fn is_of(&self, row: &KnownFailure) -> bool {
+        self.matches_known(row)
+    }
+}
+
+#[doc(hidden)]
+impl Sweep<'_> {
+    #[deprecated = "use `files`"]
+    pub fn given(&self) -> &InputFiles {
+        self.files()
+    }
+
+    #[deprecated = "use `scenario_with_fault`"]
+    pub fn with(&self, point: &SweepPoint) -> Scenario {
+        self.scenario_with_fault(point)
+    }
+
+    #[deprecated = "use `run_with_options`"]
+    pub fn run_under(
+        &self,
+        point: &SweepPoint,
+        options: &Options,
+    ) -> (SweepRun, Option<ScenarioOutcome>) {
+        self.run_with_options(point, options)
     }
 }

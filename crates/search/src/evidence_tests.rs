@@ -6,14 +6,14 @@ use determinism::Time;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
 use invariants::known_failures::{Circumstance, KnownFailure};
-use invariants::{ExitExcuse, Invariants, Remarks, Skip};
+use invariants::{ExitJustification, Invariants, Remarks, Skip};
 use records::NodeId;
 use releases::Release;
 use scenario::Scenario;
 
 use crate::explore::{BugOverrides, Exploration, FaultContract, Profile, Recipe};
 use crate::shrink::file_loader;
-use crate::{Given, named_causes};
+use crate::{InputFiles, named_causes};
 
 const DYNAMIC: &str = "controllers 1 2 3; format all initial-controllers; start all; run 5s";
 const WITH_BROKER: &str = "strict; controllers 1; brokers 11; set 11 initial.broker.registration.timeout.ms 3000; \
@@ -29,7 +29,7 @@ fn run_of(scenario: &Scenario) -> Run {
     let result = attempt(
         scenario,
         &Options::default(),
-        &mut file_loader(&Given::new()),
+        &mut file_loader(&InputFiles::new()),
     );
     let Some((run, true)) = result else {
         panic!("cannot run {scenario}")
@@ -41,11 +41,11 @@ fn remarks(commands: &str) -> Remarks {
     run_of(&parse_commands(commands)).remarks()
 }
 
-fn excuses(remarks: &Remarks) -> Vec<Option<ExitExcuse>> {
+fn excuses(remarks: &Remarks) -> Vec<Option<ExitJustification>> {
     remarks
         .process_exits
         .iter()
-        .map(|exit| exit.excuse)
+        .map(|exit| exit.justification)
         .collect()
 }
 
@@ -134,7 +134,7 @@ fn the_exits_of_a_scenario_that_is_not_strict_have_causes() {
         let causes = named_causes(
             &scenario,
             &Options::default(),
-            &Given::new(),
+            &InputFiles::new(),
             (&exit, run.world().events()),
         );
         assert_eq!(causes, [[name]]);
@@ -186,11 +186,19 @@ fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter
 #[test]
 fn a_failed_registration_is_excused_only_by_an_outage_or_a_wrong_cluster_id() {
     for (commands, excuse, skip) in [
-        ("kill 1", Some(ExitExcuse::Outage), Some(Skip::Outage)),
-        ("cut 1 11", Some(ExitExcuse::Outage), Some(Skip::Outage)),
+        (
+            "kill 1",
+            Some(ExitJustification::Outage),
+            Some(Skip::Outage),
+        ),
+        (
+            "cut 1 11",
+            Some(ExitJustification::Outage),
+            Some(Skip::Outage),
+        ),
         (
             "format 11 cluster-id AAECAwQFBgcICQoLDA0ODw again",
-            Some(ExitExcuse::OtherCluster),
+            Some(ExitJustification::OtherCluster),
             Some(Skip::DiskFault),
         ),
         // The session of the first process outlasts the timeout of the second.
@@ -233,7 +241,7 @@ fn a_harmless_command_switches_no_check_off() {
 #[test]
 fn a_refused_start_on_a_wiped_disk_is_recorded_and_excused() {
     let remarks = remarks(&format!("{DYNAMIC}; kill 3; wipe 3; refused start 3"));
-    assert_eq!(excuses(&remarks), [Some(ExitExcuse::DiskFault)]);
+    assert_eq!(excuses(&remarks), [Some(ExitJustification::DiskFault)]);
     assert!(remarks.process_exits[0].is_refused_start);
 }
 
@@ -273,7 +281,7 @@ fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
         changes: false,
         contract: FaultContract::Kept,
     };
-    let exploration = Exploration::of_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = Exploration::from_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
     let outcome = exploration.expect("the recipe is valid").seed(44);
     let text = outcome.scenario().to_string();
     assert!(text.contains("at 76.017357s start 2"));

@@ -8,21 +8,21 @@ use std::mem::{Discriminant, discriminant};
 use std::ops::Range;
 
 use engine::observer::{EventData, JournalEvent, ResponseCode};
-use engine::playback::{Given, Options, Trial};
+use engine::playback::{InputFiles, Options, Trial};
 use engine::{TrialEnd, trial_until};
 use records::NodeId;
 use scenario::action::{Action, ClientAction, Declaration};
 use scenario::condition::Fact;
 use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Problem, Scenario, Span};
-use world::Down;
+use world::DownReason;
 
 use super::fewer_nodes::without_node;
 use super::removable::{Removable, ends_fault};
 use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
-use super::shrink::{FirstOf, file_loader};
+use super::shrink::{FindFirst, file_loader};
 
 /// The shortest scenario that was found in which the same expectation fails with the same message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,8 +49,8 @@ pub struct ShrunkExpectation {
 /// If the scenario is invalid.
 pub fn shrink_expectation(
     scenario: &Scenario,
-    files: &Given,
-    find_first: &FirstOf<'_>,
+    files: &InputFiles,
+    find_first: &FindFirst<'_>,
     event_budget: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
     let original = run(scenario, u64::MAX, files)?;
@@ -93,7 +93,7 @@ pub(super) fn without_time(message: &str) -> &str {
     parts.map_or(message, |(text, _)| text)
 }
 
-fn run(scenario: &Scenario, max_events: u64, files: &Given) -> Result<Trial, Problem> {
+fn run(scenario: &Scenario, max_events: u64, files: &InputFiles) -> Result<Trial, Problem> {
     let (options, end) = (Options::default(), (TrialEnd::EndOfScenario, max_events));
     trial_until(scenario, &options, end, &mut file_loader(files))
 }
@@ -105,11 +105,11 @@ fn is_violated(trial: &Trial) -> bool {
 /// Whether the scenario would fail by a violation or an exit without this line.
 fn expects_failure(command: &Command) -> bool {
     match command {
-        Command::Judging(Judging::Expect(condition, _)) => {
+        Command::Judging(Assertion::Expect(condition, _)) => {
             let mut clauses = condition.clauses.iter();
             clauses.any(|clause| matches!(clause.fact.unquantified(), Fact::Exited(..)))
         }
-        other => matches!(other, Command::Judging(Judging::Violation(_))),
+        other => matches!(other, Command::Judging(Assertion::Violation(_))),
     }
 }
 
@@ -123,7 +123,7 @@ fn scenario_of(statements: &[Statement]) -> Scenario {
 /// The state of the cluster that can explain a failure, beyond what its message says.
 struct Circumstances {
     had_active_controller: bool,
-    down: BTreeMap<NodeId, Discriminant<Down>>,
+    down: BTreeMap<NodeId, Discriminant<DownReason>>,
     /// Each request, as a command, with the code of its response.
     responses: BTreeSet<(String, ResponseCode)>,
 }
@@ -131,8 +131,8 @@ struct Circumstances {
 impl Circumstances {
     fn of(trial: &Trial) -> Self {
         let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
-        let down =
-            machines.filter_map(|machine| Some((machine.id(), discriminant(machine.down()?))));
+        let down = machines
+            .filter_map(|machine| Some((machine.id(), discriminant(machine.down_reason()?))));
         let codes =
             observer
                 .journal()
@@ -176,8 +176,8 @@ struct Search<'a> {
     circumstances: Option<Circumstances>,
     /// The number of events of the given scenario.
     events: u64,
-    files: &'a Given,
-    find_first: &'a FirstOf<'a>,
+    files: &'a InputFiles,
+    find_first: &'a FindFirst<'a>,
     /// The remaining budget, in events.
     event_budget: u64,
     runs: u64,
@@ -371,7 +371,7 @@ fn is_ever_removable(command: &Command) -> bool {
 /// Whether the expectation may be about the effect of this request. A request that failed and one that was never sent
 /// leave the same metadata.
 fn relies_on(expectation: &Command, action: &Action) -> bool {
-    let (Command::Judging(Judging::Expect(condition, _))
+    let (Command::Judging(Assertion::Expect(condition, _))
     | Command::Timing(Timing::RunUntil(condition, ..) | Timing::RunWhile(condition, ..))) =
         expectation.deferred().unwrap_or(expectation)
     else {

@@ -35,8 +35,7 @@ impl Failure {
 
     /// Whether `row` lists this failure's symptom or exit reason.
     #[doc(hidden)]
-    #[deprecated = "RENAME matches_known"]
-    pub fn is_of(&self, row: &KnownFailure) -> bool {
+    pub fn matches_known(&self, row: &KnownFailure) -> bool {
         row.matches(self.symptom, self.exit)
     }
 

@@ -1,7 +1,7 @@
 //! Adds known causes to a [`Judgement`]. Finding them takes reruns.
 
 use engine::judge::{Judgement, Status};
-use engine::playback::{Given, Options};
+use engine::playback::{InputFiles, Options};
 use engine::{TrialEnd, judge_attempt};
 use scenario::action::Declaration;
 use scenario::{Command, Problem, Scenario};
@@ -12,17 +12,16 @@ use crate::shrink::file_loader;
 /// A scenario with everything else that its run depends on.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
-#[deprecated = "RENAME ScenarioInputs"]
-pub struct Repeatable<'a> {
+pub struct ScenarioInputs<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
-    files: &'a Given,
+    files: &'a InputFiles,
 }
 
-impl<'a> Repeatable<'a> {
+impl<'a> ScenarioInputs<'a> {
     /// `files` has the files that the scenario loads.
-    pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a Given) -> Self {
-        Repeatable {
+    pub fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
+        ScenarioInputs {
             scenario,
             options,
             files,

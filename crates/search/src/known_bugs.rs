@@ -13,16 +13,16 @@ use releases::{KnownBug, Mutant, Release, Rules};
 use scenario::action::Declaration;
 use scenario::{Command, Scenario};
 
-use super::attribution::{Evidence, Subject, attribute, causes};
+use super::attribution::{Evidence, Rerunnable, attribute, causes};
 use super::failure::Failure;
 use super::shrink::file_loader;
-use crate::Given;
+use crate::InputFiles;
 
 /// A scenario with everything that its run depends on.
 struct Rerun<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
-    files: &'a Given,
+    files: &'a InputFiles,
     /// The remarks of the unchanged run, which is repeated only if they are needed.
     remarks: OnceCell<Remarks>,
     /// The excused exits, such as those after a disk fault, whose causes the caller wants. Reruns ignore all other excused exits.
@@ -36,7 +36,7 @@ struct Rerun<'a> {
 pub fn known_causes(
     scenario: &Scenario,
     options: &Options,
-    files: &Given,
+    files: &InputFiles,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static KnownBug>> {
     if violations.is_empty() {
@@ -51,7 +51,7 @@ pub fn known_causes(
 pub fn named_causes(
     scenario: &Scenario,
     options: &Options,
-    files: &Given,
+    files: &InputFiles,
     (violations, events): (&[Violation], u64),
 ) -> Vec<Vec<&'static str>> {
     let mut rerun = Rerun::new(scenario, options, files);
@@ -75,7 +75,7 @@ pub fn named_causes(
 }
 
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
-pub fn triage(scenario: &Scenario, files: &Given) -> Vec<(Failure, Vec<&'static KnownBug>)> {
+pub fn triage(scenario: &Scenario, files: &InputFiles) -> Vec<(Failure, Vec<&'static KnownBug>)> {
     let options = &Options::default();
     let rerun = Rerun::new(scenario, options, files);
     let Some((run, _)) = rerun.attempt(&[], None) else {
@@ -94,7 +94,7 @@ pub fn triage(scenario: &Scenario, files: &Given) -> Vec<(Failure, Vec<&'static 
 pub fn causes_of_violation(
     scenario: &Scenario,
     id: &str,
-    files: &Given,
+    files: &InputFiles,
 ) -> Option<Vec<&'static str>> {
     let options = &Options::default();
     let rerun = Rerun::new(scenario, options, files);
@@ -107,7 +107,11 @@ pub fn causes_of_violation(
 }
 
 /// The known bugs that cause one failure of a scenario: see [`known_causes`].
-pub fn known_bugs(scenario: &Scenario, failure: &Failure, files: &Given) -> Vec<&'static KnownBug> {
+pub fn known_bugs(
+    scenario: &Scenario,
+    failure: &Failure,
+    files: &InputFiles,
+) -> Vec<&'static KnownBug> {
     let entry = triage(scenario, files)
         .into_iter()
         .find(|(known, _)| known == failure);
@@ -128,7 +132,7 @@ pub(crate) fn evidence<'a>(
     }
 }
 
-impl Subject for Rerun<'_> {
+impl Rerunnable for Rerun<'_> {
     fn has_jars(&self) -> bool {
         self.options.release.is_some_and(Release::is_jars) || self.scenario.has_jars()
     }
@@ -154,7 +158,7 @@ impl Subject for Rerun<'_> {
         let (run, is_complete) = self.attempt(without, schedule)?;
         let invariants = run.observer().invariants();
         let exits = invariants.process_exits().iter().filter(|exit| {
-            exit.excuse.is_none() || self.excused.contains(&Failure::of(&exit.violation))
+            exit.justification.is_none() || self.excused.contains(&Failure::of(&exit.violation))
         });
         let violations = invariants
             .all_violations()
@@ -191,7 +195,7 @@ impl Subject for Rerun<'_> {
 }
 
 impl<'a> Rerun<'a> {
-    fn new(scenario: &'a Scenario, options: &'a Options, files: &'a Given) -> Self {
+    fn new(scenario: &'a Scenario, options: &'a Options, files: &'a InputFiles) -> Self {
         Rerun {
             scenario,
             options,
@@ -212,7 +216,7 @@ impl<'a> Rerun<'a> {
     fn is_excused(&self, violation: &Violation) -> bool {
         violation.breach.exit_reason().is_some()
             && self.remarks().process_exits.iter().any(|exit| {
-                exit.excuse.is_some()
+                exit.justification.is_some()
                     && (exit.violation.node, exit.violation.at) == (violation.node, violation.at)
             })
     }

@@ -2,7 +2,7 @@
 //!
 //! [`explore`] generates the random runs that fail in the first place.
 //!
-//! This crate starts no threads. Its caller decides how the candidates are tried ([`FirstOf`]): one after the other, or several at
+//! This crate starts no threads. Its caller decides how the candidates are tried ([`FindFirst`]): one after the other, or several at
 //! once. The result is the same.
 //!
 //! Reading order: [`Failure`] (the identity of a failure), [`shrink`](fn@shrink) (fewer commands), `script` (the commands, and
@@ -48,16 +48,26 @@ mod timeouts;
 pub mod upgrade;
 
 pub use attribution::{
-    Evidence, Subject, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
+    Evidence, Rerunnable, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
 };
 pub use cause::cause_of_violation;
 pub use delta_bugs::DELTA_BUGS;
-pub use engine::playback::Given;
+pub use engine::playback::InputFiles;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;
 pub use known_bugs::{causes_of_violation, known_bugs, known_causes, named_causes, triage};
-pub use shrink::{EFFORT, FirstOf, Shrunk, one_by_one, shrink, shrink_violation};
+pub use shrink::{
+    DEFAULT_EVENT_BUDGET, FindFirst, ShrunkScenario, find_sequentially, shrink, shrink_violation,
+};
 pub use signature::Signature;
-pub use sweep::{Sweep, SweepEnding, SweepPoint, SweepRun};
+pub use sweep::{Sweep, SweepOutcome, SweepPoint, SweepRun};
 #[doc(hidden)]
-pub use {judge::Repeatable, shrink::shrink_until, sweep::SweepTrial};
+pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::SweepTrial};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    DEFAULT_EVENT_BUDGET as EFFORT, FindFirst as FirstOf, InputFiles as Given,
+    Rerunnable as Subject, ShrunkScenario as Shrunk, SweepOutcome as SweepEnding,
+    find_sequentially as one_by_one,
+};

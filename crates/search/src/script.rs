@@ -11,7 +11,7 @@ use scenario::action::{
     NetworkAction, Nodes, ProcessAction,
 };
 use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Scenario, Spanned};
 
@@ -48,7 +48,7 @@ impl Script {
 
     pub(super) fn scenario(&self) -> Scenario {
         let commands = self.commands.iter().cloned();
-        let lines = commands.map(|command| ScenarioLine::Statement(Statement::made(command)));
+        let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
         Scenario {
             lines: lines.collect(),
         }
@@ -58,9 +58,9 @@ impl Script {
     pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
         if version > 1 {
-            let version = Statement::made(Command::Declaration(Declaration::Version(version)));
+            let version = Statement::new(Command::Declaration(Declaration::Version(version)));
             scenario.lines.insert(0, ScenarioLine::Statement(version));
-            scenario = scenario.without_demands();
+            scenario = scenario.with_outcomes_unchecked();
         }
         scenario
     }
@@ -412,7 +412,7 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
             Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_)
         ) | Command::Looking(_)
             | Command::Judging(
-                Judging::Expect(_, None) | Judging::Never(_) | Judging::Violation(_),
+                Assertion::Expect(_, None) | Assertion::Never(_) | Assertion::Violation(_),
             )
     )
 }

@@ -1,7 +1,7 @@
 //! Delta debugging of a scenario: removes everything that its failure does not need.
 
 use determinism::Time;
-use engine::playback::{Given, Options, Trial};
+use engine::playback::{InputFiles, Options, Trial};
 use engine::run::Files;
 use engine::{TrialEnd, trial_until};
 use invariants::Violation;
@@ -12,8 +12,7 @@ use super::removable::{Removable, majority_keeps_its_disks};
 use super::script::{Script, command_count};
 
 /// The default budget of a search, in events. It takes a few seconds on one core.
-#[deprecated = "RENAME DEFAULT_EVENT_BUDGET"]
-pub const EFFORT: u64 = 15_000_000;
+pub const DEFAULT_EVENT_BUDGET: u64 = 15_000_000;
 /// The number of seeds with which a simpler scenario is tried. Its schedule differs from the original, and failures are rare.
 const SEEDS: usize = 100;
 /// The number of seeds for optional changes to the whole scenario, where it does no harm if none reproduces the failure.
@@ -30,19 +29,17 @@ const ROUNDING_STEPS: [Time; 5] = [
 const EXTRA_TIME: Time = Time::from_secs(2);
 
 /// Finds the first of a number of candidates that reproduces the failure. An implementation may try several in parallel.
-#[deprecated = "RENAME FindFirst"]
-pub type FirstOf<'a> = dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
+pub type FindFirst<'a> =
+    dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
 
 /// Tries one candidate after the other.
-#[deprecated = "RENAME find_sequentially"]
-pub fn one_by_one(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
+pub fn find_sequentially(count: usize, fails: &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> {
     (0..count).find(|at| fails(*at))
 }
 
 /// The shortest scenario that was found and fails in the same way. It is never longer than the given one.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ShrunkScenario"]
-pub struct Shrunk {
+pub struct ShrunkScenario {
     pub scenario: Scenario,
     /// The violation that the scenario reproduces.
     pub violation: Violation,
@@ -64,10 +61,10 @@ pub struct Shrunk {
 /// If the scenario is invalid.
 pub fn shrink(
     scenario: &Scenario,
-    files: &Given,
-    find_first: &FirstOf<'_>,
+    files: &InputFiles,
+    find_first: &FindFirst<'_>,
     event_budget: u64,
-) -> Result<Option<Shrunk>, Problem> {
+) -> Result<Option<ShrunkScenario>, Problem> {
     shrink_violation(scenario, None, files, find_first, event_budget)
 }
 
@@ -79,10 +76,10 @@ pub fn shrink(
 pub fn shrink_violation(
     scenario: &Scenario,
     invariant: Option<&'static str>,
-    files: &Given,
-    find_first: &FirstOf<'_>,
+    files: &InputFiles,
+    find_first: &FindFirst<'_>,
     event_budget: u64,
-) -> Result<Option<Shrunk>, Problem> {
+) -> Result<Option<ShrunkScenario>, Problem> {
     let end = invariant.map_or(TrialEnd::AnyViolation, |id| TrialEnd::Violation(id, None));
     shrink_until(scenario, end, files, find_first, event_budget)
 }
@@ -91,10 +88,10 @@ pub fn shrink_violation(
 pub fn shrink_until(
     scenario: &Scenario,
     end: TrialEnd,
-    files: &Given,
-    find_first: &FirstOf<'_>,
+    files: &InputFiles,
+    find_first: &FindFirst<'_>,
     event_budget: u64,
-) -> Result<Option<Shrunk>, Problem> {
+) -> Result<Option<ShrunkScenario>, Problem> {
     let script = Script::of(scenario);
     let run_original = |version| {
         let trial = run(&script, (end, u64::MAX, version), files)?;
@@ -145,7 +142,7 @@ pub fn shrink_until(
             script.len(),
         )
     };
-    Ok(Some(Shrunk {
+    Ok(Some(ShrunkScenario {
         scenario,
         violation,
         commands_before,
@@ -185,7 +182,7 @@ impl FailingRun {
 fn run(
     script: &Script,
     (end, max_events, version): (TrialEnd, u64, u32),
-    files: &Given,
+    files: &InputFiles,
 ) -> Result<Trial, Problem> {
     let (scenario, options) = (script.scenario_in(version), Options::default());
     trial_until(
@@ -197,7 +194,7 @@ fn run(
 }
 
 /// Finds the files of `load` commands in memory.
-pub(super) fn file_loader(files: &Given) -> impl FnMut(&str) -> Result<Files, String> + '_ {
+pub(super) fn file_loader(files: &InputFiles) -> impl FnMut(&str) -> Result<Files, String> + '_ {
     |path| {
         let files = files.get(path).cloned();
         files.ok_or_else(|| "no files were read from this path".to_owned())
@@ -214,8 +211,8 @@ struct Search<'a> {
     /// The smallest script so far. `failing_run` describes its failure.
     script: Script,
     failing_run: FailingRun,
-    files: &'a Given,
-    find_first: &'a FirstOf<'a>,
+    files: &'a InputFiles,
+    find_first: &'a FindFirst<'a>,
     /// The remaining budget, in events.
     event_budget: u64,
     runs: u64,

@@ -18,6 +18,6 @@ impl Signature {
 
     /// Whether the bug can cause this failure.
     pub fn matches(&self, failure: &Failure) -> bool {
-        self.0.is_some_and(|row| failure.is_of(row))
+        self.0.is_some_and(|row| failure.matches_known(row))
     }
 }

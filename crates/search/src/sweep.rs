@@ -14,23 +14,22 @@ use engine::{Continuation, run_continued};
 use scenario::action::{Action, ProcessAction};
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::{Command, Problem, Scenario};
-use world::Detail;
+use world::TraceOptions;
 
 pub use self::point::SweepPoint;
 use self::point::{DOWNTIME, points};
 use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
-use super::judge::Repeatable;
+use super::judge::ScenarioInputs;
 use super::removable::Removable;
 use super::script::action_of;
 use super::shrink::file_loader;
-use crate::Given;
+use crate::InputFiles;
 
 /// The outcome of a run with one fault. Runs are grouped by it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME SweepOutcome"]
-pub enum SweepEnding {
+pub enum SweepOutcome {
     /// The run passed.
     Held,
     /// An invariant was violated that the scenario does not expect to be violated.
@@ -47,7 +46,7 @@ pub enum SweepEnding {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SweepRun {
     /// The outcome without the details of this run.
-    pub ending: SweepEnding,
+    pub ending: SweepOutcome,
     /// A description of the outcome, with the numbers of this run.
     pub text: String,
 }
@@ -74,7 +73,7 @@ pub struct SweepTrial {
 #[derive(Debug)]
 pub struct Sweep<'a> {
     scenario: &'a Scenario,
-    files: &'a Given,
+    files: &'a InputFiles,
     options: Options,
     /// The faults are planned before this line, which starts the first process.
     line: usize,
@@ -95,7 +94,7 @@ impl<'a> Sweep<'a> {
     /// # Errors
     ///
     /// If the scenario cannot run, or starts no process at its top level.
-    pub fn of(scenario: &'a Scenario, files: &'a Given) -> Result<Self, Problem> {
+    pub fn of(scenario: &'a Scenario, files: &'a InputFiles) -> Result<Self, Problem> {
         Self::with_options(scenario, files, &Options::default())
     }
 
@@ -106,7 +105,7 @@ impl<'a> Sweep<'a> {
     /// As [`Self::of`].
     pub fn with_options(
         scenario: &'a Scenario,
-        files: &'a Given,
+        files: &'a InputFiles,
         options: &Options,
     ) -> Result<Self, Problem> {
         let starts = |line: &ScenarioLine| {
@@ -120,9 +119,9 @@ impl<'a> Sweep<'a> {
         };
         let line = scenario.lines.iter().position(starts).ok_or_else(|| {
             Problem::new(0..0, "no process starts, so no fault can be injected")
-                .suggesting("`start all`")
+                .with_suggestion("`start all`")
         })?;
-        let detail = Detail {
+        let detail = TraceOptions {
             messages: true,
             disk: true,
             progress: false,
@@ -133,7 +132,8 @@ impl<'a> Sweep<'a> {
         };
         let mut outcome = run(scenario, &traced, &mut file_loader(files))?;
         outcome.ignore_transcript();
-        Repeatable::new(scenario, options, files).attribute(&mut outcome.judgement, outcome.events);
+        ScenarioInputs::new(scenario, options, files)
+            .attribute(&mut outcome.judgement, outcome.events);
         Ok(Sweep {
             scenario,
             files,
@@ -149,14 +149,12 @@ impl<'a> Sweep<'a> {
     }
 
     /// The liveness property that does not hold after the scenario even without a fault. No run with a fault has to satisfy it.
-    #[deprecated = "RENAME unmet_liveness_property"]
-    pub fn unreached(&self) -> Option<&'static str> {
+    pub fn unmet_liveness_property(&self) -> Option<&'static str> {
         self.recovery.unmet_property()
     }
 
     /// The files that the scenario loads.
-    #[deprecated = "RENAME files"]
-    pub fn given(&self) -> &Given {
+    pub fn files(&self) -> &InputFiles {
         self.files
     }
 
@@ -174,27 +172,25 @@ impl<'a> Sweep<'a> {
     }
 
     /// The scenario with a fault at this point.
-    #[deprecated = "RENAME scenario_with_fault"]
-    pub fn with(&self, point: &SweepPoint) -> Scenario {
+    pub fn scenario_with_fault(&self, point: &SweepPoint) -> Scenario {
         self.with_commands(point.commands())
     }
 
     fn with_commands(&self, fault: Vec<Command>) -> Scenario {
         let mut lines = self.scenario.lines.clone();
         let fault = fault.into_iter();
-        let fault = fault.map(|command| ScenarioLine::Statement(Statement::made(command)));
+        let fault = fault.map(|command| ScenarioLine::Statement(Statement::new(command)));
         lines.splice(self.line..self.line, fault);
         Scenario { lines }
     }
 
     /// Runs the scenario with a fault at this point, and continues until the cluster has recovered or cannot.
     pub fn run(&self, point: &SweepPoint) -> SweepRun {
-        self.run_under(point, &self.options).0
+        self.run_with_options(point, &self.options).0
     }
 
     /// Like [`Self::run`], with other options. Also returns the whole outcome unless a command is impossible.
-    #[deprecated = "RENAME run_with_options"]
-    pub fn run_under(
+    pub fn run_with_options(
         &self,
         point: &SweepPoint,
         options: &Options,
@@ -207,7 +203,7 @@ impl<'a> Sweep<'a> {
     pub fn judge(&self, point: &SweepPoint) -> SweepTrial {
         let mut trial = self.trial(point, &self.options);
         if let Some(outcome) = &mut trial.outcome {
-            Repeatable::new(&trial.scenario, &self.options, self.files)
+            ScenarioInputs::new(&trial.scenario, &self.options, self.files)
                 .attribute(&mut outcome.judgement, outcome.events);
         }
         trial
@@ -283,7 +279,7 @@ impl<'a> Sweep<'a> {
         let (run, outcome, recovery) = match result {
             Ok((outcome, recovery)) => (classify(&outcome.judgement), Some(outcome), recovery),
             Err(problem) => {
-                let ending = SweepEnding::Stuck(without_numbers(&problem.message));
+                let ending = SweepOutcome::Stuck(without_numbers(&problem.message));
                 let text = format!("cannot continue: {}", problem.message);
                 (SweepRun { ending, text }, None, Vec::new())
             }
@@ -291,7 +287,7 @@ impl<'a> Sweep<'a> {
         let added = recovery
             .iter()
             .cloned()
-            .map(Statement::made)
+            .map(Statement::new)
             .map(ScenarioLine::Statement);
         let lines = [before, &added.collect::<Vec<_>>(), after].concat();
         SweepTrial {
@@ -309,26 +305,26 @@ impl<'a> Sweep<'a> {
 fn classify(judgement: &Judgement) -> SweepRun {
     if let Some(violation) = judgement.first_failure().map(|entry| &entry.violation) {
         return SweepRun {
-            ending: SweepEnding::Violated(Failure::of(violation)),
+            ending: SweepOutcome::Violated(Failure::of(violation)),
             text: violation.to_string(),
         };
     }
     let Some(failure) = judgement.failed_lines().next() else {
         return SweepRun {
-            ending: SweepEnding::Held,
+            ending: SweepOutcome::Held,
             text: "held".to_owned(),
         };
     };
     let message = without_time(&failure.message);
     SweepRun {
-        ending: SweepEnding::Unmet(without_numbers(message)),
+        ending: SweepOutcome::Unmet(without_numbers(message)),
         text: message.to_owned(),
     }
 }
 
-impl SweepEnding {
+impl SweepOutcome {
     /// Whether the run shows that the scenario does not survive its fault.
     pub fn is_failure(&self) -> bool {
-        !matches!(self, SweepEnding::Held | SweepEnding::BeforeRestart)
+        !matches!(self, SweepOutcome::Held | SweepOutcome::BeforeRestart)
     }
 }

@@ -2,7 +2,7 @@ use engine::playback::{Options, run};
 use releases::Release;
 use scenario::{Scenario, parse};
 
-use super::{EFFORT, Failure, Given, Shrunk, one_by_one, shrink};
+use super::{DEFAULT_EVENT_BUDGET, Failure, InputFiles, ShrunkScenario, find_sequentially, shrink};
 use crate::explore::{BugOverrides, Exploration, Profile};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
@@ -15,14 +15,19 @@ fn failing_seed() -> Scenario {
         .scenario()
 }
 
-fn run_shrink(scenario: &Scenario, event_budget: u64) -> Shrunk {
-    let result = shrink(scenario, &Given::new(), &one_by_one, event_budget);
+fn run_shrink(scenario: &Scenario, event_budget: u64) -> ShrunkScenario {
+    let result = shrink(
+        scenario,
+        &InputFiles::new(),
+        &find_sequentially,
+        event_budget,
+    );
     result.expect("the scenario runs").expect("the run fails")
 }
 
 #[test]
 fn a_failing_seed_becomes_a_short_scenario() {
-    let result = run_shrink(&failing_seed(), EFFORT / 30);
+    let result = run_shrink(&failing_seed(), DEFAULT_EVENT_BUDGET / 30);
     let text = result.scenario.to_string();
     assert!(result.commands <= 15, "{text}");
     assert_eq!(result.violation.id, "BOOT-1");
@@ -54,7 +59,7 @@ fn an_exhausted_budget_preserves_the_failure() {
 fn the_result_is_never_longer_than_the_given_scenario() {
     // Written out, this `repeat` has 40 commands.
     let repeated = "repeat 20\ncut 1 2\nmend 1 2\nend\n";
-    let text = run_shrink(&failing_seed(), EFFORT / 30)
+    let text = run_shrink(&failing_seed(), DEFAULT_EVENT_BUDGET / 30)
         .scenario
         .to_string();
     let start = text.find("start").expect("a node starts");
@@ -78,7 +83,12 @@ fn the_result_is_never_longer_than_the_given_scenario() {
 #[test]
 fn a_passing_scenario_is_not_shrunk() {
     let scenario = parse("controllers 1\nformat 1\nstart 1\nrun 2s\n").unwrap();
-    let result = shrink(&scenario, &Given::new(), &one_by_one, EFFORT);
+    let result = shrink(
+        &scenario,
+        &InputFiles::new(),
+        &find_sequentially,
+        DEFAULT_EVENT_BUDGET,
+    );
     assert_eq!(result, Ok(None));
 }
 

@@ -48,10 +48,10 @@ pub(crate) fn request_schema(prefix: RequestPrefix) -> Option<(&'static StructSc
     let (schema, first_flexible) = match prefix.api_key {
         envelope::API_KEY => (envelope::EnvelopeRequest::SCHEMA, 0),
         cluster::API_KEY => (cluster::DescribeClusterRequest::SCHEMA, 0),
-        key => Api::of_code(key)
+        key => Api::from_code(key)
             .map(|api| (wire::schema(api.request()), api.first_flexible_version()))?,
     };
-    Some((schema, Layout::of(prefix.version, first_flexible)))
+    Some((schema, Layout::for_version(prefix.version, first_flexible)))
 }
 
 /// The API keys and version ranges that this server supports for a release.
@@ -79,7 +79,7 @@ pub(crate) fn check(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejectio
 
 pub(crate) fn api_versions_layout(version: i16) -> Layout {
     let api = Api::Raft(ApiKey::ApiVersions);
-    Layout::of(version, api.first_flexible_version())
+    Layout::for_version(version, api.first_flexible_version())
 }
 
 pub(crate) fn api_versions(
@@ -115,7 +115,7 @@ pub(crate) fn api_versions(
             .insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
     }
     let response = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
-        .supporting(supported, prefix.version)
-        .finalized(finalized.epoch, finalized.levels);
+        .with_supported_features(supported, prefix.version)
+        .with_finalized_features(finalized.epoch, finalized.levels);
     Ok(prefix.response(&response, layout)?)
 }

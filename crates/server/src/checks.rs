@@ -70,7 +70,7 @@ pub(crate) fn wrong_partition_response(
     NormalizedRequest { frame, cluster_id }: &NormalizedRequest,
     decoded: &Result<Frame<RequestHeader>, DecodeError>,
 ) -> Result<Option<Bytes>, Rejection> {
-    let Some(Api::Raft(api)) = Api::of_code(prefix.api_key) else {
+    let Some(Api::Raft(api)) = Api::from_code(prefix.api_key) else {
         return Ok(None);
     };
     let field = match decoded.as_ref().map(|frame| &frame.message) {

@@ -230,7 +230,7 @@ impl Connection {
     fn response(&mut self, frame: &Bytes) -> Option<(Payload, i16)> {
         let (api, version, correlation_id) = self.requests.front()?.sent_header?;
         let decoded = Frame::<ResponseHeader>::decode(api, version, frame).ok()?;
-        let response = transit::typed(correlation_id, decoded.message).ok();
+        let response = transit::from_wire_message(correlation_id, decoded.message).ok();
         let response = response.filter(|_| decoded.header.correlation_id == correlation_id)?;
         self.requests.pop_front();
         Some((response, version))
@@ -240,7 +240,7 @@ impl Connection {
 impl PendingRequest {
     /// The frame in the newest version that both sides support; `None` if there is none, or if it cannot express the request.
     fn encode(&mut self, node: &Node, peer_versions: &[ApiVersionForm]) -> Option<Bytes> {
-        let (correlation_id, message) = transit::untyped(&self.payload)?;
+        let (correlation_id, message) = transit::to_wire_message(&self.payload)?;
         let api = message.kind().api;
         let local_versions = apis::versions(node.rules(), api.code())?;
         let peer_versions = peer_versions

@@ -51,7 +51,7 @@ pub(crate) fn describe(
     prefix: RequestPrefix,
     frame: &Bytes,
 ) -> Result<Bytes, Rejection> {
-    let layout = Layout::of(prefix.version, 0);
+    let layout = Layout::for_version(prefix.version, 0);
     let request: DescribeClusterRequest = RequestPrefix::request(frame, layout)?;
     let version = node.image().features().metadata_version();
     let features = node.rules().features;

@@ -43,7 +43,7 @@ message! {
 }
 
 pub(crate) fn decode(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
-    Ok(RequestPrefix::request(frame, Layout::of(0, 0))?)
+    Ok(RequestPrefix::request(frame, Layout::for_version(0, 0))?)
 }
 
 impl EnvelopeRequest {
@@ -67,7 +67,7 @@ impl EnvelopeRequest {
             .api_key;
         // Only the part that all versions of a header have is checked.
         if !KAFKA_APIS.iter().any(|keys| keys.contains(&key))
-            || !lenient::has_header(&self.request, Layout::of(0, 1))
+            || !lenient::has_header(&self.request, Layout::for_version(0, 1))
         {
             return Err(Errors::UNSUPPORTED_VERSION);
         }
@@ -89,12 +89,12 @@ pub(crate) fn encode_response(
         response: inner.ok().map(|frame| frame.slice(SIZE_BYTES..)),
         ..EnvelopeResponse::default()
     };
-    Ok(prefix.response(&response, Layout::of(0, 0))?)
+    Ok(prefix.response(&response, Layout::for_version(0, 0))?)
 }
 
 /// Whether a broker may forward this API. Source: `4.4:clients/…/common/protocol/ApiKeys.java`.
 pub(crate) fn is_forwardable(api_key: i16) -> bool {
-    match Api::of_code(api_key) {
+    match Api::from_code(api_key) {
         Some(Api::Raft(api)) => matches!(
             api,
             ApiKey::DescribeQuorum | ApiKey::AddRaftVoter | ApiKey::RemoveRaftVoter

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use determinism::{Digest, Time};
-use node::{Connection, Ended, Node, Payload, Sender, Thread, Versions};
+use node::{Connection, Node, Payload, Sender, Termination, Thread, Versions};
 use protocol::Address;
 use protocol::wire::{DecodeError, EncodeError};
 use records::NodeId;
@@ -40,8 +40,7 @@ impl Input {
     }
 
     /// The inverse of [`Self::parts`]; `None` for an unknown name.
-    #[deprecated = "RENAME from_parts"]
-    pub fn of_parts(name: &str, id: u64, frame: Bytes) -> Option<Self> {
+    pub fn from_parts(name: &str, id: u64, frame: Bytes) -> Option<Self> {
         let others = [
             Input::Timeout,
             Input::Request(id, frame.clone()),
@@ -136,7 +135,7 @@ pub struct Step {
     /// A hash of the outputs, the new state of the node, and the last batch of its log.
     pub hash: u64,
     /// Set if the node has stopped or failed. The driver then applies the outputs, and exits.
-    pub ended: Option<Ended>,
+    pub ended: Option<Termination>,
 }
 
 impl Step {

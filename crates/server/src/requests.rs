@@ -167,7 +167,7 @@ fn route_request(
     {
         return pending.error(error, text).map(Route::Respond);
     }
-    match transit::typed(prefix.correlation_id, message) {
+    match transit::from_wire_message(prefix.correlation_id, message) {
         Ok(payload) => Ok(Route::ToNode(Box::new((pending, payload)))),
         Err(unmodelled) => {
             tracing::warn!(api_key = prefix.api_key, "refuses a request: {unmodelled}");
@@ -214,7 +214,7 @@ impl PendingRequest {
                 outcome: Err(error),
                 ..
             } => self.error(error_code(error), &error.to_string()),
-            _ => self.frame(transit::untyped(reply).map(|(_, message)| message)),
+            _ => self.frame(transit::to_wire_message(reply).map(|(_, message)| message)),
         }
     }
 

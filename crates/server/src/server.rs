@@ -2,7 +2,7 @@
 
 use determinism::{Digest, Time};
 use disk::Disk;
-use node::{Destination, Ended, Lifecycle, Node, RaftEvent, Thread};
+use node::{Destination, Lifecycle, Node, RaftEvent, Termination, Thread};
 
 use crate::client::Client;
 use crate::io::{Input, Mode, Step};
@@ -77,7 +77,7 @@ impl Server {
             }
         }
         if node.lifecycle() == Lifecycle::Stopped {
-            step.ended.get_or_insert(Ended::Stopped);
+            step.ended.get_or_insert(Termination::Stopped);
         }
         let mut digest = Digest::new();
         node.digest(&mut digest);

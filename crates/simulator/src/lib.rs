@@ -23,20 +23,23 @@ mod compat;
 pub use ::rehearse::upgrade;
 pub use ::search::explore;
 pub use ::world::{
-    ADMINISTRATOR, AdminRequest, AdminResponse, Detail, Direction, DiskFault, DiskState, Down,
-    Fate, FaultEffect, FileView, LinkState, Machine, MessageFate, MessageRule, NamePattern,
-    Network, Resolved, SimDisk, TraceEvent, Wire, World,
+    ADMINISTRATOR, AdminRequest, AdminResponse, Direction, DiskFault, DiskState, DnsResult,
+    DownReason, FaultEffect, FileView, LinkState, Machine, MessageFate, MessageRule, NamePattern,
+    Network, SendOutcome, SimDisk, TraceEvent, TraceOptions, Wire, World,
 };
 pub use compat::FileSight;
 pub use drive;
 pub use engine::describe;
 pub use search;
 #[doc(hidden)]
-pub use world::{AdministratorAnswer, Question, Sight};
+pub use world::{
+    AdministratorAnswer, DnsResult as Resolved, DownReason as Down, Question, SendOutcome as Fate,
+    Sight, TraceOptions as Detail,
+};
 
 /// The verdict on a finished run.
 pub mod judge {
-    pub use ::invariants::{ExitExcuse, ProcessExit, Skip};
+    pub use ::invariants::{ExitJustification, ProcessExit, Skip};
     pub use engine::judge::{
         Accepted, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement, NotChecked,
         Policy, Status, Transcript,
@@ -45,11 +48,16 @@ pub mod judge {
 
 /// Machines, network, disks, and the order of events.
 pub mod world {
+    #[doc(hidden)]
+    pub use self::{
+        DnsResult as Resolved, DownReason as Down, STOP_TIMEOUT as STOP_LIMIT, SendOutcome as Fate,
+        TraceOptions as Detail,
+    };
     pub use ::world::{
-        ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Detail, Direction, DiskFault,
-        DiskState, Down, EPOCH_MS, EnabledEvent, Fate, FaultEffect, FileView, LinkState, Machine,
-        MessageFate, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, Resolved,
-        SCOPE_TARGET, STOP_LIMIT, SimDisk, TraceEvent, Wire, World,
+        ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Direction, DiskFault, DiskState,
+        DnsResult, DownReason, EPOCH_MS, EnabledEvent, FaultEffect, FileView, LinkState, Machine,
+        MessageFate, MessageRule, NamePattern, Network, NotEnabled, PendingMessage, SCOPE_TARGET,
+        STOP_TIMEOUT, SendOutcome, SimDisk, TraceEvent, TraceOptions, Wire, World,
     };
     #[doc(hidden)]
     pub use ::world::{
@@ -83,11 +91,15 @@ pub mod invariants {
     /// The observations of a run that the invariants check.
     pub mod observation {
         #[doc(hidden)]
+        pub use self::{
+            AdminOutcome as Answer, LogStartState as LogBegin, ObservedImage as KnownUpTo,
+        };
+        #[doc(hidden)]
         pub use ::invariants::observation::AdminChange as Wish;
         pub use ::invariants::observation::{
-            AdminChange, Answer, ElectionState, ExpectedBootstrap, FormattedDisk, KnownUpTo,
-            Leadership, LogBegin, Observation, Observed, ObservedActivation, SnapshotContent,
-            Voters,
+            AdminChange, AdminOutcome, ElectionState, ExpectedBootstrap, FormattedDisk, Leadership,
+            LogStartState, Observation, Observed, ObservedActivation, ObservedImage,
+            SnapshotContent, Voters,
         };
 
         pub use crate::compat::Beliefs;
@@ -110,16 +122,21 @@ pub mod observer {
 /// Simulates upgrades and restarts on copies of a cluster's log directories.
 pub mod rehearse {
     #[doc(hidden)]
+    pub use self::{
+        EntryFilter as WantIn, RunResults as Timings, ScannedDirectory as FoundDirectory,
+        join_ids as sequence,
+    };
+    #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
     pub use ::rehearse::{
         ActivationOutcome, Audit, Availability, BrokerOutcome, CrashPoint, DamageKind, Edit,
-        Entity, FileDamage, FoundDirectory, Inventory, LoadedNode, Loss, LossCause, MessageLoss,
+        Entity, EntryFilter, FileDamage, Inventory, LoadedNode, Loss, LossCause, MessageLoss,
         MessageState, Messages, NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd,
         PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal,
-        RollOrder, Rollback, RollbackCheck, RunGroup, RunKey, SegmentOffsets, Segments, Skew,
-        StartEvent, StartOrder, Step, Timings, ToolOutput, UnknownReason, UnknownReplica,
-        UnreadFolder, WantIn, catch_up, crash_points, describe_releases, differences, entity_list,
-        first_leader, level_name, load, rehearse, rehearse_against, sequence, upgrade,
+        RollOrder, Rollback, RollbackCheck, RunGroup, RunKey, RunResults, ScannedDirectory,
+        SegmentOffsets, Segments, Skew, StartEvent, StartOrder, Step, ToolOutput, UnknownReason,
+        UnknownReplica, UnreadFolder, catch_up, crash_points, describe_releases, differences,
+        entity_list, first_leader, join_ids, level_name, load, rehearse, rehearse_against, upgrade,
     };
     #[doc(hidden)]
     pub use ::rehearse::{Beat, Ending, Exchange, LookBack, on};
@@ -144,10 +161,13 @@ pub mod rehearse {
 
     /// The causes of an outage, and the changes that may help.
     pub mod diagnose {
+        #[doc(hidden)]
+        pub use self::FileLocation as Place;
         pub use ::rehearse::diagnose::{
-            Assumption, Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
-            RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, before_start, causes_of_loss,
-            deduplicate, differing_logs, findings, majority_end, new_directory_id, voter_directory,
+            Assumption, Cause, CreatedNode, FileLocation, Finding, NodeFacts, Position,
+            ProcedureKind, RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, before_start,
+            causes_of_loss, deduplicate, differing_logs, findings, majority_end, new_directory_id,
+            voter_directory,
         };
         #[doc(hidden)]
         pub use ::rehearse::diagnose::{apart, gathered};
@@ -158,25 +178,32 @@ pub mod rehearse {
 
 /// The scenario language, and its execution.
 pub mod scenario {
+    #[doc(hidden)]
+    pub use self::{
+        ExpectedOutcome as Demand, LineColumn as Place, with_version_line as versioned,
+    };
     pub use ::scenario::rule_file::rule_set;
     pub use ::scenario::{
-        Action, Command, Condition, Demand, Place, Problem, Scenario, ScenarioLine, Span, Spanned,
-        Statement, VERSION, action, check, command, condition, document, duration, feature_level,
-        is_secret, known_feature, limits, mask_urls, moment, nearest, nearest_key, parse,
-        parse_command, secrets, verbs, versioned, without_secrets,
+        Action, Command, Condition, ExpectedOutcome, LineColumn, Problem, Scenario, ScenarioLine,
+        Span, Spanned, Statement, VERSION, action, check, command, condition, document, duration,
+        feature_level, is_secret, known_feature, limits, mask_urls, moment, nearest, nearest_key,
+        parse, parse_command, secrets, verbs, with_version_line, without_secrets,
     };
     pub use engine::playback as run;
 }
 
 /// Actions, conditions, and the loop that advances time.
 pub mod run {
+    #[doc(hidden)]
+    pub use self::{ClusterSpec as Setting, IdPlaceholders as Roles, LineColumn as Place};
     pub use ::scenario::{
-        Action, Condition, Place, Problem, Span, Spanned, action, condition, duration,
+        Action, Condition, LineColumn, Problem, Span, Spanned, action, condition, duration,
         feature_level, moment, nearest, nearest_key,
     };
     pub use engine::run::{
-        ActionOutput, Agent, BugOverrides, Delays, Files, PartitionStates, RegisteredBroker, Roles,
-        RollingRestart, Run, Setting, Truth, setting, until_stopped, version_name,
+        ActionOutput, Agent, BugOverrides, ClusterSpec, Delays, Files, IdPlaceholders,
+        PartitionStates, RegisteredBroker, RollingRestart, Run, Truth, setting, until_stopped,
+        version_name,
     };
     #[doc(hidden)]
     pub use engine::run::{Quirks, Said};

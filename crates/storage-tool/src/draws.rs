@@ -78,8 +78,7 @@ pub fn salt_text(random: [u8; 17]) -> Vec<u8> {
 
 /// Returns preset directory ids and timestamps first, and then falls back to `D`.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME PresetValues"]
-pub struct Prescribed<D> {
+pub struct PresetValues<D> {
     ids_by_path: BTreeMap<String, Uuid>,
     ids: VecDeque<Uuid>,
     timestamps_ms: VecDeque<i64>,
@@ -87,11 +86,10 @@ pub struct Prescribed<D> {
     fallback: D,
 }
 
-impl<D: Draws> Prescribed<D> {
+impl<D: Draws> PresetValues<D> {
     /// Begins without preset values, so all values come from `fallback`.
-    #[deprecated = "RENAME with_fallback"]
-    pub fn over(fallback: D) -> Self {
-        Prescribed {
+    pub fn with_fallback(fallback: D) -> Self {
+        PresetValues {
             ids_by_path: BTreeMap::new(),
             ids: VecDeque::new(),
             timestamps_ms: VecDeque::new(),
@@ -101,21 +99,18 @@ impl<D: Draws> Prescribed<D> {
     }
 
     /// Sets the id of one directory.
-    #[deprecated = "RENAME set_directory_id"]
-    pub fn directory(&mut self, path: &str, id: Uuid) {
+    pub fn set_directory_id(&mut self, path: &str, id: Uuid) {
         self.ids_by_path.insert(path.to_owned(), id);
     }
 
     /// Sets the id of the next directory without a preset id. With `--standalone`, the metadata directory comes first,
     /// and the others follow in ascending order.
-    #[deprecated = "RENAME push_directory_id"]
-    pub fn next_directory(&mut self, id: Uuid) {
+    pub fn push_directory_id(&mut self, id: Uuid) {
         self.ids.push_back(id);
     }
 
     /// Queues the next clock reading. After the last one, the clock does not advance.
-    #[deprecated = "RENAME push_timestamp"]
-    pub fn reading(&mut self, ms: i64) {
+    pub fn push_timestamp(&mut self, ms: i64) {
         self.timestamps_ms.push_back(ms);
     }
 
@@ -129,7 +124,7 @@ impl<D: Draws> Prescribed<D> {
     }
 }
 
-impl<D: Draws> Draws for Prescribed<D> {
+impl<D: Draws> Draws for PresetValues<D> {
     fn directory_id(&mut self, directory: &str) -> Uuid {
         let by_path = self.ids_by_path.remove(directory);
         by_path
@@ -161,12 +156,12 @@ mod tests {
     #[test]
     fn prescribed_values_come_first() {
         let id = |byte: u8| Uuid::from_bytes([byte; 16]);
-        let mut draws = Prescribed::over(SeededDraws::new(Rng::from_seed(1), 7));
+        let mut draws = PresetValues::with_fallback(SeededDraws::new(Rng::from_seed(1), 7));
         assert_eq!(draws.now_ms(), 7);
-        draws.directory("/b", id(2));
-        draws.next_directory(id(1));
-        draws.reading(10);
-        draws.reading(20);
+        draws.set_directory_id("/b", id(2));
+        draws.push_directory_id(id(1));
+        draws.push_timestamp(10);
+        draws.push_timestamp(20);
         assert_eq!(
             (draws.directory_id("/a"), draws.directory_id("/b")),
             (id(1), id(2))
@@ -176,7 +171,7 @@ mod tests {
             [draws.now_ms(), draws.now_ms(), draws.now_ms()],
             [10, 20, 20]
         );
-        draws.directory("/z", id(3));
+        draws.set_directory_id("/z", id(3));
         assert_eq!(
             draws.unused_ids().collect::<Vec<_>>(),
             [(Some("/z"), id(3))]

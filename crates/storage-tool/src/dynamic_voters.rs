@@ -5,7 +5,7 @@ use std::fmt;
 use std::net::{Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
-use config::whole_number;
+use config::parse_java_integer;
 use records::{NodeId, Uuid};
 
 /// A voter of a new quorum.
@@ -102,7 +102,7 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     let (id, rest) = text
         .split_once('@')
         .ok_or_else(|| malformed("it has no `@` after the id"))?;
-    let id: i32 = whole_number(id).ok_or_else(|| invalid("node id", id))?;
+    let id: i32 = parse_java_integer(id).ok_or_else(|| invalid("node id", id))?;
     if id < 0 {
         return Err(malformed(&format!("the node id {id} is negative")));
     }
@@ -121,7 +121,7 @@ fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     let (port, directory_id) = rest
         .split_once(':')
         .ok_or_else(|| malformed("it has no `:` after the port"))?;
-    let port = whole_number::<i32>(port)
+    let port = parse_java_integer::<i32>(port)
         .and_then(|number| u16::try_from(number).ok())
         .ok_or_else(|| invalid("port", port))?;
     let directory_id = directory_id

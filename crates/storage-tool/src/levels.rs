@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use config::{ServerConfig, whole_number};
+use config::{ServerConfig, parse_java_integer};
 use records::feature::{
     Feature, FeatureLevel, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo,
     UnstableFeatureVersions,
@@ -24,7 +24,7 @@ pub(crate) fn parse_requested(features: &[String]) -> Result<Levels, Refusal> {
     for feature in features {
         let parsed = feature
             .split_once('=')
-            .and_then(|(name, level)| Some((name.trim(), whole_number(level.trim())?)));
+            .and_then(|(name, level)| Some((name.trim(), parse_java_integer(level.trim())?)));
         let (name, level) = parsed.ok_or_else(|| Refusal::FeatureSyntax {
             found: feature.clone(),
         })?;

@@ -54,7 +54,7 @@ mod version;
 mod voters_record;
 mod write;
 
-pub use draws::{Draws, Prescribed, SeededDraws, salt_text};
+pub use draws::{Draws, PresetValues, SeededDraws, salt_text};
 pub use info::{DirectoryInfo, info};
 pub use plan::{DirectoryKind, FormatPlan, PlannedDirectory, plan};
 pub use refusal::{FormatError, Refusal};

@@ -5,7 +5,7 @@ use disk::{Disk, DiskError, path};
 use raft_log::checkpoint::{
     BOOTSTRAP_SNAPSHOT_ID, CheckpointWriter, KRaftRecords, RawSnapshotWriter,
 };
-use raft_log::file::Leftover;
+use raft_log::file::TempFileCleanup;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{file, legacy};
 use records::control::KRaftVersionRecord;
@@ -37,7 +37,7 @@ impl FormatPlan {
         draws: &mut impl Draws,
     ) -> Result<(), DiskError> {
         let dir = &directory.path;
-        disk.create_dir_all(&path::without_dots(dir))?;
+        disk.create_dir_all(&path::normalize(dir))?;
         if self.writes_legacy_file() {
             let content =
                 legacy::to_bytes(&self.bootstrap_records, || draws.now_ms()).expect(PLAN_INVARIANT);
@@ -55,7 +55,7 @@ impl FormatPlan {
         let date = java_date(draws.now_ms());
         let meta = directory.meta.to_bytes(&date);
         let target = path::join(dir, meta_properties::FILE_NAME);
-        file::replace(disk, &target, &meta, Leftover::Removed)
+        file::replace(disk, &target, &meta, TempFileCleanup::Remove)
     }
 
     /// Writes the snapshot at offset 0. Before 4.4 it contains only control records, because `bootstrap.checkpoint`

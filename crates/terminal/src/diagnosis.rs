@@ -3,7 +3,11 @@
 use std::{fmt, io};
 
 use determinism::visible;
-use disk::tree::NotRead;
+use disk::tree::SkippedEntry;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::list_unreadable as listed;
 
 /// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;
@@ -68,9 +72,8 @@ impl Diagnosis {
 
     /// Lists the entries that were not read, one on each line. A long list is shortened.
     #[must_use]
-    #[deprecated = "RENAME with_unreadable"]
-    pub fn found_each(mut self, unreadable: &[NotRead]) -> Self {
-        self.found.extend(listed(unreadable));
+    pub fn with_unreadable(mut self, unreadable: &[SkippedEntry]) -> Self {
+        self.found.extend(list_unreadable(unreadable));
         self
     }
 
@@ -103,8 +106,7 @@ impl fmt::Display for Diagnosis {
 }
 
 /// The entries that were not read, one on each line. A long list is shortened.
-#[deprecated = "RENAME list_unreadable"]
-pub fn listed(unreadable: &[NotRead]) -> Vec<String> {
+pub fn list_unreadable(unreadable: &[SkippedEntry]) -> Vec<String> {
     let mut lines: Vec<String> = unreadable
         .iter()
         .take(MAX_LISTED)

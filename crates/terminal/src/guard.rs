@@ -6,7 +6,7 @@
 
 use std::io::{self, Write};
 
-use determinism::{is_hidden, push_escape};
+use determinism::{needs_escape, push_escape};
 
 use crate::Style;
 
@@ -91,7 +91,7 @@ impl<'a> Guard<'a> {
             // Invalid UTF-8 becomes the replacement character.
             return Some((1, Some(String::from("\u{fffd}"))));
         };
-        if !is_hidden(character) || matches!(character, '\n' | '\t') {
+        if !needs_escape(character) || matches!(character, '\n' | '\t') {
             return Some((length, None));
         }
         let mut escaped = String::new();

@@ -3,6 +3,7 @@
 //! Reading order: [`Console`] (the streams and their style), [`guard`] (keeps control characters out of them), [`Diagnosis`]
 //! (the format of errors), [`Exit`], [`Interrupt`].
 
+mod compat;
 pub mod console;
 pub mod diagnosis;
 pub mod exit;

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 
 use engine::describe::visible;
-use engine::playback::look;
+use engine::playback::inspect;
 use engine::run::Run;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::command::Command;
-use scenario::verbs::looking::Looking;
+use scenario::verbs::looking::Inspection;
 
 use super::replay::Replay;
 
@@ -73,9 +73,9 @@ fn differences(replay: &Replay, stop: usize) -> Vec<String> {
     let nodes: BTreeSet<NodeId> = entries.filter_map(|entry| entry.node).collect();
     let mut lines = Vec::new();
     for node in nodes {
-        for query in [Looking::Image, Looking::Files] {
-            let old_lines = query_output(&before, &query(Nodes::one(node)));
-            let new = query_output(&after, &query(Nodes::one(node))).into_iter();
+        for query in [Inspection::Image, Inspection::Files] {
+            let old_lines = query_output(&before, &query(Nodes::single(node)));
+            let new = query_output(&after, &query(Nodes::single(node))).into_iter();
             let new = new.filter(|line| !old_lines.contains(line));
             lines.extend(new.map(|line| format!("+ node {node}: {line}")));
         }
@@ -84,8 +84,8 @@ fn differences(replay: &Replay, stop: usize) -> Vec<String> {
 }
 
 /// The output of a query command, with runs of whitespace collapsed so that lines can be compared.
-fn query_output(run: &Run, query: &Looking) -> Vec<String> {
-    let lines = look(run, query).into_iter();
+fn query_output(run: &Run, query: &Inspection) -> Vec<String> {
+    let lines = inspect(run, query).into_iter();
     lines
         .map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "))
         .collect()

@@ -45,7 +45,7 @@ pub fn run(
     let mut stepper = match Stepper::new(source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
-            let rendered = LocatedProblem::new(source, problem).rendered(console.style);
+            let rendered = LocatedProblem::new(source, problem).render(console.style);
             write!(console.err, "{rendered}")?;
             return Ok(Exit::BadInput);
         }
@@ -60,8 +60,7 @@ pub fn run(
 }
 
 /// The verdict that the debugger shows for a scenario. This needs no terminal.
-#[deprecated = "RENAME verdict"]
-pub fn judge(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario::Problem> {
+pub fn verdict(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario::Problem> {
     Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.replay.judgement)
 }
 

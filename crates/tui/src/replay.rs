@@ -4,14 +4,14 @@ use engine::describe::visible;
 use engine::judge::{Judgement, Transcript};
 use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
 use engine::playback::{History, Options, Stop};
-use engine::run::{Roles, Run};
+use engine::run::{IdPlaceholders, Run};
 use files::json::Secrets;
 use files::loader::Loader;
 use records::NodeId;
 use scenario::command::Command;
 use scenario::document::Statement;
-use scenario::{Place, Problem, Scenario, parse, without_secrets};
-use search::Repeatable;
+use scenario::{LineColumn, Problem, Scenario, parse, without_secrets};
+use search::ScenarioInputs;
 
 use super::lanes::Lanes;
 
@@ -24,7 +24,7 @@ pub(super) struct Replay {
     pub(super) judgement: Judgement,
     pub(super) lanes: Lanes,
     pub(super) secrets: Secrets,
-    id_placeholders: Roles,
+    id_placeholders: IdPlaceholders,
 }
 
 impl Replay {
@@ -39,17 +39,17 @@ impl Replay {
         };
         let Some(last) = history.stops().len().checked_sub(1) else {
             let problem = Problem::new(0..0, "nothing happens in this scenario");
-            return Err(problem.suggesting("add commands such as `format 1` and `start 1`"));
+            return Err(problem.with_suggestion("add commands such as `format 1` and `start 1`"));
         };
         let mut judgement = history.outcome().judgement.clone();
         judgement.policy.transcript = Transcript::Ignored;
         judgement.locate(&text);
-        Repeatable::new(&scenario, &Options::default(), &load.loaded)
+        ScenarioInputs::new(&scenario, &Options::default(), &load.loaded)
             .attribute(&mut judgement, history.outcome().events);
         Ok(Replay {
             judgement,
             lanes: Lanes::of(&history),
-            id_placeholders: history.state(last).roles().clone(),
+            id_placeholders: history.state(last).placeholders().clone(),
             text,
             scenario,
             history,
@@ -78,7 +78,7 @@ impl Replay {
 
     /// The zero-based line of the command during which `stop` happened.
     pub(super) fn line(&self, stop: usize) -> usize {
-        Place::of(&self.text, self.statement(stop).command.span.start).line - 1
+        LineColumn::from_offset(&self.text, self.statement(stop).command.span.start).line - 1
     }
 
     /// Whether no earlier stop belongs to the same command.

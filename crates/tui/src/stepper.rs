@@ -2,15 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use engine::playback::look;
+use engine::playback::inspect;
 use files::json::Secrets;
 use files::loader::Loader;
-use files::scenarios::{ScenarioText, moved, write_new};
+use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use records::NodeId;
 use scenario::command::Command;
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::verbs::time::Timing;
-use scenario::{Place, Problem, check, parse, parse_command};
+use scenario::{LineColumn, Problem, check, parse, parse_command};
 use tui_input::Input;
 
 use super::replay::Replay;
@@ -71,7 +71,7 @@ pub(super) struct Stepper {
 
 impl Stepper {
     pub(super) fn new(source: &ScenarioText, secrets: Secrets) -> Result<Self, Problem> {
-        let mut loader = Loader::beside(&source.path);
+        let mut loader = Loader::for_scenario(&source.path);
         let replay = Replay::new(&source.text, secrets, &mut loader)?;
         let message = if replay.judgement.passed() {
             ""
@@ -250,7 +250,7 @@ impl Stepper {
             let run = self.replay.history.state_with_journal(self.cursor);
             return Ok(Mode::Page {
                 title: text.trim().to_owned(),
-                lines: look(&run, &query),
+                lines: inspect(&run, &query),
                 from: 0,
             });
         }
@@ -265,7 +265,7 @@ impl Stepper {
             // The command has become a part of the current stop.
             self.cursor.min(stops.len() - 1)
         };
-        let number = Place::of(&self.replay.text, position + newline.len()).line;
+        let number = LineColumn::from_offset(&self.replay.text, position + newline.len()).line;
         self.message = format!("line {number} is new: {}", self.replay.redact(&line));
         Ok(Mode::Run)
     }
@@ -289,7 +289,7 @@ impl Stepper {
     fn apply_edit(&mut self, text: &str) -> Result<(), String> {
         let replay = Replay::new(text, self.replay.secrets, &mut self.loader);
         let replay = replay.map_err(|problem| {
-            let line = Place::of(text, problem.span.start).line;
+            let line = LineColumn::from_offset(text, problem.span.start).line;
             format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
         let before = self.replace_replay(replay);
@@ -322,7 +322,7 @@ impl Stepper {
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
         let command = parse_command(&line).map_err(|problem| describe(&problem))?;
-        let Command::Judging(Judging::Expect(condition, _)) = command else {
+        let Command::Judging(Assertion::Expect(condition, _)) = command else {
             return Err(format!("`{text}` is not a condition"));
         };
         check_text(&format!("{}\n{line}\n", self.replay.text))?;
@@ -348,7 +348,7 @@ impl Stepper {
         let printed = &self.replay.history.outcome().printed;
         let text = self.replay.scenario.bless(&self.replay.text, printed);
         let path = Path::new(name.trim());
-        let new_text = moved(&text, &self.path, path);
+        let new_text = rebase_paths(&text, &self.path, path);
         let result = new_text.and_then(|text| write_new(path, &text, "this key"));
         result.map_err(|error| {
             let lines = error.to_string();

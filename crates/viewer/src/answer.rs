@@ -34,14 +34,13 @@ struct Request {
 }
 
 /// Runs a scenario. The request and the response are JSON. The response is a [`Recording`], or `{"problem": …, "line": …}`.
-#[deprecated = "RENAME handle_request"]
-pub fn answer(request: &str) -> String {
+pub fn handle_request(request: &str) -> String {
     let request = match serde_json::from_str::<Request>(request) {
         Ok(request) => request,
         Err(error) => return error_response(&error.to_string(), None),
     };
     run_request(&request).unwrap_or_else(|problem| {
-        let line = (problem.span.end > 0).then(|| problem.place(&request.text).line);
+        let line = (problem.span.end > 0).then(|| problem.position(&request.text).line);
         let hint = problem.suggestion.map(|hint| format!(" ({hint})"));
         let text = problem.message + &hint.unwrap_or_default();
         error_response(&text, line)

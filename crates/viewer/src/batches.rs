@@ -14,7 +14,7 @@ use serde_json::Value;
 
 use crate::budget::{Budget, MAX_LISTED_BATCHES};
 use crate::embedded::Omission;
-use crate::{Each, redact};
+use crate::{MappedSlice, redact};
 
 /// The batches of all logs and files, without duplicates.
 #[derive(Default)]
@@ -167,7 +167,7 @@ impl Batches {
 
     /// `[first offset, last offset, epoch, record, …]` for each batch.
     pub(crate) fn records(&self) -> impl Serialize {
-        Each(
+        MappedSlice(
             &self.list,
             |InternedBatch { batch, has_records }: &InternedBatch| {
                 let first = [
@@ -201,7 +201,7 @@ impl Batches {
     /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,
     /// one after the other. Secret bytes are zeros.
     pub(crate) fn bytes(&self) -> impl Serialize {
-        Each(
+        MappedSlice(
             &self.list,
             |InternedBatch { batch, has_records }: &InternedBatch| {
                 let (records, mut bytes) = if *has_records {

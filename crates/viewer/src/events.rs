@@ -7,7 +7,7 @@ use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessActi
 use scenario::{Action, Command, parse_command};
 use serde::Serialize;
 use serde_json::{Value, json};
-use world::{STOP_LIMIT, TraceEvent};
+use world::{STOP_TIMEOUT, TraceEvent};
 
 use crate::batches::{Batches, to_i64};
 
@@ -154,7 +154,7 @@ fn action(command: &str) -> Option<ActionAttributes> {
         },
         Action::Process(ProcessAction::Stop(nodes, limit)) => ActionAttributes::Stop {
             nodes: node_ids(&nodes),
-            limit: limit.unwrap_or(STOP_LIMIT).as_micros(),
+            limit: limit.unwrap_or(STOP_TIMEOUT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
@@ -193,7 +193,7 @@ fn details(event: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::Claimed(epoch) => json!(["claim", epoch]),
         JournalEvent::Active(epoch, text) => json!(["active", epoch, text]),
         JournalEvent::Warned(text) => json!(["warn", text]),
-        JournalEvent::Broker(id, state) => json!(["broker", id.0, state.words()]),
+        JournalEvent::Broker(id, state) => json!(["broker", id.0, state.description()]),
         JournalEvent::BrokerExited(id, reason) => {
             json!(["broker", id.0, format!("exits: {reason}")])
         }

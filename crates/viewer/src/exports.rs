@@ -25,7 +25,7 @@ pub extern "C" fn input(length: usize) -> *const u8 {
 #[unsafe(no_mangle)]
 pub extern "C" fn run() -> usize {
     let request = INPUT.take();
-    let response = crate::answer(&String::from_utf8_lossy(&request));
+    let response = crate::handle_request(&String::from_utf8_lossy(&request));
     let length = response.len();
     OUTPUT.set(response);
     length

@@ -2,7 +2,7 @@
 //!
 //! [`Recording`] converts a run to data, and [`write()`] writes a page with this data. The source of the page is plain HTML,
 //! CSS and JavaScript in `page/`. If the page contains the simulator as a WebAssembly module, the reader can change a scenario
-//! and run it again. The page then calls [`answer`] through `exports`. A page without this module shows only recorded runs, and
+//! and run it again. The page then calls [`handle_request`] through `exports`. A page without this module shows only recorded runs, and
 //! tells the reader so.
 //!
 //! ```
@@ -30,10 +30,10 @@ mod verdict;
 
 use std::io::{self, BufWriter, Write};
 
-pub use answer::answer;
+pub use answer::handle_request;
 use base64::prelude::BASE64_STANDARD;
 use base64::write::EncoderWriter;
-pub use each::Each;
+pub use each::MappedSlice;
 pub use embedded::Embedding;
 use engine::playback::{Options, States};
 use flate2::Compression;
@@ -46,7 +46,7 @@ pub use report::Report;
 pub use saved::with_options;
 use serde::Serialize;
 pub use verdict::{Status, Verdict};
-use world::Detail;
+use world::TraceOptions;
 
 #[doc(hidden)]
 pub use crate::compat::is_alive;
@@ -91,7 +91,7 @@ const SCRIPTS: [&str; 20] = [
 /// The options with which a scenario must run, so that a page can show everything.
 pub fn options() -> Options {
     Options {
-        detail: Detail {
+        detail: TraceOptions {
             messages: true,
             disk: true,
             progress: true,
@@ -108,8 +108,7 @@ pub fn has_simulator() -> bool {
 
 /// A scenario that the reader of a playground can run.
 #[derive(Clone, Debug, Serialize)]
-#[deprecated = "RENAME PlaygroundScenario"]
-pub struct Exercise {
+pub struct PlaygroundScenario {
     /// The name of the scenario file.
     pub file: String,
     pub text: String,
@@ -152,7 +151,7 @@ impl Report<'_> {
 }
 
 /// Writes a page without runs. The page makes them from the scenarios, so this build must include the simulator: see [`has_simulator`].
-pub fn write_playground(out: &mut impl Write, scenarios: &[Exercise]) -> io::Result<()> {
+pub fn write_playground(out: &mut impl Write, scenarios: &[PlaygroundScenario]) -> io::Result<()> {
     write_page(out, None, &page_index(scenarios, &[], None), |_| Ok(()))
 }
 

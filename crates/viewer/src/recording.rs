@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge;
 use engine::playback::{
-    Changed, Files, FinalNodeState, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange,
+    Files, FinalNodeState, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, StateDelta,
     Verdict,
 };
 use releases::Release;
-use scenario::{Place, Scenario};
-use search::{Repeatable, cause_of_violation};
+use scenario::{LineColumn, Scenario};
+use search::{ScenarioInputs, cause_of_violation};
 use serde::Serialize;
 use serde::ser::{SerializeMap, Serializer};
 use serde_json::{Value, json};
@@ -20,7 +20,7 @@ use crate::budget::Budget;
 use crate::embedded::{Embedding, Omission};
 use crate::events::EventEncoder;
 use crate::saved::{Download, DownloadError};
-use crate::{Each, Report, Status};
+use crate::{MappedSlice, Report, Status};
 
 /// A run of a scenario, in the format that the page reads. `EventEncoder` encodes the events. An event refers to a batch by
 /// its index in `batches`. A change of a file or of the metadata is `[event, node, kind, …]`.
@@ -155,7 +155,8 @@ impl Serialize for PageRun<'_> {
             .zip(&outcome.began)
             .zip(&outcome.printed);
         let commands = commands.map(|((statement, first_event), printed)| {
-            let Place { line, .. } = Place::of(text, statement.command.span.start);
+            let LineColumn { line, .. } =
+                LineColumn::from_offset(text, statement.command.span.start);
             (selection.count_before(*first_event), line, printed)
         });
         let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
@@ -165,7 +166,7 @@ impl Serialize for PageRun<'_> {
         let failures = outcome
             .failures
             .iter()
-            .map(|problem| (problem.place(text).line, problem.message.clone()));
+            .map(|problem| (problem.position(text).line, problem.message.clone()));
         let failures = failures.chain(output_mismatches(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
@@ -211,18 +212,18 @@ impl PageRun<'_> {
             let entry = &outcome.journal[*index];
             events.borrow_mut().encode(entry, &mut batches.borrow_mut())
         };
-        map.serialize_entry("events", &Each(&selection.0, encode_event))?;
+        map.serialize_entry("events", &MappedSlice(&selection.0, encode_event))?;
         // Step numbers are delta-encoded to save space.
         let previous = Cell::new(0);
         let with_step = &selection.0[..selection.count_before(outcome.steps.len())];
-        let steps = Each(with_step, |index: &usize| {
+        let steps = MappedSlice(with_step, |index: &usize| {
             outcome.steps[*index] - previous.replace(outcome.steps[*index])
         });
         map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
         map.serialize_entry(
             "changes",
-            &Each(&outcome.changes, |change| {
+            &MappedSlice(&outcome.changes, |change| {
                 encode_change(change, selection, &mut batches.borrow_mut())
             }),
         )?;
@@ -278,7 +279,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     let mut judgement = run.outcome.judgement.clone();
     // Loaded directories can be too large to run them several more times.
     if run.loaded.is_empty() {
-        let repeatable = Repeatable::new(run.scenario, run.options, run.loaded);
+        let repeatable = ScenarioInputs::new(run.scenario, run.options, run.loaded);
         for status in [judge::Status::Failed, judge::Status::Expected] {
             repeatable.attribute_status(&mut judgement, status, run.outcome.events);
         }
@@ -314,7 +315,7 @@ fn output_mismatches(
     };
     let mismatches = outcome.mismatches.iter().map(|mismatch| {
         let (expected, printed) = (joined(&mismatch.expected), joined(&mismatch.printed));
-        let line = Place::of(text, mismatch.span.start).line;
+        let line = LineColumn::from_offset(text, mismatch.span.start).line;
         (
             line,
             format!("the output differs. Expected: {expected}. Printed: {printed}"),
@@ -334,16 +335,16 @@ fn encode_change(change: &StateChange, selection: &Selection, batches: &mut Batc
     let event = to_i64(selection.count_before(change.entries)) - 1;
     let node = change.node.0;
     match &change.what {
-        Changed::File { path, kept, rest } => {
+        StateDelta::File { path, kept, rest } => {
             json!([event, node, "file", path, kept, batches.parts(path, rest)])
         }
-        Changed::Removed { path } => json!([event, node, "removed", path]),
-        Changed::Image(lines) => json!([event, node, "image", lines]),
-        Changed::Unreachable(nodes) => {
+        StateDelta::Removed { path } => json!([event, node, "removed", path]),
+        StateDelta::Image(lines) => json!([event, node, "image", lines]),
+        StateDelta::Unreachable(nodes) => {
             let nodes: Vec<i32> = nodes.iter().map(|id| id.0).collect();
             json!([event, node, "unreachable", nodes])
         }
-        Changed::Queue(events, offsets) => json!([event, node, "queue", events, offsets]),
-        Changed::Paused(paused) => json!([event, node, "paused", paused]),
+        StateDelta::Queue(events, offsets) => json!([event, node, "queue", events, offsets]),
+        StateDelta::Paused(paused) => json!([event, node, "paused", paused]),
     }
 }

@@ -23,7 +23,7 @@ const META_PROPERTIES_KEYS: [&str; 5] = [
 ];
 
 fn kind_of(path: &str) -> FileKind {
-    FileKind::of_name(path.rsplit('/').next().unwrap_or_default())
+    FileKind::from_name(path.rsplit('/').next().unwrap_or_default())
 }
 
 pub(crate) fn has_batches(path: &str) -> bool {

@@ -1,12 +1,12 @@
 //! The scenario file that a page offers for download. It repeats its run with `kraftsim run FILE` in an empty folder.
 
-use engine::playback::{Options, Refusals, ScenarioOutcome, converted, run};
+use engine::playback::{Options, Refusals, ScenarioOutcome, convert_scenario, run};
 use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{
-    Action, Command, Demand, Scenario, ScenarioLine, Spanned, Statement, VERSION, VersionDefault,
-    parse, without_secrets,
+    Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement, VERSION,
+    VersionDefault, parse, without_secrets,
 };
 use serde::Serialize;
 
@@ -87,7 +87,8 @@ fn in_current_version(
         return None;
     }
     let mut no_files = |_: &str| Err(String::new());
-    let text = converted(text, &Options::default(), Refusals::Allowed, &mut no_files).ok()?;
+    let text =
+        convert_scenario(text, &Options::default(), Refusals::Allowed, &mut no_files).ok()?;
     reproduce(&text, recorded).map(|_| text)
 }
 
@@ -103,14 +104,14 @@ fn reproduce(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, Scenar
 pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let mut lines = scenario.lines.clone();
     override_lines(&mut lines, options);
-    let id = |id: &String| Spanned::made(id.clone());
+    let id = |id: &String| Spanned::unspanned(id.clone());
     let with = options.quirks.with.iter().map(id).map(Declaration::With);
     let without = options.quirks.without.iter().map(id);
     let added = with
         .chain(without.map(Declaration::Without))
         .chain(options.wire.map(Declaration::Wire))
         .map(|declaration| {
-            ScenarioLine::Statement(Statement::made(Command::Declaration(declaration)))
+            ScenarioLine::Statement(Statement::new(Command::Declaration(declaration)))
         });
     // Options apply after the declarations at the top.
     let mut end = 0;
@@ -128,9 +129,9 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     {
         allow_redundant_bug_lines(&mut lines);
     }
-    if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
+    if let Some(release) = options.release.filter(|_| scenario.requires_effects()) {
         let command = Command::Declaration(Declaration::Release(release));
-        lines.insert(0, ScenarioLine::Statement(Statement::made(command)));
+        lines.insert(0, ScenarioLine::Statement(Statement::new(command)));
     }
     Scenario { lines }
 }
@@ -142,7 +143,7 @@ fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
             && let Command::Declaration(Declaration::With(_) | Declaration::Without(_)) =
                 statement.command.value
         {
-            statement.demand.value = Demand::Any;
+            statement.demand.value = ExpectedOutcome::Any;
         }
     }
 }
@@ -198,7 +199,7 @@ mod tests {
                     at 1s start 3 on 4.0.2\nrun 4s\nrepeat 2\nrestart 1\nend\nupgrade 2 to 4.1.2\nrun 4s\n";
         let request = json!({ "text": text, "release": "4.4.0", "with": ["KAFKA-20839"] });
         let response: Value =
-            serde_json::from_str(&crate::answer(&request.to_string())).expect("it is JSON");
+            serde_json::from_str(&crate::handle_request(&request.to_string())).expect("it is JSON");
         let saved = response["saved"]["text"].as_str().expect("there is a file");
         let scenario = parse(saved).expect("it is a scenario");
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));

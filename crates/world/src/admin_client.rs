@@ -12,20 +12,18 @@ use super::pending_message::{Delivery, Envelope};
 
 impl World {
     /// Sends an admin request, using the receiver's Kafka release as the client version. Returns the request's correlation number.
-    #[deprecated = "RENAME send_admin_request"]
-    pub fn ask(&mut self, to: NodeId, admin_request: AdminRequest) -> u32 {
+    pub fn send_admin_request(&mut self, to: NodeId, admin_request: AdminRequest) -> u32 {
         self.administrator.request_count += 1;
         self.send_numbered(to, admin_request, self.administrator.request_count)
     }
 
-    /// The number that [`Self::ask`] returns next.
+    /// The number that [`Self::send_admin_request`] returns next.
     pub fn next_request_number(&self) -> u32 {
         self.administrator.request_count + 1
     }
 
     /// Sends a request on behalf of a broker that has no simulated machine. The request does not count as a pending admin request.
-    #[deprecated = "RENAME send_broker_request"]
-    pub fn ask_as_broker(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
+    pub fn send_broker_request(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
         self.administrator.broker_requests += 1;
         let number = FIRST_BROKER_REQUEST + self.administrator.broker_requests;
         self.send_numbered(to, AdminRequest::Controller(request), number)
@@ -52,14 +50,12 @@ impl World {
     }
 
     /// Takes the responses received since the last call, each with its request number, in order of arrival.
-    #[deprecated = "RENAME take_admin_responses"]
-    pub fn take_answers(&mut self) -> Vec<(u32, AdminResponse)> {
+    pub fn take_admin_responses(&mut self) -> Vec<(u32, AdminResponse)> {
         std::mem::take(&mut self.administrator.responses)
     }
 
     /// Number of requests without a response.
-    #[deprecated = "RENAME pending_admin_requests"]
-    pub fn unanswered(&self) -> u32 {
+    pub fn pending_admin_requests(&self) -> u32 {
         self.administrator.request_count - self.administrator.response_count
     }
 
@@ -84,7 +80,7 @@ impl World {
                 let rules = &*sender;
                 let decoded = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => transit::through_bytes(payload, rules, rules),
+                    Wire::On => transit::round_trip(payload, rules, rules),
                 };
                 match decoded {
                     Ok(payload) => to_admin_response(payload),

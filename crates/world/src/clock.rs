@@ -12,13 +12,12 @@ impl World {
     ///
     /// A thread that is already waiting is not affected, because it waits on the monotonic clock.
     pub fn move_clock(&mut self, id: NodeId, by_ms: i64) {
-        self.change_clock(id, |clock, _| clock.moved_by(by_ms));
+        self.change_clock(id, |clock, _| clock.shifted_by(by_ms));
     }
 
     /// Sets the drift of the wall clock in microseconds per second. A negative drift makes it run slow.
-    #[deprecated = "RENAME set_clock_drift"]
-    pub fn set_clock_gain(&mut self, id: NodeId, drift: i32) {
-        self.change_clock(id, |clock, now| clock.gaining(drift, now));
+    pub fn set_clock_drift(&mut self, id: NodeId, drift: i32) {
+        self.change_clock(id, |clock, now| clock.with_drift(drift, now));
     }
 
     fn change_clock(&mut self, id: NodeId, change: impl FnOnce(WallClock, Time) -> WallClock) {

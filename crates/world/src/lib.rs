@@ -34,14 +34,14 @@ mod world;
 
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
-pub use load::{FoundDirectory, LoadedNode, WantIn, is_metadata_log, load};
-pub use machine::{Down, EPOCH_MS, Machine};
-pub use network::{Direction, Fate, LinkState, MessageRule, Network, Resolved, Traffic};
+pub use load::{EntryFilter, LoadedNode, ScannedDirectory, is_metadata_log, load};
+pub use machine::{DownReason, EPOCH_MS, Machine};
+pub use network::{Direction, DnsResult, LinkState, MessageRule, Network, SendOutcome, Traffic};
 pub use pending_message::PendingMessage;
-pub use process::STOP_LIMIT;
+pub use process::STOP_TIMEOUT;
 pub use protocol::delivery::{MessageFate, Wire};
 pub use schedule::SCOPE_TARGET;
-pub use trace::{Detail, TraceEvent};
+pub use trace::{TraceEvent, TraceOptions};
 pub use world::World;
 
 pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};

@@ -1,9 +1,9 @@
 use std::collections::BTreeSet;
 
 use config::ServerConfig;
-use disk::tree::{Candidate, NotRead, Reading, Want};
+use disk::tree::{Candidate, ReadPolicy, SkippedEntry, TreeContents};
 use disk::{Disk, DiskError, EntryKind, path};
-use node::{Advertised, NodeConfig};
+use node::{AdvertisedRouting, NodeConfig};
 use raft_log::FileKind;
 use raft_log::batch::first_unsupported;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -24,25 +24,23 @@ pub struct LoadedNode {
     pub missing: Vec<String>,
     /// The files that a controller needs but that could not be copied, by full path. If there are any, the copy cannot predict the
     /// server's behaviour.
-    pub not_read: Vec<NotRead>,
+    pub not_read: Vec<SkippedEntry>,
     /// Warnings for the user about what was read.
     pub notes: Vec<String>,
 }
 
 /// A directory of a configuration, as it was read.
 #[derive(Debug)]
-#[deprecated = "RENAME ScannedDirectory"]
-pub struct FoundDirectory {
+pub struct ScannedDirectory {
     /// The path in the configuration.
     pub dir: String,
     /// The location from which it was read, for messages.
     pub place: String,
-    pub reading: Result<Reading, DiskError>,
+    pub reading: Result<TreeContents, DiskError>,
 }
 
 /// Decides whether to read an entry, given the configured path of its directory.
-#[deprecated = "RENAME EntryFilter"]
-pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
+pub type EntryFilter<'a> = dyn FnMut(&str, &Candidate) -> ReadPolicy + 'a;
 
 /// Copies the files that a controller reads from the configured directories. `read` receives their paths and a filter for their entries.
 ///
@@ -50,10 +48,10 @@ pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
 /// Index files are skipped, because Kafka rebuilds them at startup. `read` may return more directories than it was asked for.
 pub fn load(
     config: ServerConfig,
-    read: impl FnOnce(&[String], &mut WantIn) -> Vec<FoundDirectory>,
+    read: impl FnOnce(&[String], &mut EntryFilter) -> Vec<ScannedDirectory>,
 ) -> LoadedNode {
     let mut node = LoadedNode {
-        config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
+        config: NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped),
         disk: SimDisk::new(),
         missing: Vec::new(),
         not_read: Vec::new(),
@@ -81,12 +79,18 @@ pub fn load(
             node.record_error(folder, error);
         }
     }
-    node.disk.settle();
+    node.disk.sync_all();
     node
 }
 
 impl LoadedNode {
-    fn copy(&mut self, dir: &str, source: &str, contents: Reading, folders: &BTreeSet<String>) {
+    fn copy(
+        &mut self,
+        dir: &str,
+        source: &str,
+        contents: TreeContents,
+        folders: &BTreeSet<String>,
+    ) {
         let relative = contents.directories().iter();
         let subdirectories = relative.map(|relative| path::join(dir, relative));
         for dir in std::iter::once(dir.to_owned()).chain(subdirectories) {
@@ -94,7 +98,7 @@ impl LoadedNode {
                 return self.record_error(source.to_owned(), error);
             }
         }
-        let (files, not_read) = contents.parts();
+        let (files, not_read) = contents.into_parts();
         for file in files {
             if file.grew_by > 0 {
                 self.notes.push(format!(
@@ -105,8 +109,8 @@ impl LoadedNode {
             }
             if let Some(content) = file.content {
                 let unsupported =
-                    first_unsupported(FileKind::of_name(path::file_name(&file.path)), &content);
-                self.not_read.extend(unsupported.map(|batch| NotRead {
+                    first_unsupported(FileKind::from_name(path::file_name(&file.path)), &content);
+                self.not_read.extend(unsupported.map(|batch| SkippedEntry {
                     path: path::join(source, &file.path),
                     why: batch.to_string(),
                 }));
@@ -125,7 +129,7 @@ impl LoadedNode {
             ));
         }
         self.not_read
-            .extend(not_read.into_iter().map(|file| NotRead {
+            .extend(not_read.into_iter().map(|file| SkippedEntry {
                 path: path::join(source, &file.path),
                 why: file.why,
             }));
@@ -137,7 +141,7 @@ impl LoadedNode {
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
             DiskError::Crash => error.to_string(),
         };
-        self.not_read.push(NotRead { path: source, why });
+        self.not_read.push(SkippedEntry { path: source, why });
     }
 }
 
@@ -153,52 +157,52 @@ fn unrelated_folder<'a>(entry: &Candidate<'a>) -> Option<&'a str> {
         None if entry.kind == EntryKind::Directory => entry.path,
         None => return None,
     };
-    let is_unrelated = !is_metadata_log(folder) && FileKind::of_name(folder) == FileKind::Unknown;
+    let is_unrelated = !is_metadata_log(folder) && FileKind::from_name(folder) == FileKind::Unknown;
     is_unrelated.then_some(folder)
 }
 
-fn filter_unrelated_entry(entry: &Candidate) -> Want {
+fn filter_unrelated_entry(entry: &Candidate) -> ReadPolicy {
     match (entry.path.split_once('/'), entry.kind) {
-        (None, _) => Want::Whole,
+        (None, _) => ReadPolicy::Whole,
         (Some((_, "partition.metadata" | "leader-epoch-checkpoint")), EntryKind::File { size })
             if size <= MAX_UNRELATED_FILE_BYTES =>
         {
-            Want::File
+            ReadPolicy::File
         }
-        _ => Want::Nothing,
+        _ => ReadPolicy::Nothing,
     }
 }
 
 /// Decides whether to read an entry of a log directory.
-fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> Want {
+fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPolicy {
     let name = entry.name();
     let in_partition = match entry.path.split_once('/') {
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
         // An archive offers all its entries, whereas a directory walk offers only those of the directories that were accepted.
-        Some(_) => return Want::Nothing,
+        Some(_) => return ReadPolicy::Nothing,
     };
     let mut skip = |why: String| {
         notes.push(format!("{}: {why}", path::join(dir, entry.path)));
-        Want::Nothing
+        ReadPolicy::Nothing
     };
-    match (FileKind::of_name(name), entry.kind) {
-        _ if entry.path == METADATA_LOG_DIR_NAME => Want::Whole,
-        (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => Want::Whole,
+    match (FileKind::from_name(name), entry.kind) {
+        _ if entry.path == METADATA_LOG_DIR_NAME => ReadPolicy::Whole,
+        (_, EntryKind::Directory) if !in_partition && is_metadata_log(name) => ReadPolicy::Whole,
         (FileKind::Lock, EntryKind::File { .. }) => {
             notes.push(format!(
                 "{} exists: a process uses {dir}, or was killed in it",
                 path::join(dir, entry.path)
             ));
-            Want::Openable
+            ReadPolicy::Openable
         }
-        (FileKind::Index, _) => Want::Openable,
-        (FileKind::Unknown, EntryKind::Directory) => Want::Nothing,
+        (FileKind::Index, _) => ReadPolicy::Openable,
+        (FileKind::Unknown, EntryKind::Directory) => ReadPolicy::Nothing,
         // A server looks at every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
-        (FileKind::Unknown, EntryKind::File { .. }) if in_partition => Want::File,
+        (FileKind::Unknown, EntryKind::File { .. }) if in_partition => ReadPolicy::File,
         (FileKind::Unknown, EntryKind::File { size }) if size <= MAX_UNRELATED_FILE_BYTES => {
-            Want::Whole
+            ReadPolicy::Whole
         }
         (FileKind::Unknown, EntryKind::File { .. }) => {
             skip("left out, since no controller reads it".to_owned())
@@ -206,6 +210,6 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> Want {
         (FileKind::Unknown, EntryKind::Special(special)) => {
             skip(format!("{special}; no controller reads it"))
         }
-        _ => Want::File,
+        _ => ReadPolicy::File,
     }
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 use determinism::Time;
 use disk::path;
 use node::{
-    AnyNode, Ended, ExitReason, Node, NodeConfig, NodeView, Process, Reach, StartRefusal, Thread,
+    AddressMatch, AnyNode, ExitReason, Node, NodeConfig, NodeView, Process, StartRefusal,
+    Termination, Thread,
 };
 use raft::{Address, WallClock};
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -18,46 +19,50 @@ pub const EPOCH_MS: i64 = 1_735_689_600_000;
 
 /// Why a machine has no running process.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME DownReason"]
-pub enum Down {
+pub enum DownReason {
     NeverStarted,
     /// The last process refused to start.
     Refused(StartRefusal),
     /// The last process ended by itself, or completed its clean stop.
-    Ended(Ended),
+    Ended(Termination),
     Killed,
 }
 
-impl Down {
+impl DownReason {
     /// Whether the process failed to start or exited on a fatal fault. In Kafka, the exit status would be nonzero.
-    #[deprecated = "RENAME is_error_exit"]
-    pub fn by_itself(&self) -> bool {
-        matches!(self, Down::Refused(_) | Down::Ended(Ended::Fault { .. }))
+    pub fn is_error_exit(&self) -> bool {
+        matches!(
+            self,
+            DownReason::Refused(_) | DownReason::Ended(Termination::Fault { .. })
+        )
     }
 
     /// Whether the process was killed from outside.
     pub fn was_killed(&self) -> bool {
-        matches!(self, Down::Killed | Down::Ended(Ended::CrashedAtDisk))
+        matches!(
+            self,
+            DownReason::Killed | DownReason::Ended(Termination::CrashedAtDisk)
+        )
     }
 
     /// Whether an injected fault crashed the process during a disk operation.
     pub fn crashed_at_disk(&self) -> bool {
-        matches!(self, Down::Ended(Ended::CrashedAtDisk))
+        matches!(self, DownReason::Ended(Termination::CrashedAtDisk))
     }
 
     /// Whether Kafka's process would continue in an endless loop.
     pub fn hangs(&self) -> bool {
-        matches!(self, Down::Ended(Ended::Hangs { .. }))
+        matches!(self, DownReason::Ended(Termination::Hangs { .. }))
     }
 }
 
-impl fmt::Display for Down {
+impl fmt::Display for DownReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Down::NeverStarted => f.write_str("never started"),
-            Down::Refused(refusal) => write!(f, "{refusal}"),
-            Down::Ended(ended) => write!(f, "{ended}"),
-            Down::Killed => f.write_str("killed"),
+            DownReason::NeverStarted => f.write_str("never started"),
+            DownReason::Refused(refusal) => write!(f, "{refusal}"),
+            DownReason::Ended(ended) => write!(f, "{ended}"),
+            DownReason::Killed => f.write_str("killed"),
         }
     }
 }
@@ -65,7 +70,7 @@ impl fmt::Display for Down {
 /// The process of a machine.
 #[derive(Clone, Debug)]
 pub(super) enum ProcessState {
-    Down(Down),
+    Down(DownReason),
     Up(AnyNode),
     Paused(AnyNode),
 }
@@ -98,7 +103,7 @@ pub struct Machine {
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
     /// Why the process will halt.
-    pub(super) halting: Option<Ended>,
+    pub(super) halting: Option<Termination>,
     /// Threads with a fatal fault.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
@@ -135,13 +140,13 @@ impl Machine {
 
     /// Why the process exited by itself, hangs or did not start.
     pub fn exit_reason(&self) -> Option<ExitReason> {
-        match self.down()? {
-            Down::Refused(refusal) => Some(
+        match self.down_reason()? {
+            DownReason::Refused(refusal) => Some(
                 self.refusal
                     .map_or_else(|| refusal.into(), |external| external.0),
             ),
-            Down::Ended(Ended::Hangs { .. }) => Some(ExitReason::EndlessLoop),
-            Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_reason(),
+            DownReason::Ended(Termination::Hangs { .. }) => Some(ExitReason::EndlessLoop),
+            DownReason::Ended(Termination::Fault { .. }) => self.last_process()?.exit_reason(),
             _ => None,
         }
     }
@@ -149,11 +154,11 @@ impl Machine {
     /// The simple class name of the Java exception that Kafka logs as the root cause when it exits by itself or does not
     /// start. `None` also if Kafka throws nothing, or if it could throw one of several exceptions.
     pub fn exit_exception(&self) -> Option<&'static str> {
-        match self.down()? {
-            Down::Refused(refusal) => self
+        match self.down_reason()? {
+            DownReason::Refused(refusal) => self
                 .refusal
                 .map_or_else(|| refusal.exception(), |external| external.1),
-            Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_exception(),
+            DownReason::Ended(Termination::Fault { .. }) => self.last_process()?.exit_exception(),
             _ => None,
         }
     }
@@ -186,7 +191,7 @@ impl Machine {
             config,
             rules,
             disk: SimDisk::new(),
-            process: ProcessState::Down(Down::NeverStarted),
+            process: ProcessState::Down(DownReason::NeverStarted),
             exited_process: None,
             refusal: None,
             started_unsynced: false,
@@ -234,10 +239,10 @@ impl Machine {
     }
 
     /// How a connection to `address` would reach the process, according to the configuration of its start.
-    pub(super) fn reached_at(&self, address: &Address) -> Reach {
+    pub(super) fn reached_at(&self, address: &Address) -> AddressMatch {
         self.process()
             .map_or(&*self.config, NodeView::config)
-            .reached_at(address)
+            .match_address(address)
     }
 
     /// Whether the configuration for the next process has this role.
@@ -301,8 +306,7 @@ impl Machine {
     }
 
     /// Why there is no running process; `None` if there is one.
-    #[deprecated = "RENAME down_reason"]
-    pub fn down(&self) -> Option<&Down> {
+    pub fn down_reason(&self) -> Option<&DownReason> {
         match &self.process {
             ProcessState::Down(reason) => Some(reason),
             ProcessState::Up(_) | ProcessState::Paused(_) => None,

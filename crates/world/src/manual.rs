@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Destination, Ended, Node, NodeRng, Parts, Payload, RaftObserver, Thread};
+use node::{Components, Destination, Node, NodeRng, Payload, RaftObserver, Termination, Thread};
 use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
@@ -24,7 +24,7 @@ impl World {
     }
 
     /// Starts a process that runs the components selected by `parts`.
-    pub fn start_manually(&mut self, id: NodeId, parts: Parts, rng: NodeRng) {
+    pub fn start_manually(&mut self, id: NodeId, parts: Components, rng: NodeRng) {
         self.start_with(id, |_| (parts, rng));
     }
 
@@ -43,7 +43,7 @@ impl World {
         id: NodeId,
         thread: Thread,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         let Some(index) = self.by_id.get(&id).copied() else {
             return Ok(());
         };
@@ -91,7 +91,7 @@ impl World {
         let Some((to, index)) = self.receiver(pending.to) else {
             return false;
         };
-        if pending.payload.answers().is_some() && !self.is_awaited(&pending) {
+        if pending.payload.in_reply_to().is_some() && !self.is_awaited(&pending) {
             return false;
         }
         let from = pending.from;
@@ -109,11 +109,12 @@ impl World {
 
     /// Fails the request that `pending` carries or responds to with `error`. Returns whether the requester was notified.
     pub fn fail(&mut self, pending: &PendingMessage, error: Errors) -> bool {
-        let (requester, request) = match (pending.payload.request_id(), pending.payload.answers()) {
-            (Some(request), _) => (Some(pending.from), request),
-            (None, Some(request)) => (pending.to, request),
-            (None, None) => return false,
-        };
+        let (requester, request) =
+            match (pending.payload.request_id(), pending.payload.in_reply_to()) {
+                (Some(request), _) => (Some(pending.from), request),
+                (None, Some(request)) => (pending.to, request),
+                (None, None) => return false,
+            };
         if !self.in_flight.close(pending.connection) {
             return false;
         }

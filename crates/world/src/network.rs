@@ -116,8 +116,7 @@ impl Link {
 
 /// The result of sending a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME SendOutcome"]
-pub enum Fate {
+pub enum SendOutcome {
     /// The message arrives at this time.
     Arrives(Time),
     Lost,
@@ -136,15 +135,14 @@ pub struct Network {
     has_applied: Statistics<Vec<bool>>,
     /// The random numbers for additional delays, and the maximum of these delays.
     jitter: Option<(Rng, Time)>,
-    dns_overrides: BTreeMap<Direction, Resolved>,
+    dns_overrides: BTreeMap<Direction, DnsResult>,
     /// The kinds of lost messages.
     lost: BTreeSet<&'static str>,
 }
 
 /// What the name of a machine resolves to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME DnsResult"]
-pub enum Resolved {
+pub enum DnsResult {
     /// To nothing, or to an address where no process listens: no connection is possible.
     Nothing,
     /// To the address of this machine.
@@ -166,8 +164,7 @@ impl Network {
     }
 
     /// Adds a random delay of at most `max_jitter` to every message from now on.
-    #[deprecated = "RENAME set_jitter"]
-    pub fn spread_delays(&mut self, rng: Rng, max_jitter: Time) {
+    pub fn set_jitter(&mut self, rng: Rng, max_jitter: Time) {
         self.jitter = Some((rng, max_jitter));
     }
 
@@ -200,15 +197,14 @@ impl Network {
     pub fn heal(&mut self) {
         let directions: Vec<Direction> = self.links.keys().copied().collect();
         for direction in directions {
-            self.mend(direction);
+            self.repair(direction);
         }
         self.rules.clear();
         self.dns_overrides.clear();
     }
 
     /// Overrides how `from` resolves the host name of `to`. `None` removes the override.
-    #[deprecated = "RENAME override_dns"]
-    pub fn resolve(&mut self, direction: Direction, to: Option<Resolved>) {
+    pub fn override_dns(&mut self, direction: Direction, to: Option<DnsResult>) {
         match to {
             Some(overridden) => self.dns_overrides.insert(direction, overridden),
             None => self.dns_overrides.remove(&direction),
@@ -216,15 +212,13 @@ impl Network {
     }
 
     /// The result when `direction.from` looks up the host name of `direction.to`.
-    #[deprecated = "RENAME dns_result"]
-    pub fn resolved(&self, direction: Direction) -> Resolved {
+    pub fn dns_result(&self, direction: Direction) -> DnsResult {
         let overridden = self.dns_overrides.get(&direction).copied();
-        overridden.unwrap_or(Resolved::Machine(direction.to))
+        overridden.unwrap_or(DnsResult::Machine(direction.to))
     }
 
     /// Opens one direction of a link, and resets its delay and its limit.
-    #[deprecated = "RENAME repair"]
-    pub fn mend(&mut self, direction: Direction) {
+    pub fn repair(&mut self, direction: Direction) {
         let delay = self.default_delay;
         let link = self.link(direction);
         link.state = LinkState::Open;
@@ -237,19 +231,17 @@ impl Network {
     }
 
     /// Sets how many bytes one direction of a link transports in a second.
-    #[deprecated = "RENAME set_bandwidth"]
-    pub fn limit(&mut self, direction: Direction, bytes_per_second: u64) {
+    pub fn set_bandwidth(&mut self, direction: Direction, bytes_per_second: u64) {
         self.link(direction).bytes_per_second = Some(bytes_per_second);
     }
 
     /// Whether the direction has a bandwidth limit.
     pub fn is_limited(&self, direction: Direction) -> bool {
-        self.limit_of(direction).is_some()
+        self.bandwidth(direction).is_some()
     }
 
     /// The bytes per second of a direction, if it is limited.
-    #[deprecated = "RENAME bandwidth"]
-    pub fn limit_of(&self, direction: Direction) -> Option<u64> {
+    pub fn bandwidth(&self, direction: Direction) -> Option<u64> {
         self.links.get(&direction)?.bytes_per_second
     }
 
@@ -277,7 +269,7 @@ impl Network {
             .map_or_else(Traffic::default, |link| link.traffic.0)
     }
 
-    /// Whether [`Self::mend`] would change this direction.
+    /// Whether [`Self::repair`] would change this direction.
     pub fn is_impaired(&self, direction: Direction) -> bool {
         self.state(direction) == LinkState::Cut
             || self.is_limited(direction)
@@ -285,8 +277,7 @@ impl Network {
     }
 
     /// Whether [`Self::heal`] would change nothing.
-    #[deprecated = "RENAME is_healthy"]
-    pub fn is_whole(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         self.rules.is_empty()
             && self.dns_overrides.is_empty()
             && !self
@@ -296,11 +287,11 @@ impl Network {
     }
 
     /// Resolves the receiver's host name, and counts the request as misdirected if a DNS override applies.
-    pub(crate) fn look_up(&mut self, direction: Direction) -> Resolved {
+    pub(crate) fn look_up(&mut self, direction: Direction) -> DnsResult {
         if self.dns_overrides.contains_key(&direction) {
             self.link(direction).traffic.0.misdirected += 1;
         }
-        self.resolved(direction)
+        self.dns_result(direction)
     }
 
     /// Sends a message that belongs to all these kinds, and returns whether and when it arrives. The size in bytes is only used
@@ -311,7 +302,7 @@ impl Network {
         direction: Direction,
         kinds: &[&'static str],
         size: u64,
-    ) -> Fate {
+    ) -> SendOutcome {
         let jitter = match &mut self.jitter {
             Some((rng, max_jitter)) => Time::from_micros(rng.below(max_jitter.as_micros() + 1)),
             None => Time::ZERO,
@@ -335,17 +326,17 @@ impl Network {
         }
         if dropped || is_cut {
             self.lost.extend(kinds);
-            return Fate::Lost;
+            return SendOutcome::Lost;
         }
         let link = self.link(direction);
         link.traffic.0.passed += 1;
         if let Some(delay) = stranded {
-            return Fate::Stranded(now + link.delay + delay);
+            return SendOutcome::Stranded(now + link.delay + delay);
         }
         let arrival = link.sent_at(now, size) + link.delay + jitter + extra_delay;
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
         link.last_arrival = arrival.min(now + MAX_BLOCKING_TIME);
-        Fate::Arrives(arrival)
+        SendOutcome::Arrives(arrival)
     }
 
     /// Predicts the latency of a message without sending it; `None` if it would be lost or its connection would break.
@@ -387,7 +378,7 @@ mod tests {
     use determinism::{Rng, Time};
     use records::NodeId;
 
-    use crate::{Direction, Fate, LinkState, MessageFate, MessageRule, Network};
+    use crate::{Direction, LinkState, MessageFate, MessageRule, Network, SendOutcome};
 
     const ONE_TO_TWO: Direction = Direction {
         from: NodeId(1),
@@ -400,8 +391,8 @@ mod tests {
         let first = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
         network.set_delay(ONE_TO_TWO, Time::from_millis(1));
         let second = network.send(Time::ZERO, ONE_TO_TWO, &["fetch-request"], 1);
-        assert_eq!(first, Fate::Arrives(Time::from_millis(5)));
-        assert_eq!(second, Fate::Arrives(Time::from_micros(5_001)));
+        assert_eq!(first, SendOutcome::Arrives(Time::from_millis(5)));
+        assert_eq!(second, SendOutcome::Arrives(Time::from_micros(5_001)));
     }
 
     #[test]
@@ -409,8 +400,14 @@ mod tests {
         let mut network = Network::new(Time::from_millis(1));
         let reverse = ONE_TO_TWO.reversed();
         network.set_state(ONE_TO_TWO, LinkState::Cut);
-        assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
-        assert_ne!(network.send(Time::ZERO, reverse, &["a"], 1), Fate::Lost);
+        assert_eq!(
+            network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
+            SendOutcome::Lost
+        );
+        assert_ne!(
+            network.send(Time::ZERO, reverse, &["a"], 1),
+            SendOutcome::Lost
+        );
         network.heal();
         let rule = |direction, kind, after, count| MessageRule {
             direction,
@@ -423,14 +420,23 @@ mod tests {
         network.add_rule(rule(None, Some("b"), 1, 1));
         let lost: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
             .iter()
-            .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == Fate::Lost)
+            .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == SendOutcome::Lost)
             .collect();
         assert_eq!(lost, [true, false, true, false, true, false]);
         network.add_rule(rule(None, None, 0, u64::MAX));
-        assert_eq!(network.send(Time::ZERO, reverse, &["c"], 1), Fate::Lost);
-        assert_eq!(network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1), Fate::Lost);
+        assert_eq!(
+            network.send(Time::ZERO, reverse, &["c"], 1),
+            SendOutcome::Lost
+        );
+        assert_eq!(
+            network.send(Time::ZERO, ONE_TO_TWO, &["a"], 1),
+            SendOutcome::Lost
+        );
         network.heal();
-        assert_ne!(network.send(Time::ZERO, reverse, &["c"], 1), Fate::Lost);
+        assert_ne!(
+            network.send(Time::ZERO, reverse, &["c"], 1),
+            SendOutcome::Lost
+        );
     }
 
     #[test]
@@ -444,13 +450,13 @@ mod tests {
             fate: MessageFate::Delayed(Time::from_secs(1)),
         });
         let arrivals = ["a", "a", "b"].map(|kind| network.send(Time::ZERO, ONE_TO_TWO, &[kind], 1));
-        let at = |micros| Fate::Arrives(Time::from_micros(micros));
+        let at = |micros| SendOutcome::Arrives(Time::from_micros(micros));
         assert_eq!(arrivals, [at(1_000), at(1_001_000), at(1_001_001)]);
         let later = network.send(Time::from_secs(2), ONE_TO_TWO, &["a"], 1);
         assert_eq!(later, at(2_001_000), "only one message was late");
         network.set_delay(ONE_TO_TWO, Time::from_secs(9));
         network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
-        network.mend(ONE_TO_TWO);
+        network.repair(ONE_TO_TWO);
         let held = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
         assert_eq!(held, at(5_000_001), "a new connection carries it");
     }
@@ -458,12 +464,15 @@ mod tests {
     #[test]
     fn a_bandwidth_limit_queues_messages() {
         let mut network = Network::new(Time::from_millis(1));
-        network.limit(ONE_TO_TWO, 1_000);
+        network.set_bandwidth(ONE_TO_TWO, 1_000);
         let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));
-        let at = |millis| Fate::Arrives(Time::from_millis(millis));
+        let at = |millis| SendOutcome::Arrives(Time::from_millis(millis));
         assert_eq!(arrivals[..2], [at(501), at(601)]);
-        assert_eq!(arrivals[2], Fate::Arrives(Time::from_micros(601_001)));
-        network.mend(ONE_TO_TWO);
+        assert_eq!(
+            arrivals[2],
+            SendOutcome::Arrives(Time::from_micros(601_001))
+        );
+        network.repair(ONE_TO_TWO);
         let now = Time::from_secs(5);
         let unthrottled = network.send(now, ONE_TO_TWO, &["a"], 1_000_000);
         assert_eq!(unthrottled, at(5_001));
@@ -472,10 +481,10 @@ mod tests {
     #[test]
     fn jitter_is_bounded() {
         let mut network = Network::new(Time::from_millis(1));
-        network.spread_delays(Rng::from_seed(1), Time::from_millis(2));
+        network.set_jitter(Rng::from_seed(1), Time::from_millis(2));
         for second in 0..50 {
             let now = Time::from_secs(second);
-            let Fate::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
+            let SendOutcome::Arrives(at) = network.send(now, ONE_TO_TWO, &["a"], 1) else {
                 panic!("lost")
             };
             assert!(at >= now + Time::from_millis(1) && at <= now + Time::from_millis(3));

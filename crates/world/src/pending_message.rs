@@ -49,8 +49,7 @@ impl PendingMessage {
 
     /// Builds a response on behalf of the receiver; `None` if this message is not a Raft request or has no receiver.
     #[must_use]
-    #[deprecated = "RENAME make_response"]
-    pub fn answered(&self, response: Response) -> Option<PendingMessage> {
+    pub fn make_response(&self, response: Response) -> Option<PendingMessage> {
         let Payload::RaftRequest { correlation_id, .. } = self.payload else {
             return None;
         };

@@ -3,27 +3,26 @@ use std::sync::Arc;
 use determinism::{Rng, Time};
 use node::external::ExternalNode;
 use node::{
-    AnyNode, Connection, Ended, Node, NodeRng, NodeStart, Parts, Process as _, RequestId,
-    StartError, Thread,
+    AnyNode, Components, Connection, Node, NodeRng, NodeStart, Process as _, RequestId, StartError,
+    Termination, Thread,
 };
 use raft::message::Errors;
 use records::NodeId;
 
 use super::World;
 use super::event::Event;
-use super::machine::{Down, ProcessState};
+use super::machine::{DownReason, ProcessState};
 use super::pending_message::Delivery;
 use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
 /// The default timeout of a clean shutdown, after which the process is killed.
-#[deprecated = "RENAME STOP_TIMEOUT"]
-pub const STOP_LIMIT: Time = Time::from_secs(30);
+pub const STOP_TIMEOUT: Time = Time::from_secs(30);
 
 /// Starting, stopping, pausing and crashing processes.
 impl World {
     /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
-    /// [`super::Machine::down`].
+    /// [`super::Machine::down_reason`].
     pub fn start(&mut self, id: NodeId) {
         let parts = self.parts;
         self.start_with(id, |rng| (parts, NodeRng::from_rng(rng)));
@@ -32,7 +31,7 @@ impl World {
     pub(super) fn start_with(
         &mut self,
         id: NodeId,
-        make_parts: impl FnOnce(Rng) -> (Parts, NodeRng),
+        make_parts: impl FnOnce(Rng) -> (Components, NodeRng),
     ) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
@@ -45,13 +44,13 @@ impl World {
         }
         machine.disk.recover();
         if detail.disk {
-            machine.disk.keep_operations();
+            machine.disk.record_operations();
         }
         machine.starts += 1;
         let is_unsynced = machine
             .disk
             .files_in(machine.partition_dir())
-            .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_kept());
+            .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_durable());
         machine.started_unsynced = is_unsynced;
         let (parts, rng) =
             make_parts(root_rng.fork(&format!("node {id} start {}", machine.starts)));
@@ -80,15 +79,19 @@ impl World {
         };
         machine.process = match started {
             Ok(node) => ProcessState::Up(node),
-            Err(StartError::Crashed) => ProcessState::Down(Down::Ended(Ended::CrashedAtDisk)),
-            Err(StartError::Refused(refusal)) => ProcessState::Down(Down::Refused(refusal)),
-            Err(StartError::Hangs(reason)) => ProcessState::Down(Down::Ended(Ended::Hangs {
-                thread: Thread::Raft,
-                reason,
-            })),
+            Err(StartError::Crashed) => {
+                ProcessState::Down(DownReason::Ended(Termination::CrashedAtDisk))
+            }
+            Err(StartError::Refused(refusal)) => ProcessState::Down(DownReason::Refused(refusal)),
+            Err(StartError::Hangs(reason)) => {
+                ProcessState::Down(DownReason::Ended(Termination::Hangs {
+                    thread: Thread::Raft,
+                    reason,
+                }))
+            }
         };
         machine.clear_faults();
-        self.lag = machine.disk.take_lag();
+        self.lag = machine.disk.take_latency();
         self.alarms.clear(index);
         self.alarms.set_busy(index, Thread::Raft, now + self.lag);
         drop(span);
@@ -98,12 +101,12 @@ impl World {
 
     /// Kills the process (`kill -9`). All written data stays.
     pub fn crash(&mut self, id: NodeId) {
-        self.terminate(id, Down::Killed);
+        self.terminate(id, DownReason::Killed);
     }
 
     /// Simulates a power loss. Only synced data survives, unless `torn` gives a seed that selects part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
-        self.terminate(id, Down::Killed);
+        self.terminate(id, DownReason::Killed);
         if let Some(machine) = self.machine_mut(id) {
             machine.lost_unsynced_log |= machine.started_unsynced;
             match torn {
@@ -118,9 +121,9 @@ impl World {
         self.machines().any(|machine| machine.lost_unsynced_log)
     }
 
-    /// Requests a clean stop. The process continues until it has stopped, and is killed after [`STOP_LIMIT`].
+    /// Requests a clean stop. The process continues until it has stopped, and is killed after [`STOP_TIMEOUT`].
     pub fn stop(&mut self, id: NodeId) {
-        self.stop_within(id, STOP_LIMIT);
+        self.stop_within(id, STOP_TIMEOUT);
     }
 
     /// Like [`Self::stop`], but kills the process after `limit`.
@@ -144,7 +147,7 @@ impl World {
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
             machine.pause_generation += 1;
-            let down = ProcessState::Down(Down::NeverStarted);
+            let down = ProcessState::Down(DownReason::NeverStarted);
             machine.process = match std::mem::replace(&mut machine.process, down) {
                 ProcessState::Up(node) => ProcessState::Paused(node),
                 other => other,
@@ -173,7 +176,7 @@ impl World {
         };
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
-        let down = ProcessState::Down(Down::NeverStarted);
+        let down = ProcessState::Down(DownReason::NeverStarted);
         machine.process = match std::mem::replace(&mut machine.process, down) {
             ProcessState::Paused(mut node) => {
                 if let Some(model) = node.model_mut() {
@@ -196,7 +199,7 @@ impl World {
         self.flush_machine(index);
     }
 
-    pub(super) fn terminate(&mut self, id: NodeId, reason: Down) {
+    pub(super) fn terminate(&mut self, id: NodeId, reason: DownReason) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };

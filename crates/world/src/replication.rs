@@ -5,7 +5,7 @@ use node::{Destination, NodeView, Thread};
 
 use super::World;
 use super::pending_message::Delivery;
-use crate::{Direction, Resolved};
+use crate::{Direction, DnsResult};
 
 /// About the size of a fetch request, and of a response with one small batch.
 const FETCH_BYTES: u64 = 150;
@@ -30,7 +30,7 @@ impl World {
         request
             .zip(response)
             .is_some_and(|(request, response)| request + response < timeout)
-            && self.network.resolved(to_leader) == Resolved::Machine(to)
+            && self.network.dns_result(to_leader) == DnsResult::Machine(to)
             && self.rejection(to_leader, &Destination::Node(to)).is_none()
     }
 

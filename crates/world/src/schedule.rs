@@ -2,7 +2,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Ended, Lifecycle, Payload, Process as _, RaftObserver, Sender, Thread, Versions};
+use node::{Lifecycle, Payload, Process as _, RaftObserver, Sender, Termination, Thread, Versions};
 use protocol::delivery::Wire;
 use protocol::transit;
 use raft::message::{Request, Response};
@@ -12,7 +12,7 @@ use tracing::level_filters::LevelFilter;
 use super::World;
 use super::alarms::Wakeup;
 use super::event::{Event, ScheduledEvent};
-use super::machine::{Down, Machine, ProcessState};
+use super::machine::{DownReason, Machine, ProcessState};
 use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{NextStep, Order, Scheduler};
 use super::trace::TraceEvent;
@@ -101,7 +101,7 @@ impl World {
                 if machine.starts == generation
                     && let Some(reason) = machine.halting.clone()
                 {
-                    self.terminate(machine.id, Down::Ended(reason));
+                    self.terminate(machine.id, DownReason::Ended(reason));
                 }
             }
             Event::StopTimeout(machine, generation) => {
@@ -132,8 +132,7 @@ impl World {
     }
 
     /// The machine that the last event changed, if there is one. All other machines are unchanged.
-    #[deprecated = "RENAME touched_machine"]
-    pub fn touched(&self) -> Option<&Machine> {
+    pub fn touched_machine(&self) -> Option<&Machine> {
         self.touched
             .map(|index| &*self.machines[usize::from(index)])
     }
@@ -155,8 +154,7 @@ impl World {
     }
 
     /// Advances the clock. There must be no event before this time.
-    #[deprecated = "RENAME advance_to"]
-    pub fn pass_to(&mut self, at: Time) {
+    pub fn advance_to(&mut self, at: Time) {
         assert!(
             self.next_at().is_none_or(|next| next >= at),
             "an event lies before {at}"
@@ -180,7 +178,7 @@ impl World {
         index: u16,
         thread: Thread,
         observer: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         let Some(process) = machine.process.running() else {
@@ -192,7 +190,7 @@ impl World {
         let disk = &mut machine.disk;
         let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
-        self.lag = machine.disk.take_lag();
+        self.lag = machine.disk.take_latency();
         if self.lag > Time::ZERO {
             machine.busy_until = now + self.lag;
         }
@@ -204,14 +202,14 @@ impl World {
                 self.alarms.delay(index, thread, self.lag);
                 self.flush_machine(index);
                 if stopped {
-                    self.terminate(id, Down::Ended(Ended::Stopped));
+                    self.terminate(id, DownReason::Ended(Termination::Stopped));
                 }
                 Ok(())
             }
             // In a manually scheduled world, the caller can also inspect a process that hangs.
             Err(ended)
-                if matches!(ended, Ended::Fault { .. })
-                    || matches!(ended, Ended::Hangs { .. })
+                if matches!(ended, Termination::Fault { .. })
+                    || matches!(ended, Termination::Hangs { .. })
                         && matches!(self.scheduler, Scheduler::Manual(_)) =>
             {
                 self.halt(index, thread, ended.clone());
@@ -220,7 +218,7 @@ impl World {
             Err(ended) => {
                 self.trace_disk(index);
                 self.send_all(index);
-                self.terminate(id, Down::Ended(ended.clone()));
+                self.terminate(id, DownReason::Ended(ended.clone()));
                 Err(ended)
             }
         }
@@ -230,7 +228,7 @@ impl World {
     /// handler first writes to the log and then calls `Runtime.halt`
     /// (`4.4:server-common/…/fault/ProcessTerminatingFaultHandler.java`). The duration is random, so a controller may
     /// or may not activate before the end.
-    fn halt(&mut self, index: u16, thread: Thread, reason: Ended) {
+    fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.stopped_threads[thread as usize] = true;
         if machine.halting.is_none() {
@@ -298,7 +296,7 @@ impl World {
         };
         match content {
             Delivery::Message(payload) => {
-                if payload.answers().is_some() && !self.in_flight.close(connection) {
+                if payload.in_reply_to().is_some() && !self.in_flight.close(connection) {
                     return; // The requesting process has exited, and its successor must not receive the response.
                 }
                 let (from, kind) = (direction.from, payload.kind());
@@ -309,7 +307,7 @@ impl World {
                 payload.digest(&mut self.digest);
                 let decoded = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => transit::through_bytes(payload, &sender, node.view().rules()),
+                    Wire::On => transit::round_trip(payload, &sender, node.view().rules()),
                 };
                 let payload = match decoded {
                     Ok(payload) => payload,

@@ -1,7 +1,7 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Connection, Destination, Payload, Process, Reach};
+use node::{AddressMatch, Connection, Destination, Payload, Process};
 use protocol::transit;
 use raft::Address;
 use records::NodeId;
@@ -13,7 +13,7 @@ use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Order, Scheduler};
 use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
-use crate::{Direction, Fate, Resolved};
+use crate::{Direction, DnsResult, SendOutcome};
 
 /// Finds the receiver of a message, and sends the message over the network.
 impl World {
@@ -59,7 +59,7 @@ impl World {
         let mut direction = Direction { from, to };
         if let Some(request) = payload.request_id() {
             match self.network.look_up(direction) {
-                Resolved::Machine(to) if receiver.is_some() => direction.to = to,
+                DnsResult::Machine(to) if receiver.is_some() => direction.to = to,
                 _ => {
                     let connection = self.in_flight.open(direction, request);
                     self.notify_disconnected(to, from, request, connection);
@@ -73,51 +73,56 @@ impl World {
         );
         let to = direction.to;
         let trace_event = match fate {
-            Fate::Arrives(arrives) | Fate::Stranded(arrives) => {
+            SendOutcome::Arrives(arrives) | SendOutcome::Stranded(arrives) => {
                 TraceEvent::Sent { to, kind, arrives }
             }
-            Fate::Lost => TraceEvent::Lost { to, kind },
+            SendOutcome::Lost => TraceEvent::Lost { to, kind },
         };
         self.trace.message(self.now, from, trace_event);
         let connection = match (destination, payload.request_id(), fate) {
-            (Destination::Answer { connection, .. }, _, Fate::Arrives(_)) => *connection,
-            (Destination::Answer { connection, .. }, _, Fate::Lost) => {
+            (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
+            (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
                 self.in_flight.close(*connection);
                 return;
             }
-            (Destination::Answer { connection, .. }, _, Fate::Stranded(_)) => {
-                if let Some(request) = payload.answers() {
+            (Destination::Answer { connection, .. }, _, SendOutcome::Stranded(_)) => {
+                if let Some(request) = payload.in_reply_to() {
                     self.notify_disconnected(from, to, request, *connection);
                 }
                 return;
             }
-            (_, Some(request), Fate::Lost) => {
+            (_, Some(request), SendOutcome::Lost) => {
                 return self.on_request_lost(direction, &payload, request);
             }
-            (_, Some(request), Fate::Arrives(_) | Fate::Stranded(_)) => {
+            (_, Some(request), SendOutcome::Arrives(_) | SendOutcome::Stranded(_)) => {
                 self.clients.on_delivery(direction);
                 let connection = self.in_flight.open(direction, request);
                 if let Some(error) = self.rejection(direction, destination) {
                     self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
-                if matches!(fate, Fate::Stranded(_)) {
+                if matches!(fate, SendOutcome::Stranded(_)) {
                     self.notify_disconnected(to, from, request, connection);
                 }
                 connection
             }
             _ => return,
         };
-        if let Fate::Arrives(at) | Fate::Stranded(at) = fate {
+        if let SendOutcome::Arrives(at) | SendOutcome::Stranded(at) = fate {
             let content = Delivery::Message(payload);
             self.schedule_arrival(at, direction, connection, sender, content);
         }
     }
 
-    fn send_on_link(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
+    fn send_on_link(
+        &mut self,
+        direction: Direction,
+        sender: &Rules,
+        payload: &Payload,
+    ) -> SendOutcome {
         let size = self.throttled_size(direction, sender, payload);
         let sent_at = self.now + self.lag;
-        let kinds: &[_] = match payload.narrower_kind() {
+        let kinds: &[_] = match payload.subkind() {
             Some(subtype) => &[payload.kind(), subtype],
             None => &[payload.kind()],
         };
@@ -170,13 +175,13 @@ impl World {
     /// Resolves an address. Prefers a node configured with that exact address, then `expected` if it listens on the port, and
     /// then the only node with a wildcard listener on the port.
     fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
-        let matching_nodes = |reach: Reach| {
+        let matching_nodes = |reach: AddressMatch| {
             self.machines
                 .iter()
                 .filter(move |machine| machine.reached_at(address) == reach)
                 .map(|machine| machine.id)
         };
-        let mut exact_matches = matching_nodes(Reach::Exact);
+        let mut exact_matches = matching_nodes(AddressMatch::Exact);
         if let Some(first) = exact_matches.next() {
             // A listener that is bound to the address takes precedence over an entry in the voter list.
             let is_bound = |id: &NodeId| {
@@ -193,10 +198,12 @@ impl World {
             return bound.or(Some(first));
         }
         let machine = expected.and_then(|id| self.machine(id));
-        if let Some(machine) = machine.filter(|machine| machine.reached_at(address) != Reach::No) {
+        if let Some(machine) =
+            machine.filter(|machine| machine.reached_at(address) != AddressMatch::No)
+        {
             return Some(machine.id);
         }
-        let mut wildcard_matches = matching_nodes(Reach::AnyHostAtPort);
+        let mut wildcard_matches = matching_nodes(AddressMatch::AnyHostAtPort);
         wildcard_matches
             .next()
             .filter(|_| wildcard_matches.next().is_none())

@@ -6,7 +6,7 @@ use records::NodeId;
 
 /// A message or a disk operation in the trace of a run.
 ///
-/// Events are recorded only on request: see [`Detail`].
+/// Events are recorded only on request: see [`TraceOptions`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {
     Sent {
@@ -34,8 +34,7 @@ pub enum TraceEvent {
 
 /// The events that are recorded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[deprecated = "RENAME TraceOptions"]
-pub struct Detail {
+pub struct TraceOptions {
     /// Messages that are sent, arrive or are lost.
     pub messages: bool,
     /// Whether disk operations are recorded.
@@ -44,12 +43,11 @@ pub struct Detail {
     pub progress: bool,
 }
 
-impl Detail {
+impl TraceOptions {
     /// The union of both selections.
     #[must_use]
-    #[deprecated = "RENAME union"]
-    pub fn and(self, other: Detail) -> Detail {
-        Detail {
+    pub fn union(self, other: TraceOptions) -> TraceOptions {
+        TraceOptions {
             messages: self.messages || other.messages,
             disk: self.disk || other.disk,
             progress: self.progress || other.progress,
@@ -60,7 +58,7 @@ impl Detail {
 /// The recorded events that were not taken yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TraceBuffer {
-    pub(super) detail: Detail,
+    pub(super) detail: TraceOptions,
     pub(super) events: Vec<(Time, NodeId, TraceEvent)>,
 }
 

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use determinism::{Digest, Rng, Time};
-use node::{NodeConfig, Parts};
+use node::{Components, NodeConfig};
 use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Rules;
@@ -15,7 +15,7 @@ use super::network_client::NetworkClients;
 use super::pending_message::Envelope;
 use super::scheduler::{Scheduler, SeededScheduler};
 use super::slab::Slab;
-use super::trace::{Detail, TraceBuffer, TraceEvent};
+use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
 use crate::{Network, SimDisk};
 
 /// Default delay of a link.
@@ -56,7 +56,7 @@ pub struct World {
     /// Whether any machine ever had a configuration with which requests can be rejected.
     pub(super) may_reject: bool,
     /// The components that [`Self::start`] runs in a process.
-    pub(super) parts: Parts,
+    pub(super) parts: Components,
 }
 
 impl World {
@@ -85,7 +85,7 @@ impl World {
             trace: TraceBuffer::default(),
             lag: Time::ZERO,
             may_reject: false,
-            parts: Parts::Server,
+            parts: Components::Server,
         }
     }
 
@@ -139,7 +139,7 @@ impl World {
     pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
         if let Some(machine) = self.machine_mut(id) {
             let shift_ms = at_start_ms - machine.correct_start_ms;
-            machine.wall_clock = machine.wall_clock.moved_by(shift_ms);
+            machine.wall_clock = machine.wall_clock.shifted_by(shift_ms);
             machine.correct_start_ms = at_start_ms;
         }
     }
@@ -159,9 +159,8 @@ impl World {
     }
 
     /// Processes that start from now on run their broker role too, and controllers let the sessions of brokers expire.
-    #[deprecated = "RENAME enable_brokers"]
-    pub fn run_brokers(&mut self) {
-        self.parts = Parts::AllRoles;
+    pub fn enable_brokers(&mut self) {
+        self.parts = Components::AllRoles;
     }
 
     /// Sets whether messages are encoded and decoded from now on.
@@ -171,7 +170,7 @@ impl World {
 
     /// Sets which messages and disk operations are recorded from now on. Disk operations are recorded from the next
     /// start of a process.
-    pub fn record_trace(&mut self, detail: Detail) {
+    pub fn record_trace(&mut self, detail: TraceOptions) {
         self.trace.detail = detail;
     }
 
@@ -192,7 +191,7 @@ impl World {
         }
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
-        let (id, operations) = (machine.id, machine.disk.take_kept());
+        let (id, operations) = (machine.id, machine.disk.take_recorded_operations());
         let trace = operations.into_iter();
         let trace = trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
         self.trace.events.extend(trace);
@@ -204,8 +203,7 @@ impl World {
     }
 
     /// Forks an independent RNG for `purpose`. Using it does not affect the simulation's random numbers.
-    #[deprecated = "RENAME fork_rng"]
-    pub fn stream(&self, purpose: &str) -> Rng {
+    pub fn fork_rng(&self, purpose: &str) -> Rng {
         self.root_rng.fork(purpose)
     }
 

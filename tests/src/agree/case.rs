@@ -11,17 +11,15 @@ use crate::recorded::{self, ReadError, golden};
 
 /// A recorded test case, identified by its folder.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME RecordedCase"]
-pub struct Cell {
+pub struct RecordedCase {
     folder: PathBuf,
 }
 
 /// The cases of a folder, sorted by name. If the folder itself is a case, the result contains only this case.
-#[deprecated = "RENAME cases_in"]
-pub fn cells_in(folder: &Path) -> Result<Vec<Cell>, ReadError> {
+pub fn cases_in(folder: &Path) -> Result<Vec<RecordedCase>, ReadError> {
     if is_case(folder) {
         let folder = folder.to_path_buf();
-        return Ok(vec![Cell { folder }]);
+        return Ok(vec![RecordedCase { folder }]);
     }
     let io_error = |error| ReadError::Io {
         path: folder.to_path_buf(),
@@ -31,7 +29,7 @@ pub fn cells_in(folder: &Path) -> Result<Vec<Cell>, ReadError> {
     for entry in fs::read_dir(folder).map_err(io_error)? {
         let path = entry.map_err(io_error)?.path();
         if is_case(&path) {
-            cases.push(Cell { folder: path });
+            cases.push(RecordedCase { folder: path });
         }
     }
     cases.sort();
@@ -42,7 +40,7 @@ fn is_case(folder: &Path) -> bool {
     folder.join("spec.json").is_file()
 }
 
-impl Cell {
+impl RecordedCase {
     /// The folder's name.
     pub fn id(&self) -> String {
         let name = self.folder.file_name().unwrap_or_default();
@@ -55,7 +53,7 @@ impl Cell {
 
     /// Reads the description and the result of the case. The directories are unpacked to a temporary folder, which is
     /// removed together with the value.
-    pub fn unpack(&self) -> Result<UnpackedCell, ReadError> {
+    pub fn unpack(&self) -> Result<UnpackedCase, ReadError> {
         let archive = self.folder.join("input.tar.gz");
         let io_error = |error| ReadError::Io {
             path: archive.clone(),
@@ -66,7 +64,7 @@ impl Cell {
         tar::Archive::new(GzDecoder::new(file))
             .unpack(work.path())
             .map_err(io_error)?;
-        Ok(UnpackedCell {
+        Ok(UnpackedCase {
             spec: recorded::read(&self.folder.join("spec.json"))?,
             outcome: recorded::read(&self.folder.join("result.json"))?,
             work,
@@ -75,8 +73,7 @@ impl Cell {
 }
 
 /// A case with its unpacked directories.
-#[deprecated = "RENAME UnpackedCase"]
-pub struct UnpackedCell {
+pub struct UnpackedCase {
     /// The steps of the case.
     pub spec: golden::Spec,
     /// The results of real Kafka.
@@ -84,10 +81,9 @@ pub struct UnpackedCell {
     work: TempDir,
 }
 
-impl UnpackedCell {
+impl UnpackedCase {
     /// The folder with `phase-N/`, `final/` or `formatted/`.
-    #[deprecated = "RENAME work_dir"]
-    pub fn work(&self) -> &Path {
+    pub fn work_dir(&self) -> &Path {
         self.work.path()
     }
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::case::{Cell, UnpackedCell};
+use super::case::{RecordedCase, UnpackedCase};
 use super::kraftsim::Kraftsim;
 use super::phases::{newest_record_time, node_args};
 use crate::cli::unpack_saved;
@@ -18,8 +18,7 @@ const SEEDS: &str = "4";
 /// An outage with its diagnosis.
 #[derive(Clone, Debug)]
 pub struct DiagnosedOutage {
-    #[deprecated = "RENAME case_id"]
-    pub cell: String,
+    pub case_id: String,
     /// When the outage occurred: `phase N` of a golden case, or the `end` of a cluster history.
     pub moment: String,
     /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
@@ -34,8 +33,7 @@ pub struct DiagnosedOutage {
 pub struct Diagnosis {
     pub findings: Vec<Finding>,
     #[serde(rename = "ways_out")]
-    #[deprecated = "RENAME procedures"]
-    pub ways_out: Vec<Procedure>,
+    pub procedures: Vec<Procedure>,
 }
 
 /// A diagnosed cause, with a one-sentence explanation.
@@ -49,8 +47,7 @@ pub struct Finding {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Procedure {
     #[serde(rename = "do")]
-    #[deprecated = "RENAME description"]
-    pub words: String,
+    pub description: String,
     pub only_if: Option<String>,
 }
 
@@ -61,8 +58,10 @@ impl DiagnosedOutage {
 }
 
 /// Diagnoses each outage in a case of `tests/golden` or `tests/lived`.
-#[deprecated = "RENAME diagnose_outages"]
-pub fn explain(kraftsim: &Kraftsim, case: &Cell) -> Result<Vec<DiagnosedOutage>, String> {
+pub fn diagnose_outages(
+    kraftsim: &Kraftsim,
+    case: &RecordedCase,
+) -> Result<Vec<DiagnosedOutage>, String> {
     let to_message = |error: ReadError| error.to_string();
     if case.folder().join("controllers.tar.xz").is_file() {
         let outcome: lived::Outcome =
@@ -75,7 +74,7 @@ pub fn explain(kraftsim: &Kraftsim, case: &Cell) -> Result<Vec<DiagnosedOutage>,
     outages
         .map(|(index, phase, outcome)| {
             Ok(DiagnosedOutage {
-                cell: case.id(),
+                case_id: case.id(),
                 moment: format!("phase {}", index + 1),
                 outcome,
                 diagnosis: diagnose_phase(kraftsim, &unpacked, index, phase)?,
@@ -98,19 +97,19 @@ fn outage_of(phase: &Phase) -> Option<String> {
 }
 
 /// Whether a recovery procedure followed this phase, and resulted in a leader with all servers running.
-fn was_recovered(case: &UnpackedCell, index: usize) -> bool {
+fn was_recovered(case: &UnpackedCase, index: usize) -> bool {
     let next = case.outcome.phases.get(index + 1);
-    case.spec.way_out.is_some() && next.is_some_and(|next| outage_of(next).is_none())
+    case.spec.recovery_procedure.is_some() && next.is_some_and(|next| outage_of(next).is_none())
 }
 
 /// The diagnosis of the directories before a phase.
 pub fn diagnose_phase(
     kraftsim: &Kraftsim,
-    case: &UnpackedCell,
+    case: &UnpackedCase,
     index: usize,
     phase: &Phase,
 ) -> Result<Diagnosis, String> {
-    let base = case.work().join(format!("phase-{}", index + 1));
+    let base = case.work_dir().join(format!("phase-{}", index + 1));
     let node_args = node_args(&base, phase, &case.spec.phases[index])?;
     diagnose(kraftsim, &base, node_args)
 }
@@ -118,7 +117,7 @@ pub fn diagnose_phase(
 /// The outage at the end of a cluster history; empty if the cluster had a leader.
 fn final_outage(
     kraftsim: &Kraftsim,
-    case: &Cell,
+    case: &RecordedCase,
     outcome: &lived::Outcome,
 ) -> Result<Vec<DiagnosedOutage>, String> {
     if outcome
@@ -143,7 +142,7 @@ fn final_outage(
     let release_args = ["--on".to_owned(), release.unwrap_or(spec.version)];
     let diagnosis = diagnose(kraftsim, work.path(), configs.chain(release_args).collect())?;
     Ok(vec![DiagnosedOutage {
-        cell: case.id(),
+        case_id: case.id(),
         moment: "end".to_owned(),
         outcome: "no leader".to_owned(),
         diagnosis,
@@ -159,7 +158,7 @@ fn diagnose(kraftsim: &Kraftsim, base: &Path, node_args: Vec<String>) -> Result<
     if let Some(now) = newest_record_time(base) {
         arguments.extend(["--now".to_owned(), now]);
     }
-    let output = kraftsim.ask(&arguments);
+    let output = kraftsim.run(&arguments);
     let text = String::from_utf8_lossy(&output.out).replace(&base.display().to_string(), "");
     serde_json::from_str(&text)
         .map_err(|error| format!("exit {:?}, {error}: {}", output.exit, output.stderr_tail))

@@ -24,7 +24,7 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
         |predicate: &dyn Fn(&&DiagnosedOutage) -> bool| outages.iter().filter(predicate).count();
     let [with_finding, with_procedure, verified_count] = [
         count(&|outage| outage.has_cause()),
-        count(&|outage| !outage.diagnosis.ways_out.is_empty()),
+        count(&|outage| !outage.diagnosis.procedures.is_empty()),
         count(&|outage| outage.recovered_in_kafka),
     ];
     let total = outages.len();
@@ -39,8 +39,8 @@ pub fn causes_page(outages: &[DiagnosedOutage]) -> String {
     for (cause, group) in groups.clone() {
         let with_procedure = group
             .iter()
-            .filter(|outage| !outage.diagnosis.ways_out.is_empty());
-        let (name, meaning) = (cause.name(), cause.meaning());
+            .filter(|outage| !outage.diagnosis.procedures.is_empty());
+        let (name, meaning) = (cause.name(), cause.description());
         let (total, with_procedure) = (group.len(), with_procedure.count());
         writeln!(
             page,
@@ -79,10 +79,10 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
     for outage in group {
         let finding = outage.diagnosis.findings.first();
         let explanation = finding.map_or("", |finding| finding.sentence.as_str());
-        let procedure = outage.diagnosis.ways_out.first();
+        let procedure = outage.diagnosis.procedures.first();
         let procedure = procedure.map_or_else(String::new, |procedure| match &procedure.only_if {
-            Some(condition) => format!("only if {condition}: {}", procedure.words),
-            None => procedure.words.clone(),
+            Some(condition) => format!("only if {condition}: {}", procedure.description),
+            None => procedure.description.clone(),
         });
         let kafka_result = if outage.recovered_in_kafka {
             "a leader"
@@ -91,7 +91,7 @@ fn write_section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
         };
         let (outcome, label) = (
             &outage.outcome,
-            format!("`{}`, {}", outage.cell, outage.moment),
+            format!("`{}`, {}", outage.case_id, outage.moment),
         );
         let columns = format!(
             "{outcome} | {} | {} | {kafka_result}",

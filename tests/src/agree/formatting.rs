@@ -4,20 +4,23 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::{fs, io};
 
-use super::case::{UnpackedCell, files_below, node_folders, relocate_config};
+use super::case::{UnpackedCase, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;
-use super::placeholder::{Known, uuid_bytes};
+use super::placeholder::{PlaceholderValues, uuid_bytes};
 use super::{CheckResult, Verdict, differ};
-use crate::recorded::golden::Formatted;
+use crate::recorded::golden::FormatInvocation;
 
 /// Formats with the same options as the case, in a folder next to the recorded one.
-pub(super) fn judge(kraftsim: &Kraftsim, case: &UnpackedCell) -> CheckResult<()> {
+pub(super) fn judge(kraftsim: &Kraftsim, case: &UnpackedCase) -> CheckResult<()> {
     let steps = &case.spec.steps;
     if !steps.iter().all(|step| step.edits.is_empty()) {
         return Err(Verdict::Skip("edits between formats".to_owned()));
     }
-    let (recorded, fresh) = (case.work().join("formatted"), case.work().join("fresh"));
-    let placeholders = Known::of(&case.outcome.volatile, &recorded);
+    let (recorded, fresh) = (
+        case.work_dir().join("formatted"),
+        case.work_dir().join("fresh"),
+    );
+    let placeholders = PlaceholderValues::of(&case.outcome.volatile, &recorded);
     prepare(&recorded, &fresh).or_else(|error| differ(error.to_string()))?;
     let step_per_format = steps.iter().flat_map(|step| {
         let times = step.nodes.as_ref().map_or(case.spec.nodes, Vec::len);
@@ -61,9 +64,9 @@ fn prepare(recorded: &Path, fresh: &Path) -> io::Result<()> {
 fn format_again(
     kraftsim: &Kraftsim,
     fresh: &Path,
-    format: &Formatted,
+    format: &FormatInvocation,
     cluster: &str,
-    placeholders: &Known,
+    placeholders: &PlaceholderValues,
 ) -> CheckResult<()> {
     let (node, release) = (format.node, format.version.as_str());
     let config = format!("{}/node-{node}/server.properties", fresh.display());
@@ -71,7 +74,7 @@ fn format_again(
         .map(str::to_owned)
         .to_vec();
     args.extend(format.args.iter().map(|arg| placeholders.filled_in(arg)));
-    let output = kraftsim.ask(&args);
+    let output = kraftsim.run(&args);
     let expected = format.exit_code;
     if output.exit == Some(expected) {
         return Ok(());

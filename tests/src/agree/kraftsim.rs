@@ -44,8 +44,7 @@ impl Kraftsim {
     }
 
     /// Runs one command line, without the name of the program.
-    #[deprecated = "RENAME run"]
-    pub fn ask(&self, args: &[String]) -> CommandOutput {
+    pub fn run(&self, args: &[String]) -> CommandOutput {
         let (exit, out, err) = match &self.invocation {
             Invocation::InProcess => in_process(args),
             Invocation::Program(program) => in_subprocess(program, args),

@@ -21,13 +21,15 @@ mod phases;
 mod placeholder;
 mod table;
 
-pub use case::{Cell, UnpackedCell, cells_in, files_below, node_folders, relocate_config};
-pub use causes::{DiagnosedOutage, Diagnosis, Finding, Procedure, diagnose_phase, explain};
+pub use case::{RecordedCase, UnpackedCase, cases_in, files_below, node_folders, relocate_config};
+pub use causes::{
+    DiagnosedOutage, Diagnosis, Finding, Procedure, diagnose_outages, diagnose_phase,
+};
 pub use causes_page::causes_page;
 pub use exceptions::ExitCounts;
 pub use kraftsim::{Invocation, Kraftsim};
 pub use phases::{bootstrap_records, source_kind};
-pub use placeholder::Known;
+pub use placeholder::PlaceholderValues;
 pub use table::{Differences, page};
 
 /// The result of comparing kraftsim with a recorded case.
@@ -53,12 +55,12 @@ impl Verdict {
 }
 
 /// Compares kraftsim with one recorded case.
-pub fn judge(kraftsim: &Kraftsim, case: &Cell) -> Verdict {
+pub fn judge(kraftsim: &Kraftsim, case: &RecordedCase) -> Verdict {
     judge_and_count(kraftsim, case).0
 }
 
 /// Like [`judge`], but also counts the process exits whose exceptions were compared.
-pub fn judge_and_count(kraftsim: &Kraftsim, case: &Cell) -> (Verdict, ExitCounts) {
+pub fn judge_and_count(kraftsim: &Kraftsim, case: &RecordedCase) -> (Verdict, ExitCounts) {
     let mut exits = ExitCounts::default();
     let result = match case.unpack() {
         Err(error) => differ(error.to_string()),
@@ -69,7 +71,7 @@ pub fn judge_and_count(kraftsim: &Kraftsim, case: &Cell) -> (Verdict, ExitCounts
 }
 
 /// Judges the last phase of a case whose earlier phases ran a release that is not modelled.
-pub fn judge_last_phase(kraftsim: &Kraftsim, case: &UnpackedCell) -> Verdict {
+pub fn judge_last_phase(kraftsim: &Kraftsim, case: &UnpackedCase) -> Verdict {
     let Some(last_index) = case.outcome.phases.len().checked_sub(1) else {
         return Verdict::Skip("no server was started".to_owned());
     };

@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 use simulator::run::moment;
 
 use super::batches::{Strictness, comparable};
-use super::case::{UnpackedCell, files_below, node_folders, relocate_config};
+use super::case::{UnpackedCase, files_below, node_folders, relocate_config};
 use super::equivalence::CaseEquivalence;
 use super::exceptions::ExitCounts;
 use super::kraftsim::Kraftsim;
-use super::placeholder::Known;
+use super::placeholder::PlaceholderValues;
 use super::{CheckResult, differ};
 use crate::recorded::Batch;
 use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
@@ -24,7 +24,7 @@ use crate::recorded::same::first_mismatch;
 /// Rehearses every phase after the first `skipped`, and compares the log after the last one.
 pub(super) fn judge(
     kraftsim: &Kraftsim,
-    case: &UnpackedCell,
+    case: &UnpackedCase,
     skipped: usize,
     exits: &mut ExitCounts,
 ) -> CheckResult<()> {
@@ -36,9 +36,9 @@ pub(super) fn judge(
         .skip(skipped)
     {
         let number = index + 1;
-        let base = case.work().join(format!("phase-{number}"));
+        let base = case.work_dir().join(format!("phase-{number}"));
         // Scan the files as they were recorded, before `rehearse` replaces the `@WORK@` placeholder in them.
-        let placeholders = Known::of(&case.outcome.volatile, &base);
+        let placeholders = PlaceholderValues::of(&case.outcome.volatile, &base);
         let actual = rehearse(kraftsim, &base, expected, spec)
             .or_else(|error| differ(format!("phase {number}: {error}")))?;
         let comparison = Comparison {
@@ -118,7 +118,7 @@ fn rehearse(
     }
     // Credentials must be compared too.
     args.extend(["--json".to_owned(), "--show-secrets".to_owned()]);
-    let output = kraftsim.ask(&args);
+    let output = kraftsim.run(&args);
     let document = serde_json::from_slice::<RehearsalOutput>(&output.out).map_err(|error| {
         format!(
             "no JSON (exit {:?}, {error}): {}",
@@ -145,7 +145,7 @@ pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
         let batches = read_batches(&name, &bytes, 0).map_while(Result::ok);
         batches.map(|batch| batch.max_timestamp()).max()
     });
-    newest.max().map(moment::shown)
+    newest.max().map(moment::format)
 }
 
 struct Comparison<'a> {
@@ -266,7 +266,7 @@ impl Comparison<'_> {
     fn compare_logs(
         &self,
         logs: &BTreeMap<String, Vec<Segment>>,
-        placeholders: &Known,
+        placeholders: &PlaceholderValues,
     ) -> CheckResult<()> {
         let strictness = self.strictness();
         for (id, segments) in logs {

@@ -70,15 +70,14 @@ fn is_numeric_suffix(mut text: &str) -> bool {
 
 /// The known values of placeholders.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME PlaceholderValues"]
-pub struct Known {
+pub struct PlaceholderValues {
     values: BTreeMap<String, Value>,
 }
 
-impl Known {
+impl PlaceholderValues {
     /// Collects the recorded ports and the known directory ids. An id is known if a file below `folder` contains it, as
     /// text or as 16 bytes. All other ids were generated later, and can have any value.
-    pub fn of(volatile: &Placeholders, folder: &Path) -> Known {
+    pub fn of(volatile: &Placeholders, folder: &Path) -> PlaceholderValues {
         let mut values = BTreeMap::new();
         for (kind, ports) in [
             ("port", &volatile.ports),
@@ -102,7 +101,7 @@ impl Known {
                 values.insert(name.clone(), Value::from(id.as_str()));
             }
         }
-        Known { values }
+        PlaceholderValues { values }
     }
 
     /// Replaces every known placeholder in a JSON value by its actual value.
@@ -167,7 +166,7 @@ mod tests {
             ("<port-1>".to_owned(), Value::from(9093)),
             ("<dir-1>".to_owned(), Value::from("abc")),
         ];
-        let known = Known {
+        let known = PlaceholderValues {
             values: values.into_iter().collect(),
         };
         assert_eq!(

@@ -294,7 +294,7 @@ impl Player<'_, '_, '_> {
                 150,
                 move |world| {
                     let disk = world.machine(id).map(simulator::Machine::disk);
-                    disk.is_some_and(|disk| disk.look(&first).is_none())
+                    disk.is_some_and(|disk| disk.peek(&first).is_none())
                 },
             )?;
         }
@@ -311,7 +311,7 @@ impl Player<'_, '_, '_> {
             let id = NodeId(node.parse().unwrap_or(-1));
             let first_segment = self.session.world().machine(id);
             let first_segment = first_segment
-                .and_then(|machine| machine.disk().look(&format!("{PARTITION}/{:020}.log", 0)));
+                .and_then(|machine| machine.disk().peek(&format!("{PARTITION}/{:020}.log", 0)));
             if !has_first_segment && first_segment.is_some() && self.session.node(id).is_some() {
                 cleaned.push(id);
             }

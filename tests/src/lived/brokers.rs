@@ -380,7 +380,7 @@ impl Replay<'_, '_, '_> {
             for (path, suffix) in machine.config().server().log_dirs.iter().zip(["", ".2"]) {
                 let file = machine
                     .disk()
-                    .look(&format!("{path}/meta.properties"))
+                    .peek(&format!("{path}/meta.properties"))
                     .unwrap_or_default();
                 let text = String::from_utf8_lossy(&file);
                 let directory = text
@@ -401,18 +401,18 @@ impl Replay<'_, '_, '_> {
         tool: &Tool,
     ) -> StepResult<Option<String>> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
-        let is_sent = !entry.said.iter().any(|line| line.starts_with("usage:"));
+        let is_sent = !entry.output.iter().any(|line| line.starts_with("usage:"));
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
-        let answer_index = self.session.answers().len();
+        let answer_index = self.session.responses().len();
         // The tool took seconds to start, in which restarted controllers registered.
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
         }
         let actual = self
             .session
-            .answers()
+            .responses()
             .get(answer_index)
             .map_or("nothing".to_owned(), |(_, answer)| tools::code_of(answer));
         let expected = tools::recorded_code(entry);

@@ -13,7 +13,7 @@ impl Player<'_, '_, '_> {
         args: &[&str],
         pending: &mut Vec<LogEffect<'_>>,
     ) -> StepResult<()> {
-        if entry.said.iter().any(|line| line.starts_with("usage:")) {
+        if entry.output.iter().any(|line| line.starts_with("usage:")) {
             // The tool refused its arguments, and sent nothing.
             return Ok(());
         }
@@ -34,7 +34,7 @@ impl Player<'_, '_, '_> {
         };
         let features = node.image().features();
         let mut differences = Vec::new();
-        for line in &entry.said {
+        for line in &entry.output {
             let Some(name) = field(line, "Feature:") else {
                 continue;
             };

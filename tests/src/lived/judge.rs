@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::{expecting, migrated};
+use engine::{migrate_scenario, with_expected_violations};
 use kraftsim::recorded;
 use simulator::scenario::run::{Files, Options, Session, run};
 use simulator::scenario::{VERSION, parse};
@@ -77,12 +77,12 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
     let mut load = |path: &str| load_batches(recording, path);
     // Migrate the scenario to the current format, whose stricter checks expose known Kafka bugs, and expect those violations.
-    let current = migrated(&verdict.scenario, VERSION, &mut load).and_then(|text| {
+    let current = migrate_scenario(&verdict.scenario, VERSION, &mut load).and_then(|text| {
         let outcome = run(&parse(&text)?, &Options::default(), &mut load)?;
         let violated = outcome
             .unexpected_violations()
             .map(|violation| violation.id);
-        Ok(expecting(&text, &violated.collect()))
+        Ok(with_expected_violations(&text, &violated.collect()))
     });
     match current {
         Ok(text) => verdict.scenario = text,
@@ -120,7 +120,9 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     for (entry, recorded) in recording.actions().iter().zip(other.actions()) {
         let number = entry.number;
         let description = &entry.action.description;
-        player.session.remark(&format!("{number}. {description}"));
+        player
+            .session
+            .add_comment(&format!("{number}. {description}"));
         if let Err(problem) = player.replay_action(entry) {
             player.report_difference(format!("cannot be said: {problem}"));
         }
@@ -190,7 +192,9 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
         .iter()
         .any(|entry| matches!(entry.action.operation, Operation::InterruptActivation(_)));
     let mut differences = Vec::new();
-    player.session.remark("What this breaks, there as here.");
+    player
+        .session
+        .add_comment("What this breaks, there as here.");
     for id in ids {
         if let Err(problem) = player.execute(&format!("expect violation {id}")) {
             differences.push(problem.to_string());

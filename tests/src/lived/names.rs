@@ -24,7 +24,7 @@ impl IdPlaceholders {
 
     /// Adds the directory id that is stored on `disk`.
     pub fn add_disk(&mut self, node: NodeId, disk: &SimDisk) {
-        let file = disk.look("/data/meta.properties");
+        let file = disk.peek("/data/meta.properties");
         let text = file.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         let text = text.unwrap_or_default();
         let mut lines = text.lines();

@@ -82,7 +82,10 @@ impl Exceptions {
     /// Records the exceptions of exited processes. Call this after each command: a machine keeps only its last exception.
     pub(super) fn observe(&mut self, world: &World, journal: &[JournalEntry]) {
         for machine in world.machines() {
-            if machine.down().is_some_and(simulator::Down::by_itself) {
+            if machine
+                .down_reason()
+                .is_some_and(simulator::DownReason::is_error_exit)
+            {
                 let number = simulated(journal).get(&machine.id()).map_or(0, Vec::len);
                 self.0
                     .insert((machine.id(), number), machine.exit_exception());

@@ -129,10 +129,10 @@ impl Player<'_, '_, '_> {
         if let Some((_, candidate, _)) = next {
             self.favour_candidate(candidate)?;
         }
-        let response_index = self.session.answers().len();
+        let response_index = self.session.responses().len();
         self.execute(command)?;
-        self.run_until("answered", 40, |world| world.unanswered() == 0)?;
-        let code = match self.session.answers().get(response_index) {
+        self.run_until("answered", 40, |world| world.pending_admin_requests() == 0)?;
+        let code = match self.session.responses().get(response_index) {
             Some((_, admin_response)) => code_of(admin_response),
             None => "no answer".to_owned(),
         };
@@ -155,14 +155,14 @@ impl Player<'_, '_, '_> {
             }
             return Ok(());
         }
-        let response_index = self.session.answers().len();
+        let response_index = self.session.responses().len();
         self.execute("describe-quorum")?;
-        if self.session.answers().len() == response_index {
-            self.run_until("answered", 40, |world| world.unanswered() == 0)?;
+        if self.session.responses().len() == response_index {
+            self.run_until("answered", 40, |world| world.pending_admin_requests() == 0)?;
         }
         let admin_response = self
             .session
-            .answers()
+            .responses()
             .get(response_index)
             .map(|(_, admin_response)| admin_response.clone());
         match admin_response {
@@ -186,7 +186,10 @@ impl Player<'_, '_, '_> {
             return;
         };
         let printed = |name: &str| {
-            let mut lines = entry.said.iter().filter_map(|line| line.strip_prefix(name));
+            let mut lines = entry
+                .output
+                .iter()
+                .filter_map(|line| line.strip_prefix(name));
             lines.next().unwrap_or_default().trim().to_owned()
         };
         let leader = ours.current_voters.iter().chain(&ours.observers);
@@ -282,7 +285,7 @@ impl Player<'_, '_, '_> {
             .map(|state| row(state, "Follower"));
         let observers = ours.observers.iter().map(|state| row(state, "Observer"));
         let actual = sorted(voters.chain(observers));
-        let rows = entry.said.iter().skip(1).filter_map(|line| {
+        let rows = entry.output.iter().skip(1).filter_map(|line| {
             let fields: Vec<&str> = line.split('\t').map(str::trim).collect();
             let id = fields.first()?.parse().ok()?;
             let directory = directory_text(fields.get(1)?);
@@ -308,7 +311,7 @@ impl Player<'_, '_, '_> {
 
 /// The end offset of the log when the quorum was described.
 fn described_end(entry: &RecordedAction) -> Option<i64> {
-    let ends = entry.said.iter().filter_map(|line| {
+    let ends = entry.output.iter().filter_map(|line| {
         let status = line.strip_prefix("HighWatermark:").map(str::trim);
         let row = || line.split('\t').nth(2).map(str::trim);
         status.or_else(row)?.parse().ok()
@@ -384,7 +387,7 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
     if entry.ok {
         return "NONE".to_owned();
     }
-    for line in &entry.said {
+    for line in &entry.output {
         let suffix = line.split("org.apache.kafka.common.errors.").nth(1);
         let suffix = suffix.and_then(|rest| rest.split("Exception").next());
         if let Some(name) = suffix {
@@ -398,10 +401,10 @@ pub(super) fn recorded_code(entry: &RecordedAction) -> String {
         "Unsupported metadata.version",
     ];
     let is_refusal = |line: &String| refusals.iter().any(|message| line.contains(message));
-    if entry.said.iter().any(is_refusal) {
+    if entry.output.iter().any(is_refusal) {
         return "INVALID_UPDATE_VERSION".to_owned();
     }
-    format!("an error: {}", entry.said.join(" "))
+    format!("an error: {}", entry.output.join(" "))
 }
 
 /// Converts `DuplicateVoter` to `DUPLICATE_VOTER`.

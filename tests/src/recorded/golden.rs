@@ -21,8 +21,7 @@ pub struct Spec {
     pub phases: Vec<SpecPhase>,
     /// The recovery procedure that was applied before the last phase, as `kraftsim diagnose` describes it.
     #[serde(rename = "way_out")]
-    #[deprecated = "RENAME recovery_procedure"]
-    pub way_out: Option<String>,
+    pub recovery_procedure: Option<String>,
 }
 
 fn default_node_count() -> usize {
@@ -83,7 +82,7 @@ pub struct Outcome {
     pub cluster_id: String,
     /// One entry for each formatting of each node.
     #[serde(default)]
-    pub formats: Vec<Formatted>,
+    pub formats: Vec<FormatInvocation>,
     /// The results of the phases with running servers.
     #[serde(default)]
     pub phases: Vec<Phase>,
@@ -96,8 +95,7 @@ pub struct Outcome {
 
 /// One call of the storage tool.
 #[derive(Clone, Debug, Deserialize)]
-#[deprecated = "RENAME FormatInvocation"]
-pub struct Formatted {
+pub struct FormatInvocation {
     pub node: i32,
     /// Release of the tool.
     pub version: String,

@@ -82,8 +82,7 @@ pub struct RecordedAction {
     pub ok: bool,
     /// The output of the tool.
     #[serde(default, rename = "said")]
-    #[deprecated = "RENAME output"]
-    pub said: Vec<String>,
+    pub output: Vec<String>,
     /// The leader after the action.
     pub leader: Option<i32>,
     /// The new batches of the log.
@@ -359,7 +358,8 @@ impl Placeholders {
     /// Replaces the placeholders in a batch by ids and ports.
     pub fn batch(&self, batch: &Batch) -> Batch {
         let placeholders = serde_json::json!(self);
-        let resolve = |value: &Value| kraftsim::recorded::filled_in(value, &placeholders);
+        let resolve =
+            |value: &Value| kraftsim::recorded::resolve_placeholders(value, &placeholders);
         batch.map_fields(resolve)
     }
 }

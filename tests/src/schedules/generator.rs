@@ -1,7 +1,7 @@
 //! Generates random schedules: lists of JSON commands for `kraftsim drive` and for the driver of real Kafka classes.
 
 use determinism::Rng;
-use kraftsim::drive::DrivenSchedule;
+use kraftsim::drive::ScheduleSession;
 use releases::{Release, Rules};
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub struct Generator {
     pub(super) rng: Rng,
     pub(super) rules: Rules,
     pub(super) cluster_id: String,
-    session: DrivenSchedule,
+    session: ScheduleSession,
     pub(super) view: View,
     pub(super) late: LateMessages,
     /// Nodes that are unreachable for a while.
@@ -48,7 +48,7 @@ impl Generator {
             profile,
             rng,
             cluster_id: init["cluster_id"].as_str().unwrap_or(CLUSTER_ID).to_owned(),
-            session: DrivenSchedule::new(rules.clone()),
+            session: ScheduleSession::new(rules.clone()),
             view: View::default(),
             late: LateMessages::default(),
             isolated: Vec::new(),

@@ -1,7 +1,7 @@
 //! Compares `kraftsim drive` with the driver of real Kafka classes: the same schedule (a list of JSON commands) must give
 //! the same responses.
 //!
-//! Reading order: [`compare`] (the comparison of responses), [`Recording`] (recorded responses of real Kafka), [`ours`]
+//! Reading order: [`compare`] (the comparison of responses), [`Recording`] (recorded responses of real Kafka), [`simulate_schedule`]
 //! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (makes schedules from
 //! seeds: `profile` and `settings` choose the cluster and the kinds of commands; `processes`, `appends`, `features`,
 //! `brokers`, `admin`, `late` and `rare_commands` make the commands, with `request_builder` and `random_records`), [`shrink`]
@@ -28,7 +28,7 @@ mod view;
 pub use compare::{Difference, first_difference};
 pub use generator::Generator;
 pub use kafka::{Kafka, KafkaError, Responses, Termination, reports_infinite_loop};
-use kraftsim::drive::DrivenSchedule;
+use kraftsim::drive::ScheduleSession;
 pub use profile::{Family, Pace, Profile, Setting};
 pub use recording::Recording;
 pub(crate) use recording::read_json_lines;
@@ -37,9 +37,8 @@ use serde_json::Value;
 pub use shrink::shrink;
 
 /// The responses of kraftsim to a schedule.
-#[deprecated = "RENAME simulate_schedule"]
-pub fn ours(release: Release, schedule: &[Value]) -> Vec<Value> {
-    let mut session = DrivenSchedule::new(release.rules());
+pub fn simulate_schedule(release: Release, schedule: &[Value]) -> Vec<Value> {
+    let mut session = ScheduleSession::new(release.rules());
     schedule
         .iter()
         .map(|command| session.execute(command))

@@ -43,7 +43,7 @@ impl PathOutcome {
             .iter()
             .copied()
             .flatten()
-            .flat_map(|entry| &entry.said);
+            .flat_map(|entry| &entry.output);
         let levels = output.clone().filter_map(|line| {
             let level = field(line, "FinalizedVersionLevel:")?;
             Some((field(line, "Feature:")?.to_owned(), level.to_owned()))

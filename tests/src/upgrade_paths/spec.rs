@@ -8,7 +8,7 @@ use records::feature::{FeatureTable, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use serde_json::{Value, json};
 use simulator::rehearse::{Step, level_name};
-use simulator::run::action::{Change, QuorumKind};
+use simulator::run::action::{QuorumKind, UpgradeType};
 use simulator::upgrade::{Checkpoints, Path, Start};
 
 use super::generator::{CONTROLLERS, path_steps, restart_step, roll_step};
@@ -105,9 +105,9 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
         } => {
             let feature_level = format!("{feature}={level}");
             let mut args = match change {
-                Change::Upgrade => vec!["upgrade"],
-                Change::Downgrade => vec!["downgrade"],
-                Change::UnsafeDowngrade => vec!["downgrade", "--unsafe"],
+                UpgradeType::Upgrade => vec!["upgrade"],
+                UpgradeType::Downgrade => vec!["downgrade"],
+                UpgradeType::UnsafeDowngrade => vec!["downgrade", "--unsafe"],
             };
             args.extend(["--feature", &feature_level]);
             vec![tool("features", &args)]
@@ -251,9 +251,9 @@ fn requested_step(tool: &Tool) -> Option<Step> {
         feature: feature.to_owned(),
         level: level.parse().ok()?,
         change: match (has_arg("upgrade"), has_arg("--unsafe")) {
-            (true, _) => Change::Upgrade,
-            (false, true) => Change::UnsafeDowngrade,
-            (false, false) => Change::Downgrade,
+            (true, _) => UpgradeType::Upgrade,
+            (false, true) => UpgradeType::UnsafeDowngrade,
+            (false, false) => UpgradeType::Downgrade,
         },
     })
 }

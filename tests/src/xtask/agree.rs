@@ -8,8 +8,8 @@ use rayon::prelude::*;
 
 use super::TaskResult;
 use crate::agree::{
-    Cell, DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, Verdict, causes_page,
-    cells_in, explain, judge_and_count, page,
+    DiagnosedOutage, Differences, ExitCounts, Invocation, Kraftsim, RecordedCase, Verdict,
+    cases_in, causes_page, diagnose_outages, judge_and_count, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
@@ -47,10 +47,10 @@ pub(super) struct Args {
     folders: Vec<PathBuf>,
 }
 
-fn select_cases(args: &Args) -> Result<Vec<Cell>, String> {
+fn select_cases(args: &Args) -> Result<Vec<RecordedCase>, String> {
     let mut cases = Vec::new();
     for folder in &args.folders {
-        cases.extend(cells_in(folder).map_err(|error| error.to_string())?);
+        cases.extend(cases_in(folder).map_err(|error| error.to_string())?);
     }
     cases.retain(|case| {
         args.only.is_empty() || args.only.iter().any(|text| case.id().contains(text))
@@ -92,10 +92,12 @@ pub(super) fn run(args: &Args) -> TaskResult {
 }
 
 /// Diagnoses each outage.
-fn run_diagnoses(args: &Args, kraftsim: &Kraftsim, cases: &[Cell]) -> TaskResult {
+fn run_diagnoses(args: &Args, kraftsim: &Kraftsim, cases: &[RecordedCase]) -> TaskResult {
     let outages: Result<Vec<_>, String> = cases
         .par_iter()
-        .map(|case| explain(kraftsim, case).map_err(|problem| format!("{}: {problem}", case.id())))
+        .map(|case| {
+            diagnose_outages(kraftsim, case).map_err(|problem| format!("{}: {problem}", case.id()))
+        })
         .collect();
     let outages: Vec<DiagnosedOutage> = outages?.into_iter().flatten().collect();
     // Ignore write errors, such as a closed pipe.
@@ -109,25 +111,25 @@ fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
         return out.write_all(causes_page(outages).as_bytes());
     }
     for outage in outages {
-        let procedures = &outage.diagnosis.ways_out;
+        let procedures = &outage.diagnosis.procedures;
         if !args.verbose && outage.has_cause() && !procedures.is_empty() {
             continue;
         }
         writeln!(
             out,
             "{}, {}: {}",
-            outage.cell, outage.moment, outage.outcome
+            outage.case_id, outage.moment, outage.outcome
         )?;
         for finding in &outage.diagnosis.findings {
             writeln!(out, "  why: {} ({})", finding.sentence, finding.cause)?;
         }
         for procedure in procedures {
-            writeln!(out, "  helps: {}", procedure.words)?;
+            writeln!(out, "  helps: {}", procedure.description)?;
         }
     }
     let with_cause = outages.iter().filter(|outage| outage.has_cause());
     let with_procedure = outages.iter();
-    let with_procedure = with_procedure.filter(|outage| !outage.diagnosis.ways_out.is_empty());
+    let with_procedure = with_procedure.filter(|outage| !outage.diagnosis.procedures.is_empty());
     writeln!(
         out,
         "{} of {} moments have a cause, {} a way out",
@@ -138,7 +140,7 @@ fn report_causes(args: &Args, outages: &[DiagnosedOutage]) -> io::Result<()> {
 }
 
 /// Replays each cluster history.
-fn run_histories(args: &Args, cases: &[Cell]) -> TaskResult {
+fn run_histories(args: &Args, cases: &[RecordedCase]) -> TaskResult {
     let results: Result<Vec<_>, ReadError> = cases
         .par_iter()
         .map(|case| {

@@ -6,7 +6,7 @@ use releases::KNOWN_BUGS;
 
 use super::TaskResult;
 use crate::bug_search::{read_searches, search_all};
-use crate::museum::{RESULTS, page, search_target, shows};
+use crate::museum::{RESULTS, check_reproduction, page, search_target};
 use crate::repository::root;
 
 /// Runs the scenario of every known bug with and without the bug, and prints docs/generated/known-bugs.md
@@ -25,7 +25,7 @@ pub(super) fn run(Args { explore, only }: Args) -> TaskResult {
         let is_selected = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
         let bugs: Vec<_> = KNOWN_BUGS
             .iter()
-            .filter(|bug| is_selected(bug.id) && !bug.is_outside_the_contract())
+            .filter(|bug| is_selected(bug.id) && !bug.is_outside_fault_model())
             .map(search_target)
             .collect();
         search_all(RESULTS, &bugs, 1, seeds)?;
@@ -34,7 +34,7 @@ pub(super) fn run(Args { explore, only }: Args) -> TaskResult {
     print!("{}", page(&old_page, &read_searches(RESULTS)?));
     let mut all_reproduce = true;
     for bug in KNOWN_BUGS {
-        if let Err(problem) = shows(bug, &root()) {
+        if let Err(problem) = check_reproduction(bug, &root()) {
             eprintln!("{}: {problem}", bug.id);
             all_reproduce = false;
         }

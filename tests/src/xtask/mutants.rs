@@ -4,7 +4,7 @@ use releases::Mutant;
 
 use super::TaskResult;
 use crate::bug_search::{read_searches, search_all, write_searches};
-use crate::mutants::{RESULTS, injected, page, search_single_violations, searched};
+use crate::mutants::{RESULTS, mutant_target, page, search_single_violations, searched_mutants};
 
 /// Prints docs/generated/mutants.md from tests/mutant-seeds.jsonl
 #[derive(clap::Args)]
@@ -31,9 +31,9 @@ pub(super) fn run(args: &Args) -> TaskResult {
                 .iter()
                 .any(|word| mutant.name().contains(&word.to_uppercase()))
     };
-    let selected: Vec<Mutant> = searched().into_iter().filter(is_selected).collect();
+    let selected: Vec<Mutant> = searched_mutants().into_iter().filter(is_selected).collect();
     if let Some(seeds) = seeds {
-        let bugs: Vec<_> = selected.iter().copied().map(injected).collect();
+        let bugs: Vec<_> = selected.iter().copied().map(mutant_target).collect();
         search_all(RESULTS, &bugs, args.ranges.max(1), seeds)?;
     }
     let mut searches = read_searches(RESULTS)?;

@@ -11,7 +11,7 @@ use rayon::prelude::*;
 use serde_json::Value;
 
 use super::TaskResult;
-use crate::agree::cells_in;
+use crate::agree::cases_in;
 use crate::lived::Recording;
 use crate::recorded;
 use crate::repository::root;
@@ -91,7 +91,7 @@ fn verdicts(args: &Args) -> Result<Vec<(String, PathVerdict)>, Box<dyn Error>> {
     for number in numbers.clone() {
         record_path(number, &args.folder)?;
     }
-    let mut cases = cells_in(&args.folder).map_err(|error| error.to_string())?;
+    let mut cases = cases_in(&args.folder).map_err(|error| error.to_string())?;
     let selected_ids: Vec<String> = numbers.map(case_name).collect();
     cases.retain(|case| selected_ids.is_empty() || selected_ids.contains(&case.id()));
     let verdicts = cases.par_iter().map(|case| {

@@ -9,7 +9,7 @@ use releases::Release;
 use releases::raft::VoterRecords;
 
 use super::TaskResult;
-use crate::agree::{Kraftsim, Verdict, cells_in, judge};
+use crate::agree::{Kraftsim, Verdict, cases_in, judge};
 use crate::repository;
 use crate::schedules::{
     Family, Generator, Kafka, Profile, Recording, Termination, first_difference,
@@ -108,7 +108,7 @@ fn record(args: &Args, out: &Path) -> Result<(), Failure> {
 fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
     let scratch = tempfile::tempdir()?;
     let (mut agreed, mut differed, mut skipped) = (0, 0, 0);
-    for case in cells_in(folder)? {
+    for case in cases_in(folder)? {
         for name in ["spec.json", "result.json"] {
             let text = fs::read_to_string(case.folder().join(name))?;
             let text = text.replace(&format!("\"{version}\""), &format!("\"{model}\""));
@@ -118,7 +118,7 @@ fn compare_cases(version: &str, model: Release, folder: &Path) -> TaskResult {
             case.folder().join("input.tar.gz"),
             scratch.path().join("input.tar.gz"),
         )?;
-        for copy in cells_in(scratch.path())? {
+        for copy in cases_in(scratch.path())? {
             match judge(&Kraftsim::in_process(), &copy) {
                 Verdict::Agree => agreed += 1,
                 Verdict::Skip(_) => skipped += 1,

@@ -11,8 +11,8 @@ use serde_json::Value;
 use super::TaskResult;
 use crate::repository::{self, files};
 use crate::schedules::{
-    Difference, Family, Generator, Kafka, Profile, Recording, Termination, first_difference, ours,
-    read_json_lines, reports_infinite_loop, shrink,
+    Difference, Family, Generator, Kafka, Profile, Recording, Termination, first_difference,
+    read_json_lines, reports_infinite_loop, shrink, simulate_schedule,
 };
 
 /// Runs random schedules on kraftsim and on real Kafka classes, and prints the first response that differs
@@ -93,7 +93,7 @@ impl Comparison<'_> {
         name: &str,
         schedule: &[Value],
     ) -> Result<(Option<Difference>, Termination), String> {
-        let mut simulated = ours(self.release, schedule);
+        let mut simulated = simulate_schedule(self.release, schedule);
         let responses = self.kafka.run(schedule);
         let responses = responses.map_err(|error| format!("{name}: {error}"))?;
         let (answers, end) = (responses.answers, responses.end);
@@ -116,7 +116,7 @@ impl Comparison<'_> {
         let end = (difference.index + 1).min(schedule.len());
         let (release, kafka) = (self.release, &mut self.kafka);
         shrink(&schedule[..end], self.args.tries, |candidate| {
-            let simulated = ours(release, candidate);
+            let simulated = simulate_schedule(release, candidate);
             kafka.run(candidate).is_ok_and(|responses| {
                 let answers = &responses.answers;
                 first_difference(answers, &simulated[..answers.len()]).is_some()
@@ -215,7 +215,7 @@ fn compare_recorded(
         let recordings =
             Recording::read_all(&path).map_err(|error| format!("{file_name}: {error}"))?;
         for (index, recording) in recordings.iter().enumerate() {
-            let simulated = ours(recording.release, &recording.schedule);
+            let simulated = simulate_schedule(recording.release, &recording.schedule);
             let count = counts.entry(recording.release).or_default();
             count.commands += recording.schedule.len();
             count.unfinished +=

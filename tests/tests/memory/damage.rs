@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use kraftsim_tests::kafka_files::{KafkaFile, distinct};
+use kraftsim_tests::kafka_files::{KafkaFile, distinct_files};
 use kraftsim_tests::readers::{self, BATCH_READERS, FILE, Reader, TEXT_READERS};
 use raft_log::Corrupt;
 use rayon::prelude::*;
@@ -32,7 +32,7 @@ const OVERHEAD: u64 = 32 * 1024;
 /// One file for each extension and size. Files that share both differ mostly in ids and timestamps.
 fn distinct_by_size(name_filter: fn(&str) -> bool) -> Vec<KafkaFile> {
     let mut distinct_by_size: BTreeMap<(String, usize), KafkaFile> = BTreeMap::new();
-    for file in distinct()
+    for file in distinct_files()
         .into_iter()
         .filter(|file| name_filter(&file.name) && !file.tampered)
     {

@@ -8,8 +8,8 @@ fn an_event_needs_few_allocations() {
     let releases = [Release::V4_4_0];
     let bug_overrides = || BugOverrides::default().without_known_bugs(&releases);
     let built_in = |profile| Exploration::new(profile, &releases, bug_overrides()).unwrap();
-    let with_clients = Exploration::of_recipe(
-        kraftsim::command::explore::shipped("chaos3"),
+    let with_clients = Exploration::from_recipe(
+        kraftsim::command::explore::bundled_recipe("chaos3"),
         &releases,
         bug_overrides(),
     )

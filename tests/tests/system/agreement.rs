@@ -1,12 +1,12 @@
 //! Tests that kraftsim reproduces each recorded case of real Kafka, and that `docs/generated/agreement.md` is up to date.
 
-use kraftsim_tests::agree::{Differences, Kraftsim, cells_in, judge, page};
+use kraftsim_tests::agree::{Differences, Kraftsim, cases_in, judge, page};
 use kraftsim_tests::repository::{golden, root};
 use rayon::prelude::*;
 
 #[test]
 fn every_golden_case_agrees_and_the_page_is_current() {
-    let cases = cells_in(&golden()).expect("the repository carries its cases");
+    let cases = cases_in(&golden()).expect("the repository carries its cases");
     let verdicts: Vec<_> = cases
         .par_iter()
         .map(|case| (case.id(), judge(&Kraftsim::in_process(), case)))

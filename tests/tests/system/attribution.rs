@@ -5,12 +5,12 @@ use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
 };
 use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::cli::{Answer, ask, run_line};
-use kraftsim_tests::mutants::{RESULTS, injected, searched};
+use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
+use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
 use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use releases::Mutant;
-use simulator::Detail;
+use simulator::TraceOptions;
 use simulator::observer::{JournalEntry, JournalEvent};
 use simulator::scenario::parse;
 use simulator::scenario::run::{self as scenarios, Options};
@@ -22,7 +22,7 @@ use crate::support::{elements, split_args, write_file};
 /// Runs `check`, which returns an error message or `None`, on each mutant. The quick test tier checks every sixth mutant.
 fn check_every_mutant(check: impl Fn(Mutant) -> Option<String> + Sync) {
     let describe_error = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), check(*mutant)?));
-    let mutants = searched();
+    let mutants = searched_mutants();
     let mutants = mutants.par_iter().step_by(sample_or_whole(6, 1));
     let errors: Vec<String> = mutants.filter_map(describe_error).collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
@@ -35,7 +35,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     check_every_mutant(|mutant| {
         let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
-        let releases = injected(mutant).releases(&hit.profile);
+        let releases = mutant_target(mutant).releases(&hit.profile);
         let release = releases
             .iter()
             .map(|release| release.name())
@@ -45,7 +45,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
             "explore --profile {} --seeds {} --kafka {release} --with {name} --no-failures --jobs 1 --json",
             hit.profile, hit.seed
         );
-        let causes = |output: &Answer| -> Vec<serde_json::Value> {
+        let causes = |output: &CliOutput| -> Vec<serde_json::Value> {
             let document: serde_json::Value = serde_json::from_str(&output.out).unwrap();
             let findings = elements(&document["failures"])
                 .flat_map(|seed| seed["violations"].as_array().unwrap());
@@ -122,12 +122,12 @@ fn a_quote_in_a_profile_name_is_escaped() {
         &profile,
         "voters = [3]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\ncrash = 1\n",
     );
-    let output = ask(&split_args(
+    let output = run_cli(&split_args(
         "explore --kafka 4.4.0 --seeds 1",
         &["--profile", &profile, "--write", &file],
     ));
     assert_eq!(
-        (output.code, ask(&["run", &file]).code),
+        (output.code, run_cli(&["run", &file]).code),
         (0, 0),
         "{output:?}"
     );
@@ -143,9 +143,9 @@ fn no_unsupported_step_allows_a_violation() {
 }
 
 fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<JournalEntry> {
-    let detail = Detail {
+    let detail = TraceOptions {
         messages: true,
-        ..Detail::default()
+        ..TraceOptions::default()
     };
     let options = Options {
         detail,
@@ -163,7 +163,7 @@ fn the_causal_slice_has_the_triggering_event() {
     let searches = read_searches(RESULTS).unwrap();
     check_every_mutant(|mutant| {
         let hit = searches[mutant.name()].median.as_ref().unwrap();
-        let journal = journal_with_messages(&injected(mutant).scenario_of(hit));
+        let journal = journal_with_messages(&mutant_target(mutant).scenario_of(hit));
         let slice = cause_of_violation(&journal);
         let violation = *slice.last().expect("the run has a violation");
         let is_input = |entry: &JournalEntry| {
@@ -193,7 +193,7 @@ fn the_causal_slice_has_the_triggering_event() {
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
     let scenarios = kraftsim_tests::repository::root().join("simulations/kip-1170");
-    let output = ask(&["run", "--seeds", "100", scenarios.to_str().unwrap()]);
+    let output = run_cli(&["run", "--seeds", "100", scenarios.to_str().unwrap()]);
     assert_eq!(output.code, 0);
 
     let folder = tempfile::tempdir().unwrap();
@@ -203,10 +203,10 @@ fn other_seeds_expose_a_timing_dependency() {
             &file,
             format!("controllers 1 2 3\nformat all\nstart all\nrun 9s\nexpect active {leader}\n"),
         );
-        ask(&["run", "--bless", &file]);
+        run_cli(&["run", "--bless", &file]);
         (
-            ask(&["run", &file]).code,
-            ask(&["run", "--seeds", "20", &file]).code,
+            run_cli(&["run", &file]).code,
+            run_cli(&["run", "--seeds", "20", &file]).code,
         )
     };
     assert!((1..=3).map(codes).any(|codes| codes == (0, 1)));
@@ -218,7 +218,7 @@ fn an_unreadable_scenario_leaves_no_report() {
     let [file, page] = ["a.scenario", "a.html"].map(|name| folder.path().join(name));
     for (text, code) in [("controllers 1\nstrat 1\n", 2), ("controllers 1\n", 0)] {
         write_file(&file, text);
-        let output = ask(&[
+        let output = run_cli(&[
             "run",
             file.to_str().unwrap(),
             "--report",

@@ -8,7 +8,7 @@ use kafka_protocol::indexmap::IndexMap;
 use kafka_protocol::records::{
     Compression, Record, RecordBatchDecoder, RecordBatchEncoder, RecordEncodeOptions, TimestampType,
 };
-use kraftsim_tests::kafka_files::distinct;
+use kraftsim_tests::kafka_files::distinct_files;
 use proptest::prelude::*;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 
@@ -53,7 +53,7 @@ fn decode_with_kafka_protocol(bytes: &Bytes) -> Vec<RecordFields> {
 
 #[test]
 fn both_decode_real_batches_equally() {
-    let files = distinct();
+    let files = distinct_files();
     let batch_files = files.iter().filter(|file| {
         !file.tampered
             && [".log", ".checkpoint"]

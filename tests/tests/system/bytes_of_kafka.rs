@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
-use kraftsim_tests::kafka_files::{KafkaFile, distinct};
+use kraftsim_tests::kafka_files::{KafkaFile, distinct_files};
 use kraftsim_tests::repository;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::checkpoint::{Checkpoint, CheckpointWriter, KRaftRecords, parse_name};
@@ -23,7 +23,7 @@ const NO_PRODUCERS: &[u8] = b"\x00\x01\x48\x67\x4b\xc7\x00\x00\x00\x00";
 
 #[test]
 fn every_file_is_read_and_rewrite_file() {
-    let files = distinct();
+    let files = distinct_files();
     // Files next to a swapped segment and indexes that are being deleted are removed without being read.
     let read = files.par_iter().filter(|file| kind(file) != "discarded");
     let outcomes: Vec<(&'static str, Option<String>)> = read

@@ -4,18 +4,18 @@ use std::fs;
 use std::path::Path;
 
 use campaign::shard::ShardFile;
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use tempfile::TempDir;
 
 /// The command that the tests split into shards. Some of its seeds fail.
 const CAMPAIGN: &str = "explore --profile setup --with KAFKA-17868 --seeds 1..13";
 
 /// Runs a command line in which `@` stands for the path of `folder`.
-fn run(folder: &Path, line: &str) -> Answer {
+fn run(folder: &Path, line: &str) -> CliOutput {
     let args = line
         .split(' ')
         .map(|arg| arg.replace('@', &format!("{}/", folder.display())));
-    ask(&args.collect::<Vec<_>>())
+    run_cli(&args.collect::<Vec<_>>())
 }
 
 fn run_shards() -> TempDir {

@@ -4,29 +4,30 @@
 use std::fs;
 
 use kraftsim_tests::agree::{
-    Cell, DiagnosedOutage, Kraftsim, causes_page, cells_in, diagnose_phase, explain,
+    DiagnosedOutage, Kraftsim, RecordedCase, cases_in, causes_page, diagnose_outages,
+    diagnose_phase,
 };
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-fn cases(folder: &str) -> Vec<Cell> {
-    cells_in(&root().join("tests").join(folder)).unwrap()
+fn cases(folder: &str) -> Vec<RecordedCase> {
+    cases_in(&root().join("tests").join(folder)).unwrap()
 }
 
 #[test]
 fn the_page_lists_the_cause_of_every_outage() {
-    let cases: Vec<Cell> = ["golden", "lived", "ways-out"]
+    let cases: Vec<RecordedCase> = ["golden", "lived", "ways-out"]
         .into_iter()
         .flat_map(cases)
         .collect();
     let outages = cases.par_iter();
-    let outages = outages.flat_map(|case| explain(&Kraftsim::in_process(), case).unwrap());
+    let outages = outages.flat_map(|case| diagnose_outages(&Kraftsim::in_process(), case).unwrap());
     let outages: Vec<DiagnosedOutage> = outages.collect();
     for outage in &outages {
         assert!(
             outage.has_cause(),
             "{}, {}: {:?}",
-            outage.cell,
+            outage.case_id,
             outage.moment,
             outage.diagnosis
         );
@@ -49,7 +50,7 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
         // The recordings name the procedures in an earlier wording.
         let applied_procedure = unpacked
             .spec
-            .way_out
+            .recovery_procedure
             .clone()
             .unwrap()
             .replace(" anew under the", " with the")
@@ -69,14 +70,14 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
         let outage_phase = unpacked.outcome.phases.len() - 2;
         let diagnosis = diagnose_phase(&kraftsim, &unpacked, outage_phase, before).unwrap();
         let is_proposed = diagnosis
-            .ways_out
+            .procedures
             .iter()
-            .any(|procedure| procedure.words == applied_procedure);
+            .any(|procedure| procedure.description == applied_procedure);
         assert!(
             is_proposed,
             "{}: {applied_procedure}: {:#?}",
             case.id(),
-            diagnosis.ways_out
+            diagnosis.procedures
         );
         let after_recovery = diagnose_phase(&kraftsim, &unpacked, outage_phase + 1, after).unwrap();
         // The failed start left a producer snapshot for offset 100. `diagnose` reports it as a sign of deleted segments.

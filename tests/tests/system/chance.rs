@@ -38,7 +38,7 @@ fn start(config: &str, release: &str, seed: u64) -> (Outcome, Vec<u8>) {
     let args = format!("rehearse --now 2026-11-30 --on {release} --seed {seed} --json -c");
     let mut args: Vec<String> = args.split(' ').map(str::to_owned).collect();
     args.push(config.to_owned());
-    let output = kraftsim.ask(&args);
+    let output = kraftsim.run(&args);
     let document: Value = serde_json::from_slice(&output.out).expect("a document is printed");
     let phase = &document["phases"][0];
     assert_eq!(phase["outcome"], "exited", "seed {seed} on {release}");

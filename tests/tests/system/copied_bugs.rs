@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::cli::{ask, run_line};
+use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository::{files, root};
 use kraftsim_tests::tier::sample_or_whole;
 use regex::Regex;
@@ -39,7 +39,7 @@ fn explain_knows_every_cited_ticket() {
     assert!(cited_tickets.len() > 100);
     // The two excluded ids are deliberate typos in tests of error messages.
     cited_tickets.retain(|id| {
-        !["KAFKA-2083", "KAFKA-20838"].contains(&id.as_str()) && ask(&["explain", id]).code != 0
+        !["KAFKA-2083", "KAFKA-20838"].contains(&id.as_str()) && run_cli(&["explain", id]).code != 0
     });
     assert_eq!(cited_tickets, BTreeSet::new());
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;
 use tar::Builder;
 use tempfile::TempDir;
@@ -36,7 +36,7 @@ fn configurations(extra_lines: &str) -> (TempDir, Vec<String>) {
     (folder, paths.to_vec())
 }
 
-fn rehearse(configs: &[String], data: &[String]) -> Answer {
+fn rehearse(configs: &[String], data: &[String]) -> CliOutput {
     let common = "rehearse --on 3.9.2 --seeds 2 --now 2026-12-17";
     let mut args: Vec<&str> = common.split(' ').collect();
     for config in configs {
@@ -45,10 +45,10 @@ fn rehearse(configs: &[String], data: &[String]) -> Answer {
     for data in data {
         args.extend(["--data", data]);
     }
-    ask(&args)
+    run_cli(&args)
 }
 
-fn assert_metadata_kept(output: &Answer) {
+fn assert_metadata_kept(output: &CliOutput) {
     assert!(
         output
             .out

@@ -216,7 +216,7 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
         let names = disk.files_in(DIR).map(|file| file.name);
         let segments: Vec<_> = names.filter(|name| name.ends_with("log")).collect();
         let path = format!("{DIR}/{}", segments[segments.len() - 2]);
-        let mut bytes = disk.look(&path).expect("the segment is there").to_vec();
+        let mut bytes = disk.peek(&path).expect("the segment is there").to_vec();
         bytes[70] ^= 1;
         disk.put(&path, bytes.into());
         disk.put(
@@ -224,7 +224,7 @@ fn a_crash_at_any_point_of_recovery_is_recoverable() {
             "x".into(),
         );
         disk.put(&format!("{DIR}/leader-epoch-checkpoint"), "".into());
-        disk.settle();
+        disk.sync_all();
         disk
     };
     let mut uncrashed = damaged_disk();

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use serde_json::Value;
 use simulator::observer::JournalEvent;
 use simulator::scenario::{parse, run as scenarios};
@@ -13,7 +13,7 @@ fn json(command: &[&str], scenario: &str) -> (u8, Value) {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("case.scenario").display().to_string();
     fs::write(&file, scenario).unwrap();
-    let response = ask(&[command, &[&file, "--json"]].concat());
+    let response = run_cli(&[command, &[&file, "--json"]].concat());
     let document = serde_json::from_str(&response.out).unwrap_or_else(|_| panic!("{response:?}"));
     (response.code, document)
 }

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kraftsim::{Console, Style};
-use kraftsim_tests::cli::{ask, unpack_golden};
+use kraftsim_tests::cli::{run_cli, unpack_golden};
 use serde_json::Value;
 
 use crate::support::{assert_bad_input, assert_contains, run_scenario, split_args, write_file};
@@ -141,7 +141,7 @@ fn conflicting_release_and_bug_options_are_refused() {
         ],
     ];
     for options in refused {
-        let output = ask(&[&["rehearse", "-c", &config][..], options].concat());
+        let output = run_cli(&[&["rehearse", "-c", &config][..], options].concat());
         assert_bad_input(&output, options);
     }
     let both = ["--with", "KAFKA-20839", "--without", "20839"];
@@ -157,7 +157,7 @@ fn conflicting_release_and_bug_options_are_refused() {
         ),
     ];
     for command in others {
-        let output = ask(&[command, &both].concat());
+        let output = run_cli(&[command, &both].concat());
         assert_eq!(output.code, 2, "{command:?}: {output:?}");
     }
 }
@@ -174,24 +174,24 @@ fn no_output_shows_a_secret() {
         "{SCRAM_SCENARIO}log 1\nimage 1\nfiles 1\ncallbacks 1\ntimeline\ndiff 1 1\nversions 1\n"
     );
     write_file(path_of("a.scenario"), text);
-    let run_output = ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
+    let run_output = run_cli(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
     assert_ne!(run_output.code, 2, "{run_output:?}");
     let data = path_of("keep/a/node-1/data");
     let config = path_of("keep/a/node-1/server.properties");
-    let shown = ask(&["inspect", &data, "--json", "--show-secrets"]);
+    let shown = run_cli(&["inspect", &data, "--json", "--show-secrets"]);
     let mut secrets = Vec::new();
     collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
     assert!(secrets.len() >= 3, "a salt and two keys: {secrets:?}");
     // With other random numbers, the salt is different. The two records differ, and neither is shown.
     write_file(path_of("b.scenario"), format!("seed 2\n{SCRAM_SCENARIO}"));
-    ask(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
+    run_cli(&["run", &path_of("b.scenario"), "--keep", &path_of("keep")]);
     let other = path_of("keep/b/node-1/data");
-    let shown = ask(&["inspect", &other, "--json", "--show-secrets"]);
+    let shown = run_cli(&["inspect", &other, "--json", "--show-secrets"]);
     let before = secrets.len();
     collect_secrets(&serde_json::from_str(&shown.out).unwrap(), &mut secrets);
     assert_ne!(secrets[0], secrets[before], "two salts");
     for format_args in [&[][..], &["--json"]] {
-        let output = ask(&[&["inspect", &data, "--diff", &other][..], format_args].concat());
+        let output = run_cli(&[&["inspect", &data, "--diff", &other][..], format_args].concat());
         assert_eq!(output.code, 1, "{output:?}");
     }
     let outputs: [&[&str]; 10] = [
@@ -207,7 +207,7 @@ fn no_output_shows_a_secret() {
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ];
     for command in outputs {
-        let output = ask(command);
+        let output = run_cli(command);
         let printed = format!("{}{}", output.out, output.err);
         for secret in &secrets {
             assert!(
@@ -285,7 +285,7 @@ fn a_name_with_control_characters_is_shown_escaped() {
         ],
     ];
     for command in commands {
-        let output = ask(command);
+        let output = run_cli(command);
         let printed = format!("{}{}", output.out, output.err);
         let hidden = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
         assert!(!printed.contains(hidden), "{command:?}: {printed:?}");
@@ -329,7 +329,7 @@ fn a_closed_pipe_does_not_change_the_exit_status() {
         (&failing_args, 1),
     ];
     for (command, code) in commands {
-        assert_eq!(ask(command).code, code, "{command:?}");
+        assert_eq!(run_cli(command).code, code, "{command:?}");
         let mut err = Vec::new();
         let line = std::iter::once("kraftsim").chain(command.iter().copied());
         let exit = kraftsim::run(
@@ -351,15 +351,15 @@ fn a_run_has_one_hash_in_every_output() {
     let folder = tempfile::tempdir().unwrap();
     let path_of = |name: &str| folder.path().join(name).display().to_string();
     write_file(path_of("a.scenario"), SCRAM_SCENARIO);
-    ask(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
+    run_cli(&["run", &path_of("a.scenario"), "--keep", &path_of("keep")]);
     let config = path_of("keep/a/node-1/server.properties");
     let commands: [&[&str]; 2] = [
         &["run", &path_of("a.scenario")],
         &["rehearse", "-c", &config, "--on", "4.4.0"],
     ];
     for command in commands {
-        let text = ask(command).out;
-        let json = ask(&[command, &["--json"]].concat()).out;
+        let text = run_cli(command).out;
+        let json = run_cli(&[command, &["--json"]].concat()).out;
         let json: Value = serde_json::from_str(&json).unwrap();
         assert_eq!(json["hash"], hash_in(&text), "{command:?}");
         if let Some(scenario) = json["scenarios"][0].as_object() {
@@ -386,6 +386,6 @@ fn an_invalid_property_is_reported_at_its_line() {
 fn a_node_without_a_leader_is_not_reported_as_a_follower() {
     let tmp = unpack_golden("b1-standalone-s4.3.1");
     let config = tmp.config("phase-1/node-1");
-    let output = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
+    let output = run_cli(&["rehearse", "-c", &config, "--on", "4.3.1"]);
     assert!(!output.out.contains("is a follower"), "{output:?}");
 }

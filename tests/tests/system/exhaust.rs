@@ -1,13 +1,13 @@
 //! Tests `kraftsim exhaust` from the command line.
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;
 
-fn exhaust(name: &str, options: &str) -> Answer {
+fn exhaust(name: &str, options: &str) -> CliOutput {
     let file = root().join(format!("simulations/exhaust/{name}.scenario"));
     let mut args = vec!["exhaust", file.to_str().unwrap()];
     args.extend(options.split(' '));
-    ask(&args)
+    run_cli(&args)
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn the_counterexample_fails_as_a_scenario_and_passes_without_the_bug() {
         output.out
     );
     let is_violated = |options: &[&str]| {
-        let output = ask(&[&["run", file], options].concat());
+        let output = run_cli(&[&["run", file], options].concat());
         (output.out + &output.err).contains("BOOT-1 violated")
     };
     assert!(is_violated(&[]) && !is_violated(&["--without", "KAFKA-20839"]));

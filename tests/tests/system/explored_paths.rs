@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 use serde::Deserialize;
 use serde_json::Value;
@@ -90,7 +90,7 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
     fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
     // Two known bugs are disabled, because they depend on snapshot timing. The recordings also lack the configs of deleted
     // topics.
-    let output = ask(&[
+    let output = run_cli(&[
         "run",
         file.to_str().unwrap(),
         "--json",

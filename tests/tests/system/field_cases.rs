@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use kraftsim_tests::cli::{ask, unpack_golden, unpack_history};
+use kraftsim_tests::cli::{run_cli, unpack_golden, unpack_history};
 use tempfile::TempDir;
 
 use crate::support::split_args;
@@ -47,7 +47,7 @@ impl Fixture {
 
 /// Exit status and complete output.
 fn kraftsim(arguments: &[&str]) -> (i32, String) {
-    let output = ask(arguments);
+    let output = run_cli(arguments);
     (output.code.into(), output.out + &output.err)
 }
 
@@ -235,7 +235,7 @@ fn a_broker_without_controllers_is_refused() {
             data.display()
         ),
     );
-    let output = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+    let output = run_cli(&["rehearse", "-c", &config, "--on", "4.4.0"]);
     assert_eq!((output.code, output.out.as_str()), (2, ""), "{output:?}");
     assert!(output.err.contains("no node is a controller"), "{output:?}");
     assert!(output.err.contains("broker.properties"), "{output:?}");
@@ -252,7 +252,7 @@ fn a_damaged_log_breaks_no_invariant() {
             .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
         let intact = fs::read(&log).unwrap();
         fs::write(&log, [&intact[..], &intact[from..from + 330]].concat()).unwrap();
-        let output = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
+        let output = run_cli(&["rehearse", "-c", &config, "--on", "4.4.0"]);
         assert!(!output.out.contains("violated"), "{from}: {output:?}");
         assert!(!output.out.contains("LOG-2"), "{from}: {output:?}");
     }
@@ -392,7 +392,7 @@ fn each_kind_of_damage_is_reported() {
         let config_args = config_args.flat_map(|(config, _)| ["-c", config]);
         let first = split_args("rehearse --seeds 1 --now 2026-12-17", &["--on", release]);
         let arguments: Vec<&str> = first.into_iter().chain(config_args).collect();
-        let printed = ask(&arguments).out;
+        let printed = run_cli(&arguments).out;
         assert!(printed.contains(reason), "{history}, {reason}: {printed}");
     }
 }

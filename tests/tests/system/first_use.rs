@@ -1,6 +1,6 @@
 //! Tests the built-in examples, which must work without the repository, and the flags that several commands share.
 
-use kraftsim_tests::cli::{Answer, ask, run_line};
+use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::Value;
 
 use crate::support::assert_contains;
@@ -21,8 +21,8 @@ fn stdout_of_success(line: &str) -> String {
 fn written_examples_work_in_any_folder_and_overwrite_nothing() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().join("my ä\\demo").display().to_string();
-    assert_eq!(ask(&["examples", "write", &dir]).code, 0);
-    assert_eq!(ask(&["examples", "write", &dir]).code, 2);
+    assert_eq!(run_cli(&["examples", "write", &dir]).code, 0);
+    assert_eq!(run_cli(&["examples", "write", &dir]).code, 2);
     let listing: Value = serde_json::from_str(&stdout_of_success("examples --json")).unwrap();
     assert!(listing["examples"].as_array().unwrap().len() > 200);
     for example in listing["examples"].as_array().unwrap() {
@@ -33,7 +33,7 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
     }
     let path = format!("{dir}/upgrades/restart.path");
     assert_eq!(
-        ask(&[
+        run_cli(&[
             "rehearse",
             "--path",
             &path,
@@ -46,7 +46,10 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
         0
     );
     let config = format!("{dir}/upgrades/three-controllers/node-1/server.properties");
-    assert_contains(&ask(&["info", "-c", &config, "--on", "3.9.2"]).out, "my ä");
+    assert_contains(
+        &run_cli(&["info", "-c", &config, "--on", "3.9.2"]).out,
+        "my ä",
+    );
 }
 
 #[test]
@@ -136,7 +139,7 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
 
 #[test]
 fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
-    let Answer { out, err, .. } = run_line("explore --seeds 1000");
+    let CliOutput { out, err, .. } = run_line("explore --seeds 1000");
     assert_contains(&out, "bootstrap, 4.4.0: 1 seed");
     assert!(err.contains("--seeds 1..=1000"), "{err}");
 }

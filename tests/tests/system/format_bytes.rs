@@ -13,8 +13,8 @@ use config::meta_properties::MetaProperties;
 use config::properties::Properties;
 use disk::{Disk, MemDisk};
 use kraftsim::cli::{Cli, CliCommand};
-use kraftsim_tests::agree::{Known, UnpackedCell, cells_in, files_below, node_folders};
-use kraftsim_tests::recorded::golden::Formatted;
+use kraftsim_tests::agree::{PlaceholderValues, UnpackedCase, cases_in, files_below, node_folders};
+use kraftsim_tests::recorded::golden::FormatInvocation;
 use kraftsim_tests::repository;
 use raft_log::batch::read_batches;
 use records::Uuid;
@@ -30,7 +30,7 @@ const WORK: &str = "/work";
 fn every_formatted_directory_is_the_same_byte_for_byte() {
     let mut differences = String::new();
     let mut count = 0;
-    for case in cells_in(&repository::golden()).unwrap() {
+    for case in cases_in(&repository::golden()).unwrap() {
         let unpacked = case.unpack().unwrap();
         let Some(folder) = formatted_folder(&unpacked) else {
             continue;
@@ -50,7 +50,7 @@ fn every_formatted_directory_is_the_same_byte_for_byte() {
 
 /// The folder with the result of formatting. `None` if the case did anything other than format each node once, with
 /// success.
-fn formatted_folder(case: &UnpackedCell) -> Option<std::path::PathBuf> {
+fn formatted_folder(case: &UnpackedCase) -> Option<std::path::PathBuf> {
     let only_formats = case.spec.steps.iter().all(|step| step.edits.is_empty());
     let phases = &case.spec.phases;
     let edited = phases.first().is_some_and(|phase| !phase.before.is_empty());
@@ -71,10 +71,10 @@ fn formatted_folder(case: &UnpackedCell) -> Option<std::path::PathBuf> {
     } else {
         "phase-1"
     };
-    Some(case.work().join(name)).filter(|folder| folder.is_dir())
+    Some(case.work_dir().join(name)).filter(|folder| folder.is_dir())
 }
 
-fn compare(case: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<(), String> {
+fn compare(case: &UnpackedCase, folder: &Path, id: &str, node: &Path) -> Result<(), String> {
     let mut formats = case.outcome.formats.iter();
     let Some(format) = formats.find(|format| format.node.to_string() == id) else {
         return Ok(());
@@ -92,7 +92,11 @@ fn compare(case: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<
     let rules = release.rules();
     let config =
         ServerConfig::parse(&rules, properties.iter()).map_err(|error| error.to_string())?;
-    let request = request(case, format, &Known::of(&case.outcome.volatile, folder));
+    let request = request(
+        case,
+        format,
+        &PlaceholderValues::of(&case.outcome.volatile, folder),
+    );
 
     let mut disk = MemDisk::new();
     let mut replay = Replay {
@@ -178,7 +182,11 @@ fn collect(disk: &mut MemDisk, dir: &str, collected_files: &mut Vec<(String, Byt
 }
 
 /// The options of the recorded call, as the command line reads them.
-fn request(case: &UnpackedCell, format: &Formatted, recorded_ids: &Known) -> FormatRequest {
+fn request(
+    case: &UnpackedCase,
+    format: &FormatInvocation,
+    recorded_ids: &PlaceholderValues,
+) -> FormatRequest {
     let step = case.spec.steps.iter().find(|step| {
         let nodes = step.nodes.as_ref();
         nodes.is_none_or(|nodes| nodes.contains(&format.node))

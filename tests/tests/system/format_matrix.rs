@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim_tests::agree::files_below;
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository;
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
@@ -158,7 +158,7 @@ fn check_equal(label: &str, expected: &str, actual: &str) -> Result<(), String> 
     }
 }
 
-fn format(case: &Case, config: &Path) -> Answer {
+fn format(case: &Case, config: &Path) -> CliOutput {
     let cluster = match case.name {
         "static-badcluster" => "x",
         "static-controller-again#4" => "b3RoZXItY2x1c3Rlci0wMQ",
@@ -175,7 +175,7 @@ fn format(case: &Case, config: &Path) -> Answer {
         case.release,
     ];
     args.extend(&case.flags);
-    ask(&args)
+    run_cli(&args)
 }
 
 /// The configuration for the name of a case.
@@ -269,7 +269,7 @@ fn files(case: &Case, folder: &Path) -> String {
 }
 
 /// The kinds of the formatted directories in the output, sorted by their names.
-fn directory_kinds(output: &Answer, metadata_version: &str) -> Result<String, String> {
+fn directory_kinds(output: &CliOutput, metadata_version: &str) -> Result<String, String> {
     let mut kinds = Vec::new();
     for line in output
         .out

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository;
 use rayon::prelude::*;
 use regex::Regex;
@@ -184,7 +184,7 @@ fn compare(kinds: &[RefusalKind], release: &str, case: &Case) -> Result<(), Stri
             .map(|option| sandbox.expand_paths(option)),
     );
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
-    let output = ask(&args);
+    let output = run_cli(&args);
     let printed = output.out + &output.err;
     if (output.code == 0) != (case.exit == 0) {
         return Err(format!(

@@ -10,8 +10,8 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim::archive;
-use kraftsim::drive::{DrivenSchedule, ScheduleLine};
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim::drive::{ScheduleLine, ScheduleSession};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
@@ -19,7 +19,7 @@ use releases::Release;
 use crate::support::split_args;
 
 /// Asserts that the exit status is at most 2, that no control characters are printed, and that bad input gives a message.
-fn assert_well_behaved(output: &Answer, context: &str) {
+fn assert_well_behaved(output: &CliOutput, context: &str) {
     assert!(output.code <= 2, "{context}: {output:?}");
     let printed = format!("{}{}", output.out, output.err);
     let control = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
@@ -29,8 +29,8 @@ fn assert_well_behaved(output: &Answer, context: &str) {
     }
 }
 
-fn run_checked(args: &[&str]) -> Answer {
-    let output = ask(args);
+fn run_checked(args: &[&str]) -> CliOutput {
+    let output = run_cli(args);
     assert_well_behaved(&output, &args.join(" "));
     output
 }
@@ -102,12 +102,12 @@ fn archives() {
 /// Unpacks the archive to a new folder like `tar`. Returns whether there were any files.
 fn unpack(tar: &Path, to: &Path) -> bool {
     let read = archive::open(tar, &mut disk::tree::Budget::default(), &mut |_| {
-        disk::tree::Want::Whole
+        disk::tree::ReadPolicy::Whole
     });
     let Ok(Some((_, reading))) = read else {
         return false;
     };
-    let parts = reading.parts();
+    let parts = reading.into_parts();
     fs::create_dir(to).unwrap();
     for file in &parts.0 {
         // Strip the prefix up to `data/`, so that the files of any node land in the target directory.
@@ -150,7 +150,7 @@ fn schedules() {
         .for_each(|input: &[u8]| {
             let mut sampler = Sampler::new(input);
             let release = *sampler.pick(&Release::ALL);
-            let mut session = DrivenSchedule::new(release.rules());
+            let mut session = ScheduleSession::new(release.rules());
             for line in hostile::schedule::schedule(&mut sampler) {
                 let response = session.line(&ScheduleLine::Whole(line.clone()));
                 let is_blank_or_comment = line.trim().is_empty() || line.starts_with('#');

@@ -1,12 +1,12 @@
 //! Tests the exit status and JSON report of `explore`, which CI pipelines rely on. A failure is "excused" if all its causes
 //! are accepted known bugs, and then does not affect the exit status.
 
-use kraftsim_tests::cli::{Answer, ask, run_line};
+use kraftsim_tests::cli::{CliOutput, run_cli, run_line};
 use serde_json::{Value, json};
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
-fn explore(line: &str) -> Answer {
+fn explore(line: &str) -> CliOutput {
     let line = format!("explore --no-failures --jobs 1 {line}");
     run_line(&line)
 }
@@ -232,7 +232,7 @@ fn the_verdict_says_that_requested_seeds_did_not_run() {
 #[test]
 fn every_skipped_check_is_explained() {
     for skip in invariants::Skip::ALL {
-        assert_eq!(ask(&["explain", skip.name()]).code, 0);
+        assert_eq!(run_cli(&["explain", skip.name()]).code, 0);
     }
 }
 

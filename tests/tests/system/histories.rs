@@ -4,7 +4,7 @@
 use std::fs;
 use std::sync::OnceLock;
 
-use kraftsim_tests::agree::cells_in;
+use kraftsim_tests::agree::cases_in;
 use kraftsim_tests::lived::{
     KnownDifferences, LivedVerdict, Recording, judge, judge_against, judge_brokers, page,
 };
@@ -17,7 +17,7 @@ use serde_json::json;
 fn verdicts() -> &'static [(String, LivedVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, LivedVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cases = cells_in(&root().join("tests/lived")).expect("the recordings exist");
+        let cases = cases_in(&root().join("tests/lived")).expect("the recordings exist");
         cases
             .par_iter()
             .map(|case| (case.id(), judge(&recording(&case.id()))))
@@ -185,13 +185,13 @@ fn a_changed_response_is_detected() {
     let mut modified_recording = recording("l3-membership-4.4.0");
     let actions = &mut modified_recording.outcome.actions;
     let is_status = |action: &&mut RecordedAction| {
-        let mut lines = action.said.iter();
+        let mut lines = action.output.iter();
         lines
             .next()
             .is_some_and(|line| line.starts_with("ClusterId"))
     };
     let status = actions.iter_mut().filter(is_status).nth(1).unwrap();
-    for line in &mut status.said {
+    for line in &mut status.output {
         *line = line.replace("<dir-4>", "<dir-4.2>");
     }
     for action in actions {

@@ -23,7 +23,7 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::MetadataRecord;
 use releases::{Definitions, Release};
-use simulator::run::{Run, Setting};
+use simulator::run::{ClusterSpec, Run};
 use simulator::{Machine, World};
 
 const PARTITION: &str = "/data/__cluster_metadata-0";
@@ -185,7 +185,7 @@ fn assert_opens(name: &str, id: NodeId, saved_dir: &SavedDirectory, release: Rel
     world.start(id);
     let machine = world.machine(id).unwrap();
     let Some(node) = machine.node() else {
-        panic!("{name} on {release}: {}", machine.down().unwrap());
+        panic!("{name} on {release}: {}", machine.down_reason().unwrap());
     };
     let (replica, batches) = (node.replica(), saved_dir.batches());
     let end = batches
@@ -278,7 +278,7 @@ fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], 
     for (id, _) in directories {
         world.start(*id);
     }
-    let mut run = Run::over(world, Setting::default());
+    let mut run = Run::with_world(world, ClusterSpec::default());
     let active = |run: &Run| {
         let mut nodes = run.world().machines().filter_map(Machine::node);
         nodes.any(node::Node::is_active)
@@ -292,7 +292,7 @@ fn assert_cluster_resumes(case: &str, directories: &[(NodeId, SavedDirectory)], 
         assert!(
             machine.node().is_some(),
             "{case} on {release}: {:?}",
-            machine.down()
+            machine.down_reason()
         );
     }
     assert!(
@@ -366,7 +366,7 @@ fn compare_final_files(archive: &Path) -> usize {
             world.start(*id);
         }
     }
-    let mut run = Run::over(world, Setting::default());
+    let mut run = Run::with_world(world, ClusterSpec::default());
     run.run_for(Time::from_secs(15));
     let mut compared_count = 0;
     let machines = run.world().machines();
@@ -381,7 +381,7 @@ fn compare_final_files(archive: &Path) -> usize {
                 .files
                 .get(&format!("__cluster_metadata-0/{name}"))
                 .cloned();
-            (theirs, machine.disk().look(&format!("{PARTITION}/{name}")))
+            (theirs, machine.disk().peek(&format!("{PARTITION}/{name}")))
         };
         let (theirs, ours) = file("quorum-state");
         assert_eq!(

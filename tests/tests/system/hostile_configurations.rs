@@ -6,23 +6,23 @@ use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 
 use crate::support::split_args;
 
 const VALID_CONFIG: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
 
-fn rehearse(config: &str) -> Answer {
-    ask(&split_args(
+fn rehearse(config: &str) -> CliOutput {
+    run_cli(&split_args(
         "rehearse --on 4.4.0 --unformatted 1",
         &["-c", config],
     ))
 }
 
-fn format(config: &str) -> Answer {
+fn format(config: &str) -> CliOutput {
     let cluster = "a3JhZnRzaW0tb3JhY2xlMQ";
-    ask(&["format", "-c", config, "-t", cluster, "--kafka", "4.4.0"])
+    run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "4.4.0"])
 }
 
 /// A list with this number of comma-separated items.

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use kraftsim::Exit;
 use kraftsim::limits::MAX_DIFFERENCES;
 use kraftsim_tests::cli::unpack_golden;
-use kraftsim_tests::kafka_files::{KafkaFile, distinct};
+use kraftsim_tests::kafka_files::{KafkaFile, distinct_files};
 use kraftsim_tests::repository::{files, golden, root};
 use raft_log::batch::{BatchBuilder, read_batches};
 use rayon::prelude::*;
@@ -251,7 +251,7 @@ fn diff_checkpoints(name: &str, left: &[u8], right: &[u8]) -> (Exit, String) {
 /// The checkpoints of real Kafka by cluster and name. Each node wrote its own.
 fn by_cluster_and_id() -> BTreeMap<(String, String), Vec<KafkaFile>> {
     let mut checkpoints: BTreeMap<(String, String), Vec<KafkaFile>> = BTreeMap::new();
-    for file in distinct() {
+    for file in distinct_files() {
         let cluster = file.origin.split('/').next().unwrap_or_default().to_owned();
         let is_snapshot = file.name.ends_with(".checkpoint")
             && file.name.starts_with('0')

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use kraftsim::upgrade::{self, Path, Scope};
 use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, Request, State, Target};
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -100,6 +100,6 @@ fn an_exported_run_passes_as_a_scenario() {
         &file,
     );
     assert!(message.ends_with(&format!("'{file}'")), "{message}");
-    let output = ask(&["run", &file]);
+    let output = run_cli(&["run", &file]);
     assert_eq!(output.code, 0, "{output:?}");
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use kraftsim::limits::GROWTH_ALLOWED_TIMES;
+use kraftsim::limits::MAX_COMPRESSION_RATIO;
 use kraftsim_tests::repository::root;
 use simulator::scenario::limits as scenario;
 
@@ -34,7 +34,7 @@ fn constants() -> BTreeMap<&'static str, String> {
         kraftsim::limits::MAX_SCENARIO_BYTES,
         kraftsim::limits::MAX_RECORDING_BYTES,
         kraftsim::limits::MAX_UNPACKED_BYTES,
-        kraftsim::limits::GROWTH_ALLOWED_BYTES,
+        kraftsim::limits::MIN_UNPACK_LIMIT_BYTES,
         kraftsim::limits::MAX_XZ_MEMORY_KIB,
         kraftsim::limits::MAX_LISTED,
         kraftsim::limits::MAX_RECORDED_RUN_BYTES,
@@ -87,7 +87,7 @@ fn documented_limits_match_the_constants() {
         Vec::<&&str>::new(),
         "the page leaves these out"
     );
-    let times = format!("or {GROWTH_ALLOWED_TIMES} times its size");
+    let times = format!("or {MAX_COMPRESSION_RATIO} times its size");
     assert!(page.contains(&times), "{times}");
 }
 

@@ -3,18 +3,18 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask, unpack_golden};
+use kraftsim_tests::cli::{CliOutput, run_cli, unpack_golden};
 use tar::Builder;
 
 use crate::support::{assert_bad_input, write_file};
 
-fn load(folder: &Path, source: &str) -> Answer {
+fn load(folder: &Path, source: &str) -> CliOutput {
     let scenario = folder.join("a.scenario");
     write_file(
         &scenario,
         format!("controllers 1\nload 1 from {source}\n| node 1: 6 files\n"),
     );
-    ask(&["run", scenario.to_str().unwrap()])
+    run_cli(&["run", scenario.to_str().unwrap()])
 }
 
 /// Packs the subfolder `from`.

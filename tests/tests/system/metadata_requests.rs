@@ -6,7 +6,7 @@ use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, Rea
 use releases::{Release, Rules};
 use simulator::explore::{Exploration, Profile};
 use simulator::invariants::Symptom;
-use simulator::run::{BugOverrides, Run, Setting};
+use simulator::run::{BugOverrides, ClusterSpec, Run};
 use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Command, parse, parse_command};
 
@@ -17,10 +17,10 @@ type RuleChange = fn(&mut Rules);
 
 /// Performs one command each second.
 fn run(commands: &str, change: RuleChange) -> Run {
-    let (mut setting, mut actions) = (Setting::default(), Vec::new());
+    let (mut setting, mut actions) = (ClusterSpec::default(), Vec::new());
     for line in [SETUP, commands].concat().lines() {
         match parse_command(line).expect("a command") {
-            Command::Declaration(declaration) => setting.take(&declaration, &(0..0)),
+            Command::Declaration(declaration) => setting.apply(&declaration, &(0..0)),
             Command::Action(action) => actions.push(action),
             other => panic!("{other}"),
         }
@@ -75,7 +75,7 @@ fn a_controller_with_the_rules_of_another_release_differs_from_the_model() {
         let baseline = run(commands, |_| ());
         assert_eq!(symptoms(&baseline), [], "{commands}");
         assert_eq!(
-            baseline.judged_requests(),
+            baseline.checked_request_count(),
             6 + commands.lines().count() as u64,
             "{commands}"
         );
@@ -105,7 +105,7 @@ fn most_requests_of_the_metadata_profile_are_checked() {
         let replay = attempt(&outcome.scenario(), &Options::default(), &mut |_| {
             Err(String::new())
         });
-        checked_count += replay.unwrap().0.judged_requests();
+        checked_count += replay.unwrap().0.checked_request_count();
         assert_eq!(parse(&text).unwrap().to_string(), text);
     }
     assert!(
@@ -127,7 +127,7 @@ fn a_run_warns_about_skipped_checks() {
         let warnings = outcome.unwrap().warnings;
         warnings
             .iter()
-            .map(|failure| failure.place(&text).line)
+            .map(|failure| failure.position(&text).line)
             .collect::<Vec<_>>()
     };
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());

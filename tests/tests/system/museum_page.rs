@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use kraftsim_tests::bug_search::{Hit, read_searches};
-use kraftsim_tests::museum::{RESULTS, page, search_target, shows};
+use kraftsim_tests::museum::{RESULTS, check_reproduction, page, search_target};
 use kraftsim_tests::repository;
 use kraftsim_tests::tier::sample_or_whole;
 use simulator::search::{Failure, Signature};
@@ -65,7 +65,13 @@ fn every_scenario_reproduces_its_bug_and_passes_without_it() {
     let root = repository::root();
     let errors: Vec<String> = releases::KNOWN_BUGS
         .iter()
-        .filter_map(|bug| Some(format!("{}: {}", bug.id, shows(bug, &root).err()?)))
+        .filter_map(|bug| {
+            Some(format!(
+                "{}: {}",
+                bug.id,
+                check_reproduction(bug, &root).err()?
+            ))
+        })
         .collect();
     assert!(errors.is_empty(), "{}", errors.join("\n"));
 }
@@ -90,7 +96,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             .get(bug.id)
             .and_then(|search| search.median.as_ref())
         else {
-            not_found.extend((!bug.is_outside_the_contract()).then_some(bug.id));
+            not_found.extend((!bug.is_outside_fault_model()).then_some(bug.id));
             continue;
         };
         if !sample_or_whole(index % 8 == 0 && !is_stall(hit), true) {

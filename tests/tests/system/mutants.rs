@@ -1,7 +1,7 @@
 //! Random runs must find the mutants (deliberately injected bugs), and `docs/generated/mutants.md` must name all of them.
 
 use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
-use kraftsim_tests::mutants::{RESULTS, caught_only_by, injected, page, searched};
+use kraftsim_tests::mutants::{RESULTS, caught_only_by, mutant_target, page, searched_mutants};
 use releases::Mutant;
 use simulator::invariants::Invariants;
 
@@ -24,7 +24,7 @@ fn some_mutants_are_found_soon() {
         (Mutant::EpochNotStored, "DUR-2"),
         (Mutant::CommittedWithoutMajority, "LOG-3"),
     ] {
-        let hit = injected(mutant).search(None, 1, 20).median.unwrap();
+        let hit = mutant_target(mutant).search(None, 1, 20).median.unwrap();
         assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
     }
 }
@@ -32,11 +32,11 @@ fn some_mutants_are_found_soon() {
 #[test]
 fn every_mutant_fails_as_recorded() {
     let searches = read_searches(RESULTS).unwrap();
-    for mutant in &searched() {
+    for mutant in &searched_mutants() {
         let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
         assert_eq!(
-            injected(*mutant).violated_by(hit),
+            mutant_target(*mutant).violated_by(hit),
             hit.invariants,
             "if the random runs have changed, run `mutants --search 10000 --only {name}`"
         );
@@ -51,6 +51,11 @@ fn every_invariant_is_the_only_one_violated_in_some_run() {
         .filter(|(id, ..)| is_tested_by_mutants(id))
     {
         let (mutant, hit) = caught_only_by(id, &searches).expect(id);
-        assert_eq!(injected(mutant).violated_by(hit), [id], "{}", mutant.name());
+        assert_eq!(
+            mutant_target(mutant).violated_by(hit),
+            [id],
+            "{}",
+            mutant.name()
+        );
     }
 }

@@ -3,12 +3,12 @@
 
 use std::fs;
 
-use kraftsim_tests::agree::{Cell, Kraftsim, Verdict, cells_in, judge, judge_last_phase};
-use kraftsim_tests::cli::{ask, run_line};
+use kraftsim_tests::agree::{Kraftsim, RecordedCase, Verdict, cases_in, judge, judge_last_phase};
+use kraftsim_tests::cli::{run_cli, run_line};
 use kraftsim_tests::repository;
 
-fn cases(folder: &str) -> Vec<Cell> {
-    cells_in(&repository::root().join("tests/releases").join(folder)).unwrap()
+fn cases(folder: &str) -> Vec<RecordedCase> {
+    cases_in(&repository::root().join("tests/releases").join(folder)).unwrap()
 }
 
 #[test]
@@ -38,7 +38,7 @@ fn a_restart_on_old_directories_agrees() {
 fn a_lost_old_log_is_detected() {
     let case = cases("old-directories")[0].unpack().unwrap();
     let log = "phase-2/node-1/data/__cluster_metadata-0/00000000000000000000.log";
-    fs::remove_file(case.work().join(log)).unwrap();
+    fs::remove_file(case.work_dir().join(log)).unwrap();
     let verdict = judge_last_phase(&Kraftsim::in_process(), &case);
     assert!(matches!(verdict, Verdict::Differ(_)), "{verdict:?}");
 }
@@ -69,7 +69,7 @@ fn a_leader_of_3_7_restarts_in_a_mixed_quorum() {
     let commands = "controllers 1 2 3\nrelease 3.7.2\nquorum static\nformat all\nstart all\nrun 10s\nrestart all\nrun 10s\n\
                     upgrade 1 to 4.4.0\nrun 10s\nupgrade 2 to 3.8.1\nrun until quiet within 20s\n";
     fs::write(&path, commands).unwrap();
-    let output = ask(&["run", "--bless", path.to_str().unwrap()]);
+    let output = run_cli(&["run", "--bless", path.to_str().unwrap()]);
     assert_eq!(output.code, 0, "{output:?}");
     let printed = fs::read_to_string(path).unwrap();
     assert!(!printed.contains("VIOLATION"), "{printed}");

@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use tar::{Builder, EntryType, Header};
 
 /// All paths below a folder. Links are not followed.
@@ -37,8 +37,8 @@ fn archive(path: &Path, members: &[(&str, EntryType, &[u8])]) {
     fs::write(path, builder.into_inner().unwrap()).unwrap();
 }
 
-fn run_and_keep(scenario: &Path, keep: &Path) -> Answer {
-    ask(&[
+fn run_and_keep(scenario: &Path, keep: &Path) -> CliOutput {
+    run_cli(&[
         "run",
         scenario.to_str().unwrap(),
         "--keep",
@@ -202,7 +202,7 @@ fn a_saved_config_points_to_the_saved_directories() {
         let config = path_of("Kö").join(name).join("node-1/server.properties");
         assert!(fs::read(&config).unwrap().is_ascii(), "{name}");
         let config = config.to_str().unwrap();
-        let info = ask(&["info", "-c", config, "--kafka", "4.4.0"]);
+        let info = run_cli(&["info", "-c", config, "--kafka", "4.4.0"]);
         assert_eq!(info.code, 0, "{name}: {info:?}");
         assert!(
             info.out.contains("Found log directories:"),
@@ -226,7 +226,7 @@ fn blessing_respects_permissions_and_hard_links() {
     let text = "controllers 1\nformat 1\n";
     fs::write(path_of("a.scenario"), text).unwrap();
     fs::hard_link(path_of("a.scenario"), path_of("other-name")).unwrap();
-    let bless = || ask(&["run", "--bless", path_of("a.scenario").to_str().unwrap()]);
+    let bless = || run_cli(&["run", "--bless", path_of("a.scenario").to_str().unwrap()]);
     fs::set_permissions(path_of("a.scenario"), PermissionsExt::from_mode(0o444)).unwrap();
     let output = bless();
     assert_eq!(output.code, 2, "{output:?}");
@@ -246,14 +246,14 @@ fn blessing_writes_the_scenario_whole_or_not_at_all() {
     fs::write(&scenario, "controllers 1\nformat 1\n").unwrap();
     let link = folder.path().join("link.scenario");
     symlink("a.scenario", &link).unwrap();
-    let output = ask(&["run", link.to_str().unwrap()]);
+    let output = run_cli(&["run", link.to_str().unwrap()]);
     for expected in [
         ":2: `format 1` printed lines that are not in the scenario\n  + node 1: formatted",
         "lines with + were printed; if they are right, `kraftsim run --bless ",
     ] {
         assert!(output.out.contains(expected), "{output:?}");
     }
-    let output = ask(&["run", "--bless", link.to_str().unwrap()]);
+    let output = run_cli(&["run", "--bless", link.to_str().unwrap()]);
     assert_eq!(output.code, 0, "{output:?}");
     assert!(link.is_symlink());
     let blessed = fs::read_to_string(&scenario).unwrap();

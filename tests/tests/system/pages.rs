@@ -5,7 +5,7 @@ use std::fs;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use flate2::read::GzDecoder;
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 
@@ -47,7 +47,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
     let file = file.to_str().unwrap();
     let scenario = root().join("simulations/museum/KAFKA-20839.scenario");
     let args = ["run", scenario.to_str().unwrap(), "--report", file];
-    let output = ask(&args);
+    let output = run_cli(&args);
     assert_eq!(output.code, 0, "{output:?}");
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);
@@ -62,7 +62,7 @@ fn a_page_holds_the_runs_and_replaces_no_file() {
         );
     }
 
-    let second_output = ask(&args);
+    let second_output = run_cli(&args);
     assert_eq!(second_output.code, 2, "{second_output:?}");
     assert_contains(&second_output.err, "--report creates a new file");
     assert_eq!(fs::read_to_string(file).unwrap(), page);
@@ -75,7 +75,7 @@ fn a_page_holds_no_secrets() {
     let text = "controllers 1\nset 1 ssl.key.password hunter2\nformat 1\nstart 1\nrun 1s\n";
     write_file(&scenario, text);
     let file = folder.path().join("run.html");
-    ask(&[
+    run_cli(&[
         "run",
         scenario.to_str().unwrap(),
         "--report",
@@ -91,7 +91,7 @@ fn a_page_holds_no_secrets() {
 fn each_cell_of_the_matrix_opens_its_run() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("matrix.html");
-    let output = ask(&["matrix", "--report", file.to_str().unwrap()]);
+    let output = run_cli(&["matrix", "--report", file.to_str().unwrap()]);
     assert_eq!(output.code, 0, "{output:?}");
     let page = fs::read_to_string(file).unwrap();
     let (runs, grids) = (runs(&page), &summary(&page)["grids"]);
@@ -131,7 +131,7 @@ fn a_sweep_shows_the_first_run_of_each_outcome() {
         "title \"A start\"\ncontrollers 1\nformat 1\nstart 1\nrun 1s\n",
     );
     let (scenario, file) = (scenario.to_str().unwrap(), file.to_str().unwrap());
-    let output = ask(&[
+    let output = run_cli(&[
         "sweep", scenario, "--only", "crashes", "--json", "--report", file,
     ]);
     let report: Value = serde_json::from_str(&output.out).unwrap();
@@ -156,7 +156,7 @@ fn several_seeds_show_each_distinct_failure_or_one_run() {
         let file = folder.path().join("a.html");
         let line = format!("explore --kafka 4.4.0 --no-failures {options} --report");
         let args: Vec<&str> = line.split(' ').chain(file.to_str()).collect();
-        let code = ask(&args).code;
+        let code = run_cli(&args).code;
         (code, runs(&fs::read_to_string(&file).unwrap()))
     };
     for profile in ["bootstrap", "upgrade"] {
@@ -181,7 +181,7 @@ fn playground_embeds_scenarios_or_prints_a_build_hint() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("playground.html");
     let tour = root().join("simulations/tours/01-first-activation.scenario");
-    let output = ask(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
+    let output = run_cli(&["playground", file.to_str().unwrap(), tour.to_str().unwrap()]);
     if option_env!("KRAFTSIM_PAGE_SIMULATOR").is_none() {
         assert_eq!(output.code, 2, "{output:?}");
         assert_contains(&output.err, "cargo xtask dist");

@@ -3,7 +3,7 @@
 use std::fs;
 use std::sync::OnceLock;
 
-use kraftsim_tests::agree::cells_in;
+use kraftsim_tests::agree::cases_in;
 use kraftsim_tests::lived::Recording;
 use kraftsim_tests::repository::root;
 use kraftsim_tests::upgrade_paths::{PathVerdict, judge, known_differences, page};
@@ -16,7 +16,7 @@ const SEED_COUNT: u64 = 32;
 fn verdicts() -> &'static [(String, PathVerdict)] {
     static VERDICTS: OnceLock<Vec<(String, PathVerdict)>> = OnceLock::new();
     VERDICTS.get_or_init(|| {
-        let cases = cells_in(&root().join("tests/paths")).unwrap();
+        let cases = cases_in(&root().join("tests/paths")).unwrap();
         let verdicts = cases.par_iter().map(|case| {
             let recording = Recording::read(case.folder()).unwrap();
             (case.id(), judge(&recording, SEED_COUNT).unwrap())

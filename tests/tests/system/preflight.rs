@@ -346,7 +346,7 @@ fn removed_properties_are_named_from_the_release_that_ignores_them() {
         ]
     );
     assert_eq!(
-        removed_properties(&server.read_by(&Release::V3_9_2.rules()).unwrap()),
+        removed_properties(&server.reparse_with(&Release::V3_9_2.rules()).unwrap()),
         []
     );
 }

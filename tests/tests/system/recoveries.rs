@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use flate2::read::GzDecoder;
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
 use regex::{Captures, Regex};
 use serde_json::Value;
@@ -54,7 +54,7 @@ fn recorded_procedures_are_still_proposed_and_predict_data_loss() {
             &["--on", release, "--now", now],
         );
         args.extend(configs.iter().map(String::as_str));
-        let output = ask(&args);
+        let output = run_cli(&args);
         assert_eq!(output.code, 1, "{name}: {output:?}");
         let report: Value = serde_json::from_str(&output.out).unwrap();
         let mut procedures = report["ways_out"].as_array().unwrap().iter();

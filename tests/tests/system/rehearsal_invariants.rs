@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use kraftsim::Exit;
-use kraftsim_tests::agree::{Cell, cells_in};
+use kraftsim_tests::agree::{RecordedCase, cases_in};
 use kraftsim_tests::cli::unpack_saved;
 use kraftsim_tests::kafka_files::in_archive;
 use kraftsim_tests::recorded::lived::Spec;
@@ -78,8 +78,8 @@ const WITHOUT_METADATA_VERSION: [&str; 3] = [
 /// Restarts each saved state of the recorded clusters on its original release. Only `WITHOUT_METADATA_VERSION` may fail.
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
-    let cases = cells_in(&root().join("tests/lived")).unwrap();
-    let saved_states: Vec<(&Cell, String)> = cases
+    let cases = cases_in(&root().join("tests/lived")).unwrap();
+    let saved_states: Vec<(&RecordedCase, String)> = cases
         .iter()
         .flat_map(|case| {
             let saved_files = in_archive(&case.folder().join("controllers.tar.xz"));

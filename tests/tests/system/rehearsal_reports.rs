@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::files;
 use raft_log::batch::BatchBuilder;
 use records::metadata::{
@@ -79,14 +79,14 @@ impl Node {
     }
 
     /// Runs a command line in which `@` stands for the node's folder.
-    fn run(&self, line: &str) -> Answer {
+    fn run(&self, line: &str) -> CliOutput {
         let args = line
             .split(' ')
             .map(|arg| arg.replace('@', self.0.path().to_str().unwrap()));
-        ask(&args.collect::<Vec<_>>())
+        run_cli(&args.collect::<Vec<_>>())
     }
 
-    fn report(&self, line: &str) -> (Answer, String) {
+    fn report(&self, line: &str) -> (CliOutput, String) {
         let _ = fs::remove_file(self.path("a.html"));
         let output = self.run(&format!("{line} --report @/a.html"));
         assert!(output.code < 2, "{output:?}");

@@ -1,6 +1,6 @@
 //! The table of `docs/rpcs.md` must agree with the APIs of the code, and the page's claims about `drive` must hold.
 
-use kraftsim_tests::schedules::ours;
+use kraftsim_tests::schedules::simulate_schedule;
 use protocol::wire::Api;
 use releases::Release;
 use serde_json::{Value, json};
@@ -63,7 +63,7 @@ fn responses_to(command: Value) -> String {
         json!({ "cmd": "run", "ms": 100 }),
         json!({ "cmd": "log", "node": 1 }),
     ];
-    Value::from(ours(Release::V4_4_0, &schedule)).to_string()
+    Value::from(simulate_schedule(Release::V4_4_0, &schedule)).to_string()
 }
 
 #[test]

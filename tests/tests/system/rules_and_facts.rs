@@ -222,7 +222,7 @@ fn storage_tool_rules_match_the_facts() {
 #[test]
 fn rules_match_the_golden_cases() {
     let mut sources = 0;
-    for case in kraftsim_tests::agree::cells_in(&repository::golden()).unwrap() {
+    for case in kraftsim_tests::agree::cases_in(&repository::golden()).unwrap() {
         let id = case.id();
         if !id.starts_with("b0-") && !id.starts_with("b3-") {
             continue;

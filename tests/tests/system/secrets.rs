@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use kraftsim_tests::cli::{ask, unpack_golden};
+use kraftsim_tests::cli::{run_cli, unpack_golden};
 use kraftsim_tests::repository::root;
 
 use crate::support::{assert_contains, write_file};
@@ -37,12 +37,12 @@ fn properties_that_no_release_knows_are_hidden_in_every_report() {
         &["rehearse", "-c", &config, "--on", "4.4.0"],
         &["rehearse", "-c", &config, "--on", "4.4.0", "--json"],
     ] {
-        let output = ask(args);
+        let output = run_cli(args);
         assert!(!output.out.is_empty(), "{args:?}: {output:?}");
         assert!(!output.out.contains(SECRET), "{args:?}: {output:?}");
         assert!(!output.err.contains(SECRET), "{args:?}: {output:?}");
     }
-    let unredacted_output = ask(&["inspect", &config, "--show-secrets"]).out;
+    let unredacted_output = run_cli(&["inspect", &config, "--show-secrets"]).out;
     assert_eq!(
         unredacted_output.matches(SECRET).count(),
         KEYS.len(),
@@ -71,7 +71,7 @@ fn records_of_configurations_are_hidden_in_scenarios() {
         write_file(&scenario, text);
         let scenario = scenario.to_str().unwrap();
         for options in [&[][..], &["--json", "--trace"], &["--bless"]] {
-            let output = ask(&[&["run", scenario], options].concat());
+            let output = run_cli(&[&["run", scenario], options].concat());
             assert!(
                 !output.out.contains(SECRET),
                 "{key}, {options:?}: {output:?}"
@@ -97,7 +97,7 @@ fn an_error_message_does_not_echo_a_password() {
     ] {
         write_file(&scenario, format!("controllers 1\n{line}\n"));
         for options in [&[][..], &["--json"]] {
-            let output = ask(&[&["run", path], options].concat());
+            let output = run_cli(&[&["run", path], options].concat());
             assert_ne!(output.code, 0, "{line}: {output:?}");
             let printed = output.out + &output.err;
             assert!(!printed.contains(SECRET), "{line}: {printed}");
@@ -111,7 +111,7 @@ fn an_error_message_does_not_echo_a_password() {
         &["--scram=SCRAM-SHA-256=[name=a,password=hunter2]"],
         &["--standalone=hunter2"],
     ] {
-        let output = ask(&[&format, credential].concat());
+        let output = run_cli(&[&format, credential].concat());
         assert_eq!(output.code, 1, "{credential:?}: {output:?}");
         assert!(!output.err.contains(SECRET), "{credential:?}: {output:?}");
     }

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use kraftsim::drive::{DrivenSchedule, ScheduleLine};
+use kraftsim::drive::{ScheduleLine, ScheduleSession};
 use kraftsim_tests::repository;
-use kraftsim_tests::schedules::{Recording, first_difference, is_unavailable, ours};
+use kraftsim_tests::schedules::{Recording, first_difference, is_unavailable, simulate_schedule};
 use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use releases::Release;
@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 
 /// Asserts that kraftsim gives the recorded responses to a schedule, and returns their number.
 fn check(name: &str, recording: &Recording) -> usize {
-    let actual = ours(recording.release, &recording.schedule);
+    let actual = simulate_schedule(recording.release, &recording.schedule);
     let first_unsupported = actual.iter().position(is_unavailable);
     assert_eq!(
         first_unsupported.map(|index| &recording.schedule[index]),
@@ -70,7 +70,7 @@ fn random_schedules_recorded_from_real_kafka() {
 fn one_changed_number_is_detected() {
     let path = repository::root().join("tests/fixtures/schedules/five@4.4.0.jsonl.gz");
     let mut recording = Recording::read(&path).unwrap();
-    let actual = ours(recording.release, &recording.schedule);
+    let actual = simulate_schedule(recording.release, &recording.schedule);
     assert!(first_difference(&recording.answers, &actual).is_none());
     let has_poll_delay = |response: &&mut Value| response["next_poll_within"].as_i64() > Some(1);
     let response = recording.answers.iter_mut().find(has_poll_delay).unwrap();
@@ -83,7 +83,7 @@ fn the_controller_resigns_on_exactly_ten_thousand_records() {
     let path = repository::root().join("oracle/findings/ten-thousand-records.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();
     let last_epoch = |schedule: &str| {
-        let mut session = DrivenSchedule::new(Release::V4_4_0.rules());
+        let mut session = ScheduleSession::new(Release::V4_4_0.rules());
         let responses = schedule
             .lines()
             .filter_map(|line| session.line(&ScheduleLine::Whole(line.to_owned())));
@@ -98,7 +98,7 @@ fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
     let path = repository::root().join("oracle/schedules/kafka-20839.jsonl");
     let schedule = std::fs::read_to_string(path).unwrap();
     let violated_invariants = |release: Release| {
-        let mut session = DrivenSchedule::new(release.rules());
+        let mut session = ScheduleSession::new(release.rules());
         for line in schedule.lines() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
         }
@@ -121,7 +121,7 @@ fn the_clock_is_bounded() {
     for command in invalid_commands {
         let schedule = [init, command, r#"{"cmd":"advance","ms":1}"#]
             .map(|line| serde_json::from_str(line).expect("a command is JSON"));
-        let responses = ours(Release::V4_4_0, &schedule);
+        let responses = simulate_schedule(Release::V4_4_0, &schedule);
         assert_eq!(responses[1]["ok"], false, "{command}");
         assert_eq!(responses[2]["now"], 1_700_000_000_001_i64, "{command}");
     }
@@ -130,7 +130,7 @@ fn the_clock_is_bounded() {
 #[test]
 fn the_clock_can_move_back_before_its_initial_time() {
     for release in Release::ALL {
-        let mut session = DrivenSchedule::new(release.rules());
+        let mut session = ScheduleSession::new(release.rules());
         let mut send = |command: Value| session.execute(&command);
         send(
             json!({ "cmd": "init", "nodes": [1], "quorum": "static", "seed": 1, "clock": 1_600_000_000_000_i64 }),

@@ -2,7 +2,7 @@
 //! seed without the bug.
 
 use kraftsim_tests::bug_search::{Bug, Hit};
-use kraftsim_tests::cli::{ask, run_line};
+use kraftsim_tests::cli::{run_cli, run_line};
 use releases::Release;
 use simulator::invariants::Symptom;
 use simulator::scenario::parse;
@@ -208,7 +208,7 @@ fn a_topic_that_only_a_snapshot_has_may_be_changed() {
     let scenario = |name: &str, text: &str, options: &[&str]| {
         let file = folder.path().join(name);
         std::fs::write(&file, text).expect("the file was written");
-        ask(&[&["run", &file.to_string_lossy()], options].concat()).out
+        run_cli(&[&["run", &file.to_string_lossy()], options].concat()).out
     };
     let first = "controllers 1\nset metadata.log.max.record.bytes.between.snapshots 1\nformat all\nstart all\nrun 1s\n\
                  repeat 2\nbroker-heartbeat 11\nrun 1s\nend\ncreate-topic t\nrun 1s\nset-topic-config t retention.ms 5\nrun 2s\n\

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim::{Console, Exit, Style};
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use snapbox::{Data, assert_data_eq};
@@ -23,11 +23,11 @@ pub(crate) fn run_captured(args: &[&str]) -> (Exit, String, String) {
 }
 
 /// Writes a scenario to `a.scenario` in a temporary folder, and runs `kraftsim run` on that file.
-pub(crate) fn run_scenario(text: &str, options: &[&str]) -> Answer {
+pub(crate) fn run_scenario(text: &str, options: &[&str]) -> CliOutput {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("a.scenario");
     fs::write(&path, text).unwrap();
-    ask(&[&["run", path.to_str().unwrap()], options].concat())
+    run_cli(&[&["run", path.to_str().unwrap()], options].concat())
 }
 
 /// Asserts that `printed` matches the snapshot file `tests/cli/<name>.txt`.
@@ -52,7 +52,7 @@ pub(crate) fn fact_table(name: &str) -> Vec<BTreeMap<String, String>> {
 
 /// Asserts that a command exited with status 2 and an empty stdout. `context` identifies the case in a failure.
 #[track_caller]
-pub(crate) fn assert_bad_input(output: &Answer, context: impl std::fmt::Debug) {
+pub(crate) fn assert_bad_input(output: &CliOutput, context: impl std::fmt::Debug) {
     let is_rejected = output.code == 2 && output.out.is_empty();
     assert!(is_rejected, "{context:?}: {output:?}");
 }

@@ -1,7 +1,7 @@
 //! Typing errors: an unknown word must be refused or cause a warning, with an explanation.
 
-use kraftsim::drive::{DrivenSchedule, ScheduleLine};
-use kraftsim_tests::cli::{ask, run_line};
+use kraftsim::drive::{ScheduleLine, ScheduleSession};
+use kraftsim_tests::cli::{run_cli, run_line};
 use releases::Release;
 
 use crate::support::{assert_bad_input, assert_contains, run_scenario};
@@ -103,7 +103,7 @@ fn an_option_that_would_do_nothing_is_refused() {
             "cannot be used with",
         ),
     ] {
-        let output = ask(&args);
+        let output = run_cli(&args);
         assert_bad_input(&output, &args);
         assert!(output.err.contains(expected), "{args:?}: {output:?}");
     }
@@ -158,7 +158,7 @@ fn typos_in_a_schedule_are_refused() {
             "the field name is missing",
         ),
     ] {
-        let mut session = DrivenSchedule::new(Release::V4_4_0.rules());
+        let mut session = ScheduleSession::new(Release::V4_4_0.rules());
         let responses = lines
             .iter()
             .map(|line| session.line(&ScheduleLine::Whole((*line).to_owned())));

@@ -11,7 +11,7 @@ use std::process::Command;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use kraftsim_tests::cli::{Answer, Work, ask, unpack_golden};
+use kraftsim_tests::cli::{CliOutput, GoldenDir, run_cli, unpack_golden};
 use kraftsim_tests::repository::golden;
 use serde_json::Value;
 
@@ -21,11 +21,11 @@ use crate::support::{assert_contains, split_args, write_file};
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Runs a command in its own thread, so that the test fails if the command never ends.
-fn run_with_timeout(args: &[&str]) -> Answer {
+fn run_with_timeout(args: &[&str]) -> CliOutput {
     let (sender, receiver) = mpsc::channel();
     let args: Vec<String> = args.iter().map(ToString::to_string).collect();
     let shown = args.join(" ");
-    std::thread::spawn(move || sender.send(ask(&args)));
+    std::thread::spawn(move || sender.send(run_cli(&args)));
     receiver
         .recv_timeout(TIMEOUT)
         .unwrap_or_else(|_| panic!("`{shown}` does not end"))
@@ -92,7 +92,7 @@ const REPLACED_FILES: [&str; 4] = [
 ];
 
 /// Unpacks a recorded node. Returns the temporary folder, the config path and the data directory.
-fn node() -> (Work, String, PathBuf) {
+fn node() -> (GoldenDir, String, PathBuf) {
     let tmp = unpack_golden("c-restart-static-4.4.0");
     let config = tmp.config("phase-2/node-1");
     let data = tmp.path().join("phase-2/node-1/data");
@@ -100,7 +100,7 @@ fn node() -> (Work, String, PathBuf) {
     (tmp, config, data)
 }
 
-fn rehearse(config: &str) -> Answer {
+fn rehearse(config: &str) -> CliOutput {
     run_with_timeout(&["rehearse", "-c", config, "--on", "4.4.0"])
 }
 
@@ -483,7 +483,7 @@ fn an_xz_archive_can_be_loaded() {
         archive.display()
     );
     write_file(&scenario, text);
-    let output = ask(&["run", scenario.to_str().unwrap()]);
+    let output = run_cli(&["run", scenario.to_str().unwrap()]);
     assert_contains(&output.out, "files");
     assert!(output.err.is_empty(), "{output:?}");
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::{files, root};
 use regex::Regex;
 use releases::{Release, SupportedConfigs};
@@ -16,7 +16,7 @@ fn fixture_dir() -> PathBuf {
 
 /// The names of the topics, features and configs in a checkpoint.
 fn names_in(checkpoint: &Path) -> BTreeSet<String> {
-    let output = ask(&["inspect", "--json", checkpoint.to_str().unwrap()]);
+    let output = run_cli(&["inspect", "--json", checkpoint.to_str().unwrap()]);
     let name = Regex::new(r#""name": ?"([a-z.]+)""#).unwrap();
     let names = name
         .captures_iter(&output.out)
@@ -41,7 +41,7 @@ fn names_after(releases: &[&str]) -> BTreeSet<String> {
     );
     args.extend(releases.iter().flat_map(|release| ["--then", release]));
     args.extend(["--seeds", "1", "--keep", output_dir.to_str().unwrap()]);
-    let output = ask(&args);
+    let output = run_cli(&args);
     assert!(output.code < 2, "{output:?}");
     assert!(
         !output.out.contains("SNAP-3") && !output.out.contains("BOOT-2"),

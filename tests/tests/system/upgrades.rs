@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask, unpack_history};
+use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -15,16 +15,16 @@ fn three_controllers() -> (TempDir, Vec<String>) {
     unpack_history("l4-upgrade-static", "at-3.9.2")
 }
 
-fn rehearse(configs: &[String], options: &[&str]) -> Answer {
+fn rehearse(configs: &[String], options: &[&str]) -> CliOutput {
     let mut args = vec!["rehearse"];
     for config in configs {
         args.extend(["-c", config]);
     }
     args.extend(options);
-    ask(&args)
+    run_cli(&args)
 }
 
-fn rehearse_line(configs: &[String], options: &str) -> Answer {
+fn rehearse_line(configs: &[String], options: &str) -> CliOutput {
     rehearse(configs, &options.split(' ').collect::<Vec<_>>())
 }
 
@@ -96,13 +96,13 @@ fn a_path_file_is_equivalent_to_options() {
                 seeds 2\n";
     let file = tmp.path().join("upgrade.path");
     write_file(&file, text);
-    let from_file = ask(&["rehearse", "--path", file.to_str().unwrap()]);
+    let from_file = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(from_file, from_options);
     write_file(&file, text.replace("roll 4.0.2", "path other.path"));
-    let nested = ask(&["rehearse", "--path", file.to_str().unwrap()]);
+    let nested = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(nested.code, 2, "a line that does nothing is refused");
     write_file(&file, text.replace("roll 4.0.2", "rol 4.0.2"));
-    let refused = ask(&["rehearse", "--path", file.to_str().unwrap()]);
+    let refused = run_cli(&["rehearse", "--path", file.to_str().unwrap()]);
     assert_eq!(refused.code, 2);
     assert_contains(&refused.err, "upgrade.path:7");
     assert_contains(&refused.err, "did you mean `roll`?");
@@ -135,7 +135,7 @@ fn grown_quorum() -> (TempDir, Vec<String>) {
     };
     let cluster = "c2NlbmFyaW8tY2x1c3Rlcg";
     let format = |config: &str| {
-        let output = ask(&["format", "-c", config, "-t", cluster, "--kafka", "3.9.2"]);
+        let output = run_cli(&["format", "-c", config, "-t", cluster, "--kafka", "3.9.2"]);
         assert_eq!(output.code, 0, "{}", output.err);
     };
     let standalone = config(1, "1@localhost:29091");
@@ -212,7 +212,7 @@ fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     );
     for (index, outcome) in outcomes.iter().enumerate() {
         let file = output_dir.join(format!("ending-{}.scenario", index + 1));
-        let run = ask(&["run", "--json", file.to_str().unwrap()]);
+        let run = run_cli(&["run", "--json", file.to_str().unwrap()]);
         let run: Value = serde_json::from_str(&run.out).unwrap();
         assert_eq!(
             run["scenarios"][0]["hash"],

@@ -1,11 +1,11 @@
 //! The workarounds of `docs/findings` work in the simulator.
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 
 #[test]
 fn every_workaround_passes() {
     let folder = root().join("tests/workarounds");
-    let output = ask(&["run", folder.to_str().unwrap()]);
+    let output = run_cli(&["run", folder.to_str().unwrap()]);
     assert_eq!(output.code, 0, "{output:?}");
 }

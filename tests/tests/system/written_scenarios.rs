@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use tempfile::TempDir;
 
 use crate::support::{assert_contains, split_args, write_file};
@@ -43,7 +43,7 @@ fn create_fixture() -> TempDir {
 }
 
 /// Runs a command line. An argument with a slash, a dot or a space is resolved as a path relative to `root`.
-fn run_in(root: &Path, line: &[&str]) -> Answer {
+fn run_in(root: &Path, line: &[&str]) -> CliOutput {
     let arg = |arg: &&str| {
         if arg.contains('/') || arg.contains('.') || arg.contains(' ') {
             root.join(arg).display().to_string()
@@ -51,7 +51,7 @@ fn run_in(root: &Path, line: &[&str]) -> Answer {
             (*arg).to_owned()
         }
     };
-    ask(&line.iter().map(arg).collect::<Vec<_>>())
+    run_cli(&line.iter().map(arg).collect::<Vec<_>>())
 }
 
 #[test]
@@ -148,7 +148,7 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
     };
     assert!(messages > default_count && disk > default_count && both > messages.max(disk));
     let file = root.join("one.scenario").display().to_string();
-    let other = ask(&["replay", &file, "--kafka", "4.3.1"]);
+    let other = run_cli(&["replay", &file, "--kafka", "4.3.1"]);
     assert_eq!(other.code, 0, "{other:?}");
     let releases = "only the releases differ: 4.3.0 in the first run, 4.3.1 in the second\n";
     assert!(other.out.ends_with(releases), "{other:?}");

@@ -69,7 +69,7 @@ impl Gate {
         let mut build_run = self.cache.get(result.seed).unwrap_or_else(|| {
             let SeedResult {
                 hash, violations, ..
-            } = self.baseline.seed(result.seed, &[]);
+            } = self.baseline.run_seed(result.seed, &[]);
             let build_run = BuildRun { hash, violations };
             if !self.baseline.has_driver_failure() {
                 self.cache.add(result.seed, &build_run);
@@ -87,14 +87,14 @@ impl Gate {
         summary: &mut Summary,
         (jobs, deadline): (&Jobs, Option<Instant>),
     ) {
-        let diverged = ratio(summary.diverged, summary.ran());
+        let diverged = ratio(summary.diverged, summary.seed_count());
         let mut failures = tally(summary.pending.iter());
         // Failures that can fail the gate are searched first. A consequence needs the result of its cause.
         let stage = |failure: &ComparedFailure| (failure.build(), failure.follows.is_some());
         failures.sort_by_key(|failure| {
             (
                 stage(failure),
-                !failure.violation.probably.is_empty(),
+                !failure.violation.likely_causes.is_empty(),
                 failure.baseline_seeds > 0,
                 Reverse(failure.seeds),
             )
@@ -116,7 +116,7 @@ impl Gate {
                 if is_consequence
                     || failure.follows.is_some()
                         && failure.result != Change::Introduced
-                        && !failure.is_open()
+                        && !failure.is_possible_regression()
                 {
                     failure.result = Change::Consequence;
                 }
@@ -126,7 +126,7 @@ impl Gate {
                 verdicts.push(result.unwrap_or_else(|| undecided.clone()));
             }
         }
-        verdicts.sort_by_key(|failure| (failure.result, !failure.is_open()));
+        verdicts.sort_by_key(|failure| (failure.result, !failure.is_possible_regression()));
         summary.resolve_pending(|result| apply_verdicts(&verdicts, result));
         summary.compared = verdicts;
     }
@@ -148,7 +148,7 @@ impl Gate {
         ];
         campaigns.swap(0, build);
         seeds.swap(0, build);
-        let is_known = build == BASELINE || !failure.violation.probably.is_empty();
+        let is_known = build == BASELINE || !failure.violation.likely_causes.is_empty();
         // Shrinking may use 20% of the remaining time, and the whole search 70%. The rest is left for other failures.
         let start = Instant::now();
         let has_used_percent = |percent| {

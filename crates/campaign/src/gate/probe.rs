@@ -10,7 +10,7 @@ use releases::Release;
 use scenario::Scenario;
 use search::explore::Exploration;
 use search::upgrade::{Checker, UpgradePath};
-use search::{Given, shrink_until};
+use search::{InputFiles, shrink_until};
 
 use crate::campaign::Campaign;
 
@@ -66,8 +66,8 @@ impl<'a> Probe<'a> {
             let original = outcome.scenario_with_all_violations();
             let shrunk = shrink_until(
                 &original,
-                TrialEnd::like(violation),
-                &Given::new(),
+                TrialEnd::at_signature(violation),
+                &InputFiles::new(),
                 &find_first,
                 event_budget,
             )
@@ -93,7 +93,7 @@ impl<'a> Probe<'a> {
                 run_scenario(&scenarios[build].with_schedule(schedule))
             }
             Probe::Faults(explorations, seed, None) => {
-                let outcome = explorations[build].seed_under(*seed, schedule);
+                let outcome = explorations[build].run_with_schedule(*seed, schedule);
                 Some(Judgement::of(
                     &outcome.violations,
                     outcome.remarks,

@@ -20,7 +20,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                     build,
                     is_common,
                     position > 0,
-                    !violation.probably.is_empty(),
+                    !violation.likely_causes.is_empty(),
                     violation.at_us,
                     result.seed,
                 );
@@ -50,10 +50,11 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             common_seeds: ranks_on(PATCHED)
                 .filter(|(_, is_common, ..)| *is_common)
                 .count() as u64,
-            inherits_causes: violation
-                .probably
-                .iter()
-                .all(|cause| earlier.iter().any(|other| other.probably.contains(cause))),
+            inherits_causes: violation.likely_causes.iter().all(|cause| {
+                earlier
+                    .iter()
+                    .any(|other| other.likely_causes.contains(cause))
+            }),
             example_seed,
             violation: violation.clone(),
             follows: ranks_on(PATCHED)
@@ -63,9 +64,9 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 // A failure with its own known cause is not a consequence of the first one.
                 .filter(|_| {
                     violation
-                        .probably
+                        .likely_causes
                         .iter()
-                        .all(|cause| first.probably.contains(cause))
+                        .all(|cause| first.likely_causes.contains(cause))
                 }),
             search: Attempts::default(),
         })

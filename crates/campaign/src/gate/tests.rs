@@ -125,7 +125,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
     failures[2].result = Change::Introduced;
     summary.resolve_pending(|result| apply_verdicts(&failures, result));
     assert_eq!(
-        (summary.ran(), summary.failed, summary.distinct.len()),
+        (summary.seed_count(), summary.failed, summary.distinct.len()),
         (5, 2, 1)
     );
 }
@@ -134,7 +134,7 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
 fn a_likely_cause_excuses_an_undecided_failure_only_with_evidence() {
     let mut violations = run("abc").violations;
     for violation in &mut violations[1..] {
-        violation.probably = vec!["MISSING-EPOCHS".to_owned()];
+        violation.likely_causes = vec!["MISSING-EPOCHS".to_owned()];
     }
     let result = SeedResult {
         violations,
@@ -142,10 +142,22 @@ fn a_likely_cause_excuses_an_undecided_failure_only_with_evidence() {
         ..SeedResult::default()
     };
     let [_, mut known, mut inherited] = tally([result].iter()).try_into().unwrap();
-    assert_eq!([known.is_open(), inherited.is_open()], [false, true]);
+    assert_eq!(
+        [
+            known.is_possible_regression(),
+            inherited.is_possible_regression()
+        ],
+        [false, true]
+    );
     known.search.failed = 2;
     inherited.search.failed_on_other_build = 1;
-    assert_eq!([known.is_open(), inherited.is_open()], [true, false]);
+    assert_eq!(
+        [
+            known.is_possible_regression(),
+            inherited.is_possible_regression()
+        ],
+        [true, false]
+    );
 }
 
 #[test]

@@ -2,18 +2,22 @@
 
 pub(crate) mod process;
 
-use campaign::{Campaign, SeedKind, shipped};
+use campaign::{Campaign, SeedKind, bundled_recipe};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
-use search::explore::{BugOverrides, Exploration, Measured, USUAL_VOTERS, Workload};
+use search::explore::{BugOverrides, DEFAULT_VOTERS, Exploration, RunMetrics, Workload};
 use search::upgrade::{Brokers, Generator};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::Benchmark as Work;
 
 /// Arguments of `kraftsim bench`.
 #[derive(Clone, Debug, Args)]
@@ -24,12 +28,12 @@ use crate::output_args::{OutputArgs, OutputForm};
 pub struct BenchArgs {
     /// Which workloads; all by default
     #[arg(value_name = "WORKLOAD", value_parser = workload_parser())]
-    pub workloads: Vec<Work>,
+    pub workloads: Vec<Benchmark>,
     /// How many runs of each, with the seeds 1 to N
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub runs: Option<u64>,
     /// How many controllers activate3, idle3 and long have; with several numbers, each has its own line
-    #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [USUAL_VOTERS], value_parser = clap::value_parser!(u64).range(1..=9))]
+    #[arg(long, value_name = "N,…", value_delimiter = ',', default_values_t = [DEFAULT_VOTERS], value_parser = clap::value_parser!(u64).range(1..=9))]
     pub voters: Vec<u64>,
     /// How many times everything is measured; the median, the fastest and the slowest time are printed
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=1_000))]
@@ -41,8 +45,7 @@ pub struct BenchArgs {
 
 /// A benchmark: a fixed simulator workload, or a built-in profile of `explore`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Benchmark"]
-pub enum Work {
+pub enum Benchmark {
     Fixed(Workload),
     Profile(&'static str),
     /// Runs `explore --profile all` on 4.4.0, including the search for the known bug behind each failure.
@@ -52,62 +55,65 @@ pub enum Work {
 }
 
 /// All workloads, each with a default number of runs that takes a few seconds.
-const BENCHMARKS: [(Work, u64); 8] = [
-    (Work::Fixed(Workload::Activate3), 2_000),
-    (Work::Fixed(Workload::Idle3), 50),
-    (Work::Profile("chaos3"), 100),
-    (Work::Profile("swarm"), 20),
-    (Work::Fixed(Workload::Long), 1),
-    (Work::Fixed(Workload::Rig), 20),
-    (Work::All, 200),
-    (Work::Upgrade, 100),
+const BENCHMARKS: [(Benchmark, u64); 8] = [
+    (Benchmark::Fixed(Workload::Activate3), 2_000),
+    (Benchmark::Fixed(Workload::Idle3), 50),
+    (Benchmark::Profile("chaos3"), 100),
+    (Benchmark::Profile("swarm"), 20),
+    (Benchmark::Fixed(Workload::Long), 1),
+    (Benchmark::Fixed(Workload::Rig), 20),
+    (Benchmark::All, 200),
+    (Benchmark::Upgrade, 100),
 ];
 
-impl Work {
+impl Benchmark {
     fn name(self) -> &'static str {
         match self {
-            Work::Fixed(workload) => workload.name(),
-            Work::Profile(name) => name,
-            Work::All => "all",
-            Work::Upgrade => "upgrade",
+            Benchmark::Fixed(workload) => workload.name(),
+            Benchmark::Profile(name) => name,
+            Benchmark::All => "all",
+            Benchmark::Upgrade => "upgrade",
         }
     }
 
     /// The name in the help and in text output. JSON has [`Self::name`].
     fn label(self) -> &'static str {
         match self {
-            Work::Fixed(Workload::Rig) => "raft-simulation",
+            Benchmark::Fixed(Workload::Rig) => "raft-simulation",
             other => other.name(),
         }
     }
 
     /// Whether the number of controllers can be chosen.
     fn takes_voters(self) -> bool {
-        matches!(self, Work::Fixed(workload) if workload != Workload::Rig)
+        matches!(self, Benchmark::Fixed(workload) if workload != Workload::Rig)
     }
 
     /// Runs the seeds 1 to `runs`.
-    fn run(self, runs: u64, voters: u64, mut on_run: impl FnMut(&Measured)) {
+    fn run(self, runs: u64, voters: u64, mut on_run: impl FnMut(&RunMetrics)) {
         match self {
-            Work::Fixed(workload) => {
+            Benchmark::Fixed(workload) => {
                 (1..=runs).for_each(|seed| on_run(&workload.run(seed, voters)));
             }
-            Work::Profile(name) => {
+            Benchmark::Profile(name) => {
                 let releases = [Release::V4_3_1, Release::V4_4_0];
-                let exploration =
-                    Exploration::of_recipe(shipped(name), &releases, BugOverrides::default());
+                let exploration = Exploration::from_recipe(
+                    bundled_recipe(name),
+                    &releases,
+                    BugOverrides::default(),
+                );
                 let exploration = exploration.expect("the profile comes with the program");
-                (1..=runs).for_each(|seed| on_run(&Measured::of(&exploration.seed(seed))));
+                (1..=runs).for_each(|seed| on_run(&RunMetrics::of(&exploration.seed(seed))));
             }
-            Work::All | Work::Upgrade => {
-                let campaign = if self == Work::All {
+            Benchmark::All | Benchmark::Upgrade => {
+                let campaign = if self == Benchmark::All {
                     all_profiles_campaign()
                 } else {
                     upgrade_campaign()
                 };
                 for seed in 1..=runs {
-                    let result = campaign.seed(seed, &[]);
-                    on_run(&Measured {
+                    let result = campaign.run_seed(seed, &[]);
+                    on_run(&RunMetrics {
                         events: result.events,
                         messages: result.messages,
                         simulated: Time::from_micros(result.simulated_us),
@@ -134,10 +140,10 @@ fn all_profiles_campaign() -> Campaign {
                 .expect("the profile comes with the program");
         (profile.name(), exploration, *slots)
     });
-    Campaign::of_several(profiles.collect(), false)
+    Campaign::from_profiles(profiles.collect(), false)
 }
 
-fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Work> {
+fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Benchmark> {
     let values = BENCHMARKS.map(|(benchmark, _)| {
         let alias = Some(benchmark.name()).filter(|name| *name != benchmark.label());
         PossibleValue::new(benchmark.label()).aliases(alias)
@@ -171,7 +177,7 @@ struct Measurement {
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let is_requested =
-        |benchmark: &Work| args.workloads.is_empty() || args.workloads.contains(benchmark);
+        |benchmark: &Benchmark| args.workloads.is_empty() || args.workloads.contains(benchmark);
     for (benchmark, default_runs) in BENCHMARKS
         .into_iter()
         .filter(|(benchmark, _)| is_requested(benchmark))
@@ -180,13 +186,15 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         let voters = if benchmark.takes_voters() {
             args.voters.as_slice()
         } else {
-            &[USUAL_VOTERS]
+            &[DEFAULT_VOTERS]
         };
         for voters in voters {
             let result = measure((benchmark, *voters), runs, args.times);
-            let line = match args.output.form() {
-                OutputForm::Json => serde_json::to_string(&result).map_err(std::io::Error::from)?,
-                OutputForm::Text => format_measurement(benchmark, &result),
+            let line = match args.output.format() {
+                OutputFormat::Json => {
+                    serde_json::to_string(&result).map_err(std::io::Error::from)?
+                }
+                OutputFormat::Text => format_measurement(benchmark, &result),
             };
             writeln!(console.out, "{line}")?;
             console.out.flush()?;
@@ -195,12 +203,12 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
     Ok(Exit::Held)
 }
 
-fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measurement {
+fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measurement {
     process::reset_peak();
     let mut cpu_us = Vec::new();
-    let (mut sum, mut digest) = (Measured::default(), Digest::new());
+    let (mut sum, mut digest) = (RunMetrics::default(), Digest::new());
     for _ in 0..times {
-        (sum, digest) = (Measured::default(), Digest::new());
+        (sum, digest) = (RunMetrics::default(), Digest::new());
         let clock = process::CpuClock::start();
         workload.run(runs, voters, |run| {
             sum.events += run.events;
@@ -226,7 +234,7 @@ fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measuremen
     }
 }
 
-fn format_measurement(benchmark: Work, measurement: &Measurement) -> String {
+fn format_measurement(benchmark: Benchmark, measurement: &Measurement) -> String {
     let (median, fastest, slowest) = (
         measurement.cpu_us,
         measurement.least_cpu_us,
@@ -242,7 +250,7 @@ fn format_measurement(benchmark: Work, measurement: &Measurement) -> String {
         .peak_rss_bytes
         .map_or_else(|| "?".to_owned(), |bytes| (bytes >> 20).to_string());
     let voters = match measurement.voters {
-        None | Some(USUAL_VOTERS) => String::new(),
+        None | Some(DEFAULT_VOTERS) => String::new(),
         Some(voters) => format!("{}, ", counted(voters, "controller")),
     };
     format!(

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use files::collect::{Collector, Report};
-use files::new_folder::{Access, check_new_file, not_written};
+use files::new_folder::{Access, check_new_file, write_error};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -57,7 +57,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
             .map_err(|error| {
                 // Ignore a failed cleanup, so that the write error is reported.
                 let _ = fs::remove_file(path);
-                not_written(path, &error)
+                write_error(path, &error)
             })?
     } else if io::stdout().is_terminal() {
         return Err(Diagnosis::new("an archive cannot be written to a terminal")

@@ -16,7 +16,7 @@ use super::rehearse::cluster::LoadedCluster;
 use super::rehearse::runner::Runner;
 use super::rehearse::{CopiesArgs, exit, report_interruption};
 use crate::log_args::LogArgs;
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \
@@ -70,10 +70,10 @@ pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandEr
         // The best procedure may be one that was not tried.
         diagnosis.procedures.clear();
     }
-    match (args.output.form(), args.procedure) {
-        (OutputForm::Json, _) => json::print(console, &diagnosis)?,
-        (OutputForm::Text, Some(number)) => page::print_procedure(console, &diagnosis, number)?,
-        (OutputForm::Text, None) => page::print(console, &diagnosis, args.verbose)?,
+    match (args.output.format(), args.procedure) {
+        (OutputFormat::Json, _) => json::print(console, &diagnosis)?,
+        (OutputFormat::Text, Some(number)) => page::print_procedure(console, &diagnosis, number)?,
+        (OutputFormat::Text, None) => page::print(console, &diagnosis, args.verbose)?,
     }
     Ok(exit(&diagnosis.verdict))
 }

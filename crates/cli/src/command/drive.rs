@@ -3,7 +3,7 @@
 use std::io;
 
 use clap::Args;
-use drive::schedule::{DrivenSchedule, LINE_BYTES, ScheduleLines};
+use drive::schedule::{MAX_LINE_BYTES, ScheduleLines, ScheduleSession};
 use releases::Release;
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -30,9 +30,9 @@ pub struct DriveArgs {
 /// Runs the command.
 pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let _log = args.log.begin();
-    let mut session = DrivenSchedule::new(args.kafka.rules());
+    let mut session = ScheduleSession::new(args.kafka.rules());
     let (mut bad_lines, mut errors) = (0, Vec::new());
-    for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), LINE_BYTES)) {
+    for (number, line) in (1_u64..).zip(ScheduleLines::new(io::stdin().lock(), MAX_LINE_BYTES)) {
         let line =
             line.map_err(|error| Diagnosis::new(format!("cannot read the schedule: {error}")))?;
         if let Some(response) = session.line(&line) {

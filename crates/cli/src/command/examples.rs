@@ -15,7 +15,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::{RunArgs, run_sources};
 use crate::output::strings;
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 /// A bundled file: its relative path and its content.
 type File = (&'static str, &'static [u8]);
@@ -169,7 +169,7 @@ struct Example {
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = select(&args.names)?;
     files.retain(|(name, _)| is_scenario(name) || is_path_file(name));
-    if args.output.form() == OutputForm::Json {
+    if args.output.format() == OutputFormat::Json {
         let rows = files.iter().map(|(name, content)| Example {
             name,
             title: title(content),
@@ -207,7 +207,7 @@ fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
         files.iter().try_for_each(|(name, content)| {
             let config = relocated_config(name, content, &root);
             new.file(name, config.as_deref().unwrap_or(content))
-                .map_err(|error| error.of_option(OPTION))
+                .map_err(|error| error.to_diagnosis(OPTION))
         })
     })
 }

@@ -15,8 +15,8 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use releases::Release;
-use scenario::Place;
-use search::exhaust::{Bounds, Counterexample, Exhaustion, NoStart, Reductions};
+use scenario::LineColumn;
+use search::exhaust::{Bounds, Counterexample, ExhaustiveSearch, Reductions, StartError};
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
 use self::page::{Limit, Outcome};
@@ -26,7 +26,7 @@ use super::run::page::print_search_warnings;
 use super::run::report::{RunReport, reproducer, with_text};
 use crate::output::{check_output_file, reject, strings};
 use crate::output_args::OutputArgs;
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \
@@ -81,7 +81,7 @@ pub struct ExhaustArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// Write the counterexample, or a path that fails an expectation, as a scenario
     #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
@@ -129,12 +129,12 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
-        until_interrupted(|| Exhaustion::of(&scenario, options, &loaded, args.bounds()))
+        until_interrupted(|| ExhaustiveSearch::of(&scenario, options, &loaded, args.bounds()))
     };
     let mut search = match search_with(&options) {
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
-        Some(Err(NoStart::Scenario(problem))) => {
+        Some(Err(StartError::Scenario(problem))) => {
             return reject(console, &LocatedProblem::new(&source, problem));
         }
         Some(Err(other)) => return Err(cannot_start(&source, &other).into()),
@@ -149,8 +149,8 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let expect_line = search
         .expectations
         .first()
-        .map(|expectation| Place::of(&source.text, expectation.span.start).line);
-    outcome.rows = page::rows(&outcome.results, &source.shown(), |commands| {
+        .map(|expectation| LineColumn::from_offset(&source.text, expectation.span.start).line);
+    outcome.rows = page::rows(&outcome.results, &source.masked_text(), |commands| {
         outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
     outcome.unused_rules = unused_rules(
@@ -184,7 +184,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let repeat_command = file.map(|file| command_to_run(file, &options));
     page::print(
         console,
-        args.output.form(),
+        args.output.format(),
         (&source.name, args.bounds()),
         &outcome,
         report.as_ref(),
@@ -197,7 +197,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     )
 }
 
-fn cannot_start(source: &ScenarioText, reason: &NoStart) -> Diagnosis {
+fn cannot_start(source: &ScenarioText, reason: &StartError) -> Diagnosis {
     let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
     Diagnosis::new(reason.to_string())
         .at(source.name.clone())
@@ -212,10 +212,10 @@ fn command_to_run(file: &Path, options: &Options) -> String {
 /// The changed rules that do not affect the search. `without(id)` builds the same search with that change reverted.
 fn unused_rules(
     args: &ExhaustArgs,
-    (search, outcome): (&Exhaustion, &Outcome),
+    (search, outcome): (&ExhaustiveSearch, &Outcome),
     changes: Vec<releases::RuleChange>,
     jobs: &Jobs,
-    without: impl Fn(&str) -> Option<Exhaustion>,
+    without: impl Fn(&str) -> Option<ExhaustiveSearch>,
 ) -> Vec<String> {
     outcomes::unused_rules(changes, |id| {
         let Some(mut base) = without(id).filter(|_| outcome.limit.is_none()) else {
@@ -255,7 +255,7 @@ fn write(
     file: &Path,
     (source, text): (&ScenarioText, &str),
     options: &Options,
-    loaded: &search::Given,
+    loaded: &search::InputFiles,
 ) -> Result<(), Diagnosis> {
     let has_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
     let text = match scenario::parse(text) {
@@ -264,11 +264,11 @@ fn write(
             reproducer(&changed, &changed.to_string(), &Options::default(), loaded)
         }
         Ok(parsed) => reproducer(&parsed, text, options, loaded),
-        Err(_) => scenario::versioned(text),
+        Err(_) => scenario::with_version_line(text),
     };
     scenarios::write_new(
         file,
-        &scenarios::moved(&text, &source.path, file)?,
+        &scenarios::rebase_paths(&text, &source.path, file)?,
         "--write",
     )
 }
@@ -276,7 +276,7 @@ fn write(
 /// Searches the paths without faults, then those with one, and so on.
 fn search_by_depth(
     args: &ExhaustArgs,
-    search: &Exhaustion,
+    search: &ExhaustiveSearch,
     jobs: &Jobs,
     started_at: Instant,
     max_depth: u32,

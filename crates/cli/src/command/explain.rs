@@ -18,7 +18,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::document::{Name, releases_with};
 use crate::output::print_line;
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]
@@ -75,9 +75,9 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         }
         (subject, _) => find(subject)?,
     };
-    match args.output.form() {
-        OutputForm::Json => print_json(&subject, console)?,
-        OutputForm::Text => print(&subject, console)?,
+    match args.output.format() {
+        OutputFormat::Json => print_json(&subject, console)?,
+        OutputFormat::Text => print(&subject, console)?,
     }
     Ok(Exit::Held)
 }
@@ -90,7 +90,7 @@ fn find(subject: Option<&str>) -> Result<Topic, Diagnosis> {
         Ok(release) => return Ok(Topic::Release(release)),
         Err(unknown)
             if unknown.not_modelled().is_some()
-                || unknown.of_rules().is_some()
+                || unknown.rule_error().is_some()
                 || scenario::rule_file::is_rule_file(name) =>
         {
             return files::rule_files::release(name)

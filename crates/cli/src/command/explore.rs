@@ -28,15 +28,19 @@ mod verdict;
 pub(crate) use build_campaign::exploration_of;
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
-pub use campaign::{SeedKind, shipped};
+pub use campaign::{SeedKind, bundled_recipe};
 use files::new_folder::{check_different, check_folder};
-use search::explore::{Profile, Reached};
+use search::explore::{CoverageEvent, Profile};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
 pub(crate) use self::arguments::parse_time_limit;
 use crate::output::{check_output_file, join};
-use crate::output_args::OutputForm;
+use crate::output_args::OutputFormat;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::bundled_recipe as shipped;
 
 /// Refuses options that do not fit together, and files that cannot be written later.
 fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
@@ -105,7 +109,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     let mut runner = Runner::new(args.jobs, args.length)?;
     runner.on_slow_seed = page::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
-        runner.for_shrinking = args.length.unwrap_or_default() / 4;
+        runner.shrink_reserve = args.length.unwrap_or_default() / 4;
     }
     runner.until_saturated = args.counting.until_saturated;
     if args.table {
@@ -130,10 +134,15 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         runner.rules = campaign.rules();
         runner
             .rules
-            .retain(|rule| !coverage.has(&Reached::from(*rule).into()));
+            .retain(|rule| !coverage.has(&CoverageEvent::from(*rule).into()));
     }
-    let mut coverage_goals = campaign.to_reach();
-    coverage_goals.extend(runner.rules.iter().map(|rule| Reached::from(*rule).into()));
+    let mut coverage_goals = campaign.coverage_targets();
+    coverage_goals.extend(
+        runner
+            .rules
+            .iter()
+            .map(|rule| CoverageEvent::from(*rule).into()),
+    );
     let mut files = LedgerFiles::default();
     files.resume = args
         .counting
@@ -141,7 +150,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         .then(|| (args.failures.clone(), args.resume_key()));
     files.coverage.clone_from(&args.counting.coverage);
     files.writes_failures = args.writes_failures();
-    let ledger = Ledger::begin(files, coverage_goals)?;
+    let ledger = Ledger::open(files, coverage_goals)?;
     let exit = explore(args, &campaign, &runner, ledger, console);
     jvm_guard.print_notes(console)?;
     exit
@@ -156,10 +165,10 @@ fn explore(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let seeds = ledger.remaining(args.seeds);
-    let failed_earlier = ledger.failed_before(args.seeds);
+    let failed_earlier = ledger.previously_failed(args.seeds);
     print_resumed(console, args, &seeds, &failed_earlier)?;
     let earlier_exit = Exit::failed_if(failed_earlier.len() as u64);
-    if seeds.is_empty() && args.output.form() == OutputForm::Text {
+    if seeds.is_empty() && args.output.format() == OutputFormat::Text {
         return Ok(earlier_exit);
     }
     let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());

@@ -6,7 +6,7 @@ use serde_json::json;
 use storage_tool::{FeatureDependencies, feature_dependencies};
 use terminal::{CommandError, Console, Exit};
 
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 
 /// Arguments of `kraftsim feature-dependencies`.
@@ -30,12 +30,12 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     let status = args.features.iter().try_for_each(|feature| {
         feature_dependencies(&rules, feature).map(|dependencies| results.push(dependencies))
     });
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let features: Vec<_> = results.iter().map(document).collect();
             files::json::print(console, &json!({ "features": features }))?;
         }
-        OutputForm::Text => results
+        OutputFormat::Text => results
             .iter()
             .try_for_each(|dependencies| print(dependencies, console))?,
     }

@@ -11,7 +11,7 @@ use config::ServerConfig;
 use disk::{Disk as _, StdDisk};
 use files::config_file::read_config;
 use files::json::Secrets;
-use files::system_draws::SystemDraws;
+use files::system_draws::SystemEntropy;
 use records::Uuid;
 use records::metadata::MetadataRecord;
 use releases::Rules;
@@ -19,14 +19,18 @@ use releases::storage::BootstrapListing;
 use serde::Serialize;
 use serde_json::{Value, json};
 use storage_tool::{
-    AlreadyFormatted, Draws, FormatError, FormatPlan, FormatRequest, PlannedDirectory, Prescribed,
-    QuorumFlag, plan,
+    AlreadyFormatted, Draws, FormatError, FormatPlan, FormatRequest, PlannedDirectory,
+    PresetValues, QuorumFlag, plan,
 };
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use crate::output::join;
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::normalize_args as canonical;
 
 /// Arguments of `kraftsim format`.
 #[derive(Clone, Debug, Args)]
@@ -137,16 +141,16 @@ impl FormatArgs {
     }
 
     /// The source of directory ids and timestamps: the values from the command line, with the system as a fallback.
-    fn id_source(&self) -> Prescribed<SystemDraws> {
-        let mut id_source = Prescribed::over(SystemDraws);
+    fn id_source(&self) -> PresetValues<SystemEntropy> {
+        let mut id_source = PresetValues::with_fallback(SystemEntropy);
         for DirectoryId { path, id } in &self.directory_ids {
             match path {
-                Some(path) => id_source.directory(path, *id),
-                None => id_source.next_directory(*id),
+                Some(path) => id_source.set_directory_id(path, *id),
+                None => id_source.push_directory_id(*id),
             }
         }
         for timestamp_ms in &self.timestamps_ms {
-            id_source.reading(*timestamp_ms);
+            id_source.push_timestamp(*timestamp_ms);
         }
         id_source
     }
@@ -154,8 +158,7 @@ impl FormatArgs {
 
 /// Normalizes a `format` command line for clap, accepting every spelling that kafka-storage does. Other commands are returned
 /// unchanged. The error is the tool's usage message, which gives exit status 1.
-#[deprecated = "RENAME normalize_args"]
-pub fn canonical(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
+pub fn normalize_args(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
     if line.get(1).is_none_or(|command| command != "format") {
         return Ok(line);
     }
@@ -192,7 +195,7 @@ fn format(
     config: &ServerConfig,
     request: &FormatRequest,
     disk: &mut StdDisk,
-    id_source: &mut Prescribed<impl Draws>,
+    id_source: &mut PresetValues<impl Draws>,
 ) -> Result<Result<FormatPlan, FormatError>, CommandError> {
     let plan = match plan(rules, config, request, disk, id_source) {
         Ok(plan) => plan,
@@ -222,12 +225,12 @@ fn print_refusal(
     console: &mut Console,
     reason: &str,
 ) -> Result<Exit, CommandError> {
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let document = json!({ "release": args.release.kafka.name(), "refusal": reason });
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => writeln!(console.err, "not formatted: {reason}")?,
+        OutputFormat::Text => writeln!(console.err, "not formatted: {reason}")?,
     }
     Ok(Exit::Failed)
 }
@@ -242,12 +245,12 @@ fn print(
     for (directory, problem) in &plan.unreadable {
         writeln!(console.err, "{directory} is left alone: {problem}")?;
     }
-    match args.output.form() {
-        OutputForm::Json => files::json::print(console, &document(rules, plan, disk))?,
-        OutputForm::Text if plan.directories.is_empty() => {
+    match args.output.format() {
+        OutputFormat::Json => files::json::print(console, &document(rules, plan, disk))?,
+        OutputFormat::Text if plan.directories.is_empty() => {
             writeln!(console.out, "every directory is formatted already")?;
         }
-        OutputForm::Text => {
+        OutputFormat::Text => {
             if rules.storage.bootstrap_listing == BootstrapListing::Printed {
                 print_records(plan, console)?;
             }

@@ -11,7 +11,7 @@ use storage_tool::{DirectoryInfo, info};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use crate::output::join;
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 
 /// Arguments of `kraftsim info`.
@@ -47,8 +47,8 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
     };
     let report = info(&config, &mut StdDisk::new())
         .map_err(|error| Diagnosis::new(format!("cannot read the directories: {error}")))?;
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let document = Document {
                 directories: &report.found,
                 metadata: report.metadata,
@@ -56,7 +56,7 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
             };
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => print(&report, console)?,
+        OutputFormat::Text => print(&report, console)?,
     }
     Ok(Exit::failed_if(report.problems.len() as u64))
 }

@@ -2,13 +2,13 @@
 
 use clap::Args;
 use disk::tree::Budget;
-use files::inspect::text::Depth;
+use files::inspect::text::Verbosity;
 use files::inspect::{Document, diff, inspect, text};
 use files::json;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
 
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 const AFTER_HELP: &str = "\
 Exit status: 0 everything was read and nothing is damaged, with --diff: and nothing differs; 1 damage, or a difference; 2 bad usage, \
@@ -44,9 +44,9 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
     if let Some(other) = &args.diff {
         let other = inspect(other, &mut budget)?;
         let files = diff::compare(&report, &other, secrets);
-        match args.output.form() {
-            OutputForm::Json => json::print(console, &diff::document(&report, &other, &files))?,
-            OutputForm::Text => diff::print(&report, &other, &files, console)?,
+        match args.output.format() {
+            OutputFormat::Json => json::print(console, &diff::document(&report, &other, &files))?,
+            OutputFormat::Text => diff::print(&report, &other, &files, console)?,
         }
         let differences = files.iter().filter(|file| file.status.is_difference());
         let unread_count = (report.source.not_read.len() + other.source.not_read.len()) as u64;
@@ -55,17 +55,17 @@ pub fn run(args: &InspectArgs, console: &mut Console) -> Result<Exit, CommandErr
         );
     }
     let depth = if args.brief {
-        Depth::Brief
+        Verbosity::Brief
     } else {
-        Depth::Full
+        Verbosity::Full
     };
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let report = &report;
             json::print(console, &Document { report, secrets })?;
         }
-        OutputForm::Text => text::print(&report, depth, secrets, console)?,
+        OutputFormat::Text => text::print(&report, depth, secrets, console)?,
     }
-    Ok(Exit::failed_if(report.damaged() as u64)
+    Ok(Exit::failed_if(report.damaged_count() as u64)
         .max(Exit::bad_input_if(report.source.not_read.len() as u64)))
 }

@@ -11,7 +11,7 @@ use files::new_folder::Access;
 use files::system_draws::random_uuid;
 use live::recording::Start;
 use live::{IgnoredProperties, LiveError, LiveNode, Options};
-use node::Ended;
+use node::Termination;
 use releases::Release;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 use tracing::level_filters::LevelFilter;
@@ -59,7 +59,7 @@ fn serve(
             .at(location.display().to_string())
             .advice(error.advice())
     };
-    let overrides = args.quirks.quirks()?;
+    let overrides = args.quirks.overrides()?;
     let rules = args.quirks.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
         Diagnosis::new(error.to_string())
@@ -69,7 +69,7 @@ fn serve(
     check_output_file(args.record.as_deref(), "--record")?;
     let mut options = Options::default();
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
-    let ignored = IgnoredProperties::of(&config);
+    let ignored = IgnoredProperties::from_config(&config);
     let node = LiveNode::open(config, options).map_err(live_error)?;
     let record = args
         .record
@@ -101,5 +101,5 @@ fn serve(
     console.err.flush()?;
     let exit = node.run(rules, start, record).map_err(live_error)?;
     writeln!(console.err, "{exit}")?;
-    Ok(Exit::failed_if((exit != Ended::Stopped).into()))
+    Ok(Exit::failed_if((exit != Termination::Stopped).into()))
 }

@@ -19,7 +19,7 @@ use self::cells::Matrix;
 use self::real_cells::RealCells;
 use super::outcomes;
 use crate::builds::{self, Builds};
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::release_or_jars_parser;
 
 /// Arguments of `kraftsim matrix`.
@@ -47,7 +47,7 @@ pub struct MatrixArgs {
 
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let (jobs, command_line) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
+    let (jobs, command_line) = (Jobs::without_interrupt_handler(args.jobs)?, &console.typed);
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {
@@ -68,18 +68,18 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
     let real_cells = RealCells::new(&matrix);
-    match args.output.form() {
+    match args.output.format() {
         _ if args.csv => table::csv(&matrix, console.out)?,
-        OutputForm::Json => {
+        OutputFormat::Json => {
             let document = document::document(&matrix, builds.caveats(), &real_cells);
             files::json::print(console, &document)?;
         }
-        OutputForm::Text if selected.is_empty() => {
+        OutputFormat::Text if selected.is_empty() => {
             table::print(console, &matrix, table::CellFormat::Codes)?;
         }
-        OutputForm::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
+        OutputFormat::Text => table::print(console, &matrix, table::CellFormat::Descriptions)?,
     }
-    if !builds.is_empty() && !args.csv && args.output.form() == OutputForm::Text {
+    if !builds.is_empty() && !args.csv && args.output.format() == OutputFormat::Text {
         super::checks::print_gaps(console, &real_cells.checks)?;
         builds.print_limitations(console)?;
     }

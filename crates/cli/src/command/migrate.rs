@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::describe::visible;
 use engine::playback::Options;
-use engine::{expecting, migrated};
+use engine::{migrate_scenario, with_expected_violations};
 use files::scenarios;
 use scenario::action::Declaration;
-use scenario::{Command, Place, Statement, VERSION, versioned};
+use scenario::{Command, LineColumn, Statement, VERSION, with_version_line};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
@@ -82,7 +82,7 @@ fn migrate(
         "all expectations hold; the transcript is updated"
     }
     .to_owned();
-    if run.scenario.demands_effects() && !run.outcome.mismatches.is_empty() {
+    if run.scenario.requires_effects() && !run.outcome.mismatches.is_empty() {
         let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
         return refuse(&run, advice, console);
     }
@@ -107,8 +107,8 @@ fn migrate(
         run = passing;
     }
     let text = match args.to {
-        1 if run.status() == RunStatus::Passed => versioned(&run.source.text),
-        1 => versioned(&run.blessed()),
+        1 if run.status() == RunStatus::Passed => with_version_line(&run.source.text),
+        1 => with_version_line(&run.blessed()),
         _ => return convert(&run, args, console),
     };
     write(&run, &text, &message, console)
@@ -145,7 +145,7 @@ fn convert(
         .map(|violation| violation.id)
         .collect();
     if args.expect_violations && !violated.is_empty() {
-        new = rerun(old, &expecting(&new.source.text, &violated))?;
+        new = rerun(old, &with_expected_violations(&new.source.text, &violated))?;
     }
     if new.status() != RunStatus::Passed {
         let advice = if new.outcome.failures.is_empty() {
@@ -180,9 +180,9 @@ fn is_fixed_by(version: u32, run: &RunReport) -> bool {
 fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
     let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
-    let mut text = migrated(&old.source.text, version, &mut load).map_err(invalid)?;
+    let mut text = migrate_scenario(&old.source.text, version, &mut load).map_err(invalid)?;
     // The transcript (the expected output) is optional from version 2 on, so do not add one.
-    if old.scenario.demands_effects() && !old.scenario.has_transcript() {
+    if old.scenario.requires_effects() && !old.scenario.has_transcript() {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
     }
@@ -194,7 +194,7 @@ fn rerun(old: &RunReport, text: &str) -> Result<RunReport, Diagnosis> {
     report(source, &Options::default()).map_err(|problem| {
         Diagnosis::new("the converted scenario cannot run, so the file is unchanged")
             .at(&old.source.name)
-            .found(problem.rendered(terminal::Style::Plain))
+            .found(problem.render(terminal::Style::Plain))
     })
 }
 
@@ -219,7 +219,7 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     });
     let lines = changed.map(|statement| {
         let span = statement.demand.span.start..statement.command.span.end;
-        let line = Place::of(&text, span.start).line;
+        let line = LineColumn::from_offset(&text, span.start).line;
         format!("check line {line}: {}", visible(&text[span]))
     });
     lines.collect()

@@ -162,9 +162,9 @@ pub(crate) fn insert_command(
         .filter(|(_, commands)| !commands.is_empty());
     let parts = insertions.map(|(line, commands)| {
         let lines = commands.iter().map(|command| {
-            let may_fail = scenario.demands_effects() && command.can_lack_effect();
+            let may_fail = scenario.requires_effects() && command.can_lack_effect();
             let line = format!("{}{command}", if may_fail { "try " } else { "" });
-            scenario::respelled(&line).unwrap_or(line)
+            scenario::modernize_syntax(&line).unwrap_or(line)
         });
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
         format!("{line}{}", lines.collect::<Vec<_>>().join("; "))

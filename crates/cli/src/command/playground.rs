@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::describe::counted;
 use engine::playback::Options;
-use files::new_folder::{check_new_file, new_file, not_completed};
+use files::new_folder::{check_new_file, discard_partial_file, new_file};
 use files::scenarios;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use viewer::Exercise;
+use viewer::PlaygroundScenario;
 
 use super::run;
 
@@ -40,17 +40,17 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
     let mut exercises = Vec::new();
     for source in scenarios::find(&args.paths)? {
         match run::report(source, &Options::default()) {
-            Ok(report) if report.loaded.is_empty() => exercises.push(Exercise {
-                text: report.source.shown(),
+            Ok(report) if report.loaded.is_empty() => exercises.push(PlaygroundScenario {
+                text: report.source.masked_text(),
                 file: report.source.name,
             }),
             Ok(report) => writeln!(console.err, "left out: {}", report.source.name)?,
-            Err(problem) => write!(console.err, "{}", problem.rendered(console.style))?,
+            Err(problem) => write!(console.err, "{}", problem.render(console.style))?,
         }
     }
     let mut out = BufWriter::new(new_file(&args.page, "PAGE")?);
     let result = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
-    result.map_err(|error| not_completed(&args.page, &error))?;
+    result.map_err(|error| discard_partial_file(&args.page, &error))?;
     let count = counted(exercises.len() as u64, "scenario");
     writeln!(console.out, "{count}")?;
     Ok(Exit::bad_input_if(u64::from(exercises.is_empty())))

@@ -6,7 +6,7 @@ use releases::Release;
 use serde_json::json;
 use terminal::{CommandError, Console, Exit};
 
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::release_parser;
 
 /// Arguments of `kraftsim random-uuid`.
@@ -23,9 +23,9 @@ pub struct RandomUuidArgs {
 /// Runs the command.
 pub fn run(args: &RandomUuidArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let id = random_uuid().to_string();
-    match args.output.form() {
-        OutputForm::Json => files::json::print(console, &json!({ "uuid": id }))?,
-        OutputForm::Text => writeln!(console.out, "{id}")?,
+    match args.output.format() {
+        OutputFormat::Json => files::json::print(console, &json!({ "uuid": id }))?,
+        OutputFormat::Text => writeln!(console.out, "{id}")?,
     }
     Ok(Exit::Held)
 }

@@ -22,7 +22,7 @@ pub(super) mod text;
 pub(super) mod tool_outputs;
 
 use config::ProcessRole;
-use files::given::{Subject, no_such_node};
+use files::given::{InputNode, no_such_node};
 use files::json;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_file, check_new_folder};
@@ -114,7 +114,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
 
 /// Validates the options early, so that an error does not appear only after all runs.
 fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
-    let nodes: Vec<NodeId> = cluster.sources.iter().map(Subject::node).collect();
+    let nodes: Vec<NodeId> = cluster.sources.iter().map(InputNode::node).collect();
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
@@ -186,7 +186,7 @@ fn write(
     let plans = cluster.inputs.plans();
     let mut command_line = console.typed.clone();
     if args.copies.nodes.now.is_none() {
-        command_line.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
+        command_line.extend(["--now".to_owned(), moment::format(plans[0].clock_ms)]);
     }
     let page = export::Page {
         verdict: &summary.for_page(),
@@ -235,7 +235,7 @@ fn print(
             }
             let clock = format!(
                 "clock {}",
-                moment::shown(cluster.inputs.plans()[0].clock_ms)
+                moment::format(cluster.inputs.plans()[0].clock_ms)
             );
             let hash = format!("hash {:016x}", runs.first.hash);
             let mut lines = note.into_iter().chain([clock.as_str(), &hash]);

@@ -19,15 +19,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use world::Detail;
+use world::TraceOptions;
 
 use super::run;
 use super::run::document::{Include, document};
 use super::run::report::RunReport;
 use crate::compat;
 use crate::output::{print_line, reject};
-use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::output_args::{OutputArgs, OutputFormat};
+use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
 To compare two builds, save a run with the first one, and give it to the second one:\n  \
@@ -53,7 +53,7 @@ pub struct ReplayArgs {
     pub kafka: Option<Release>,
     /// The known bugs of the second run.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// The output format.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -110,9 +110,9 @@ pub(crate) fn run_with(
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let detail = Detail {
+    let detail = TraceOptions {
         progress: true,
-        ..Detail::default()
+        ..TraceOptions::default()
     };
     let original = Options {
         detail,
@@ -120,7 +120,7 @@ pub(crate) fn run_with(
     };
     let changed = Options {
         release: args.kafka,
-        quirks: args.quirks.quirks()?,
+        quirks: args.quirks.overrides()?,
         ..original.clone()
     };
     scenarios::find_one(&args.scenario)?;
@@ -159,7 +159,7 @@ pub(crate) fn run_with(
         Ok((first, second))
     };
     match runs() {
-        Ok((first, second)) => compare(&first, &second, args.output.form(), console),
+        Ok((first, second)) => compare(&first, &second, args.output.format(), console),
         Err(ReplayError::Scenario(problem)) => reject(console, &problem),
         Err(ReplayError::Input(problem)) => Err(problem.into()),
     }
@@ -172,9 +172,9 @@ enum ReplayError {
 
 impl RunTrace {
     /// Infers the `--trace` detail with which the run was recorded.
-    fn detail(&self) -> Detail {
+    fn detail(&self) -> TraceOptions {
         let has = |kind: &str| self.trace.iter().any(|event| event.kind == kind);
-        Detail {
+        TraceOptions {
             messages: has("message"),
             disk: has("disk"),
             progress: true,
@@ -242,7 +242,7 @@ struct Comparison<'a> {
 fn compare(
     first: &RunTrace,
     second: &RunTrace,
-    form: OutputForm,
+    form: OutputFormat,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let events = first.trace.iter().zip(&second.trace);
@@ -264,7 +264,7 @@ fn compare(
     let warnings = added(&first.warnings, &second.warnings);
     let failures = added(&first.failures, &second.failures);
     let exit = Exit::failed_if(u64::from(!identical));
-    if form == OutputForm::Json {
+    if form == OutputFormat::Json {
         let document = Comparison {
             identical,
             same_events: common,

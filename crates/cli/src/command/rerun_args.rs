@@ -8,7 +8,7 @@ use terminal::Diagnosis;
 use world::Wire;
 
 use crate::command::run::{insertion, parse_wire};
-use crate::release_args::{QuirkArgs, release_or_jars_parser};
+use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
 /// The options that select the run. They are not fields of `StepArgs` or `ShrinkArgs`, to keep struct literals compiling.
 #[derive(Clone, Debug, Default, Args)]
@@ -23,7 +23,7 @@ pub(crate) struct RerunArgs {
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_or_jars_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
-    quirks: QuirkArgs,
+    quirks: OverrideArgs,
     /// Let every message pass through real bytes, or none
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     wire: Option<Wire>,

@@ -26,17 +26,17 @@ use files::scenarios::ScenarioText;
 use files::{json, scenarios};
 use releases::Release;
 use scenario::{Scenario, parse};
-use search::{Repeatable, cause_of_violation};
+use search::{ScenarioInputs, cause_of_violation};
 use terminal::{CommandError, Console, Diagnosis, Exit};
-use world::{Detail, Wire};
+use world::{TraceOptions, Wire};
 
 use self::report::{RunReport, RunStatus};
 use super::outcomes;
 use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::log_args::LogArgs;
 use crate::output::{check_output_file, overwrite};
-use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, release_or_jars_parser};
+use crate::output_args::{OutputArgs, OutputFormat};
+use crate::release_args::{OverrideArgs, release_or_jars_parser};
 use crate::trace_args::TraceArgs;
 
 /// Arguments of `kraftsim run`.
@@ -84,7 +84,7 @@ pub struct RunArgs {
     pub baseline: Option<Release>,
     /// The bug and rule overrides. If any is set, the expected output is not compared.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// Turn the wire encoding of messages on or off, whatever the scenarios say
     #[arg(long, value_name = "on|off", value_parser = parse_wire)]
     pub wire: Option<Wire>,
@@ -169,8 +169,8 @@ pub(crate) fn run_sources(
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable as u64));
     let save_result = save_page(args, &options, &reports, exit, console);
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let include = document::Include {
                 trace: args.trace.is_on(),
                 transcript: args.transcript,
@@ -178,7 +178,7 @@ pub(crate) fn run_sources(
             let document = document::document(&reports, unreadable, unused_rules, include);
             json::print(console, &document)?;
         }
-        OutputForm::Text => {
+        OutputFormat::Text => {
             for report in reports.iter().filter(|_| args.transcript) {
                 writeln!(console.out, "{}", report.transcript())?;
             }
@@ -217,7 +217,7 @@ fn run_each(
         args.insert
             .iter()
             .try_for_each(|commands| insertion::insert(&mut source, commands))?;
-        let mut load = Loader::beside(&source.path);
+        let mut load = Loader::for_scenario(&source.path);
         let report = run_once(
             (source, &args.jars.bound),
             options,
@@ -247,7 +247,7 @@ fn run_each(
             }
             Err(problem) => {
                 unreadable += 1;
-                write!(console.err, "{}", problem.rendered(console.style))?;
+                write!(console.err, "{}", problem.render(console.style))?;
             }
         }
     }
@@ -286,7 +286,7 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         release: overrides.release,
         quirks: overrides.quirks,
         wire: args.wire,
-        detail: args.trace.detail().and(defaults.detail),
+        detail: args.trace.detail().union(defaults.detail),
         ..defaults
     })
 }
@@ -355,7 +355,7 @@ pub(crate) fn report_with_secrets(
     options: &Options,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut load = Loader::beside(&source.path);
+    let mut load = Loader::for_scenario(&source.path);
     let mut report = run_once((source, &[]), options, &mut load, None, secrets)?;
     find_causes(&mut report, load);
     Ok(report)
@@ -368,7 +368,7 @@ pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
     }
     report.loaded = load.loaded;
     let outcome = &mut report.outcome;
-    Repeatable::new(&report.scenario, &report.options, &report.loaded)
+    ScenarioInputs::new(&report.scenario, &report.options, &report.loaded)
         .attribute(&mut outcome.judgement, outcome.events);
 }
 
@@ -378,7 +378,7 @@ pub(crate) fn report_without_causes(
     jars: &[Release],
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut load = Loader::beside(&source.path);
+    let mut load = Loader::for_scenario(&source.path);
     run_once((source, jars), options, &mut load, None, Secrets::Redacted)
 }
 
@@ -422,9 +422,9 @@ fn run_once(
 
 /// Returns the events that led to the violation. Reruns the scenario with message tracing, to link events across nodes.
 fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
-    let detail = Detail {
+    let detail = TraceOptions {
         messages: true,
-        ..Detail::default()
+        ..TraceOptions::default()
     };
     let options = Options {
         detail,

@@ -16,10 +16,12 @@ use files::new_folder::Access;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
-use files::scenarios::{ScenarioText, moved, write_new};
+use files::scenarios::{ScenarioText, rebase_paths, write_new};
 use releases::Release;
 use scenario::without_secrets;
-use search::{EFFORT, Repeatable, Shrunk, ShrunkExpectation, shrink_expectation};
+use search::{
+    DEFAULT_EVENT_BUDGET, ScenarioInputs, ShrunkExpectation, ShrunkScenario, shrink_expectation,
+};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
@@ -30,7 +32,7 @@ use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
 use crate::jars_args::{self, JarsArgs, JvmGuard};
 use crate::output::{check_output_file, reject};
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 
 const AFTER_HELP: &str = "\
 The result preserves the first violation that no known bug explains, or else the first one: the same invariant, violated in the same \
@@ -44,7 +46,7 @@ interrupted.";
 #[derive(Clone, Copy, Debug, Args)]
 pub struct EffortArgs {
     /// The search for shorter scenarios ends after this number of simulated events
-    #[arg(long, value_name = "EVENTS", default_value_t = EFFORT, value_parser = parse_event_count)]
+    #[arg(long, value_name = "EVENTS", default_value_t = DEFAULT_EVENT_BUDGET, value_parser = parse_event_count)]
     pub effort: u64,
 }
 
@@ -100,7 +102,7 @@ struct ShrinkResult {
 }
 
 impl ShrinkResult {
-    fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>, checks: Checks) -> Self {
+    fn of_violation(shrunk: &ShrunkScenario, bugs: Vec<&'static str>, checks: Checks) -> Self {
         let id = shrunk.violation.id;
         ShrinkResult {
             checks,
@@ -111,7 +113,7 @@ impl ShrinkResult {
                 format!("{id}: {}", describe_causes(&bugs))
             },
             invariant: Some(id),
-            violation: files::json::attributed(&shrunk.violation, &bugs),
+            violation: files::json::violation_with_bugs(&shrunk.violation, &bugs),
             bugs,
             expectation: None,
             commands_before: shrunk.commands_before,
@@ -178,7 +180,7 @@ pub(crate) fn run_with(
         plain_run(source, jars, &shrunk.text)?.file_text()
     };
     let write_result = match &args.write {
-        Some(path) => moved(&text, &source.path, path)
+        Some(path) => rebase_paths(&text, &source.path, path)
             .and_then(|text| write_new(path, &text, "--write"))
             .inspect(|()| scenarios::access_for(&text).warn(path, console))
             .map(|()| true),
@@ -192,8 +194,8 @@ pub(crate) fn run_with(
     } else {
         without_secrets(&text)
     };
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let document = Document {
                 file: &source.name,
                 violation: &shrunk.violation,
@@ -209,7 +211,7 @@ pub(crate) fn run_with(
             };
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => {
+        OutputFormat::Text => {
             // If the file cannot be written, the scenario is printed, so that the result is not lost.
             if !matches!(write_result, Ok(true)) {
                 write!(console.out, "{text}")?;
@@ -319,7 +321,7 @@ fn shrink_folder(
             seconds,
             expectation: shrunk.expectation,
         });
-        if args.output.form() == OutputForm::Text {
+        if args.output.format() == OutputFormat::Text {
             let (commands_before, commands) = (shrunk.commands_before, shrunk.commands);
             writeln!(
                 console.out,
@@ -329,7 +331,7 @@ fn shrink_folder(
             )?;
         }
     }
-    if args.output.form() == OutputForm::Json {
+    if args.output.format() == OutputFormat::Json {
         files::json::print(console, &rows)?;
     }
     Ok(Exit::Held)
@@ -346,7 +348,7 @@ fn shrink(
     let scenario = scenario.with_jars(jars);
     let locate = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
-    let repeatable = Repeatable::new(&scenario, &options, &loaded);
+    let repeatable = ScenarioInputs::new(&scenario, &options, &loaded);
     let Some(judgement) = until_interrupted(|| repeatable.judge_up_to_error()) else {
         return Ok(None);
     };
@@ -391,7 +393,7 @@ fn shrink(
 
 /// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.
 pub(crate) fn report_of(
-    shrunk: &Shrunk,
+    shrunk: &ShrunkScenario,
     original: &RunReport,
     causes: Vec<&'static str>,
 ) -> Result<RunReport, Diagnosis> {
@@ -406,11 +408,14 @@ pub(crate) fn report_of(
     if judgement.failures().count() == 1 {
         judgement.attribute(Status::Failed, &[], |_| vec![causes]);
     }
-    run::find_causes(&mut report, files::loader::Loader::beside(&source.path));
+    run::find_causes(
+        &mut report,
+        files::loader::Loader::for_scenario(&source.path),
+    );
     Ok(report)
 }
 
-fn with_violation_comment(shrunk: &Shrunk) -> String {
+fn with_violation_comment(shrunk: &ShrunkScenario) -> String {
     let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     format!(
         "# {}.\n# {}: {}\n{scenario}",

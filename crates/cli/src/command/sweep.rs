@@ -16,11 +16,11 @@ use files::new_folder::{NewFolder, check_different, check_new_folder};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios;
-use files::scenarios::{ScenarioText, moved};
+use files::scenarios::{ScenarioText, rebase_paths};
 use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
-use search::{Sweep, SweepEnding, SweepPoint};
+use search::{Sweep, SweepOutcome, SweepPoint};
 use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
 use self::results::{Group, Results};
@@ -29,8 +29,8 @@ use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, html};
 use crate::builds::Builds;
 use crate::output::{check_output_file, reject};
-use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, release_or_jars_parser};
+use crate::output_args::{OutputArgs, OutputFormat};
+use crate::release_args::{OverrideArgs, release_or_jars_parser};
 
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \
@@ -67,7 +67,7 @@ pub struct SweepArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// Write the first scenario of each failing outcome into this new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
@@ -167,12 +167,12 @@ fn conclude(
         page.save(file, &reports)
             .map(|access| access.warn(file, console))
     });
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let document = page::document(results, builds.caveats(), unused_rules, exit);
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => {
+        OutputFormat::Text => {
             page::print(console, results)?;
             builds.print_limitations(console)?;
         }
@@ -197,7 +197,7 @@ fn unused_rules(
             points.is_empty()
                 || points.iter().any(|point| {
                     let [changed, base] = variants.each_ref().map(|options| {
-                        let (_, outcome) = sweep.run_under(point, options);
+                        let (_, outcome) = sweep.run_with_options(point, options);
                         outcome.map(|outcome| outcome.hash_with_files)
                     });
                     changed != base || jobs.interrupted()
@@ -213,7 +213,7 @@ fn reports(
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepEnding::Stuck(_));
+    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepOutcome::Stuck(_));
     let reports = groups.iter().filter(has_run).map(|group| {
         let title = Declaration::Title(visible(group.description()).into_owned());
         let scenario = without_title_and_output(&group.trial.scenario.to_string());
@@ -226,7 +226,7 @@ fn reports(
             quirks: sweep.options().quirks.clone(),
             ..viewer::options()
         };
-        let loader = Loader::beside(&source.path);
+        let loader = Loader::for_scenario(&source.path);
         let report = run::report_on(with_text(source, &text), jars, &options, loader);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
@@ -236,7 +236,7 @@ fn reports(
         });
         report.map_err(|problem| {
             Diagnosis::new("a run with a fault cannot be repeated")
-                .found(problem.rendered(terminal::Style::Plain))
+                .found(problem.render(terminal::Style::Plain))
                 .advice("this is a bug in kraftsim: please report it")
         })
     });
@@ -266,10 +266,10 @@ fn write(
             let scenario = viewer::with_options(scenario, sweep.options());
             let heading = format!("# {}.\n# {description}.\n", group.first);
             let text = file_text(&heading, &scenario, sweep);
-            let text = moved(&text, &source.path, &folder.path().join(&name))?;
+            let text = rebase_paths(&text, &source.path, &folder.path().join(&name))?;
             folder
                 .file(&name, text.as_bytes())
-                .map_err(|error| error.of_option("--write"))?;
+                .map_err(|error| error.to_diagnosis("--write"))?;
         }
         Ok(())
     })?;
@@ -280,9 +280,9 @@ fn write(
 fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
     // A conversion would run the text on the model, and record its output instead of that of the jars.
     if scenario.has_jars() {
-        let commands = without_title_and_output(&scenario.with_demands_on_requests().to_string());
-        return scenario::versioned(&format!("{heading}{commands}"));
+        let commands = without_title_and_output(&scenario.with_only_requests_checked().to_string());
+        return scenario::with_version_line(&format!("{heading}{commands}"));
     }
     let text = format!("{heading}{scenario}");
-    reproducer(scenario, &text, &Options::default(), sweep.given())
+    reproducer(scenario, &text, &Options::default(), sweep.files())
 }

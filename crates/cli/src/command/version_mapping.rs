@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use storage_tool::version_mapping;
 use terminal::{CommandError, Console, Exit};
 
-use crate::output_args::{OutputArgs, OutputForm};
+use crate::output_args::{OutputArgs, OutputFormat};
 use crate::release_args::ReleaseArgs;
 
 /// Arguments of `kraftsim version-mapping`.
@@ -40,8 +40,8 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
             return Ok(Exit::Failed);
         }
     };
-    match args.output.form() {
-        OutputForm::Json => {
+    match args.output.format() {
+        OutputFormat::Json => {
             let features: Map<String, Value> = mapping
                 .features
                 .iter()
@@ -54,7 +54,7 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
             };
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => {
+        OutputFormat::Text => {
             writeln!(
                 console.out,
                 "metadata.version={} ({})",

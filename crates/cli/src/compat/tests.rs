@@ -97,7 +97,7 @@ fn a_failure_folder_is_recognised_under_its_legacy_name() {
     assert!(text("folder").ends_with(&format!("/{}-{}", text("id"), text("symptom"))));
 
     let mut violation = campaign::ViolationRecord::default();
-    (violation.id, violation.place) = (text("id"), text("place"));
+    (violation.id, violation.normalized_message) = (text("id"), text("place"));
     let stored = folder.path().join(super::long_folder_name(&violation));
     std::fs::rename(text("folder"), &stored).unwrap();
     let second = explore();
@@ -109,7 +109,7 @@ fn a_failure_folder_is_recognised_under_its_legacy_name() {
 fn a_legacy_folder_name_is_a_truncated_slug() {
     let message = "the voter set at offset # has # new members and lacks # of the one at offset #";
     let mut violation = campaign::ViolationRecord::default();
-    (violation.id, violation.place) = ("Q-1".to_owned(), message.to_owned());
+    (violation.id, violation.normalized_message) = ("Q-1".to_owned(), message.to_owned());
     assert_eq!(
         super::long_folder_name(&violation),
         "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"

@@ -73,7 +73,7 @@ pub(super) fn self_connection(sender: &ServerConfig, voter: NodeId) -> Option<Ca
         && is_localhost(&sender_address.host)
         && sender.controller_listeners().any(|listener| {
             listener.port == i32::from(sender_address.port)
-                && (listener.binds_everywhere()
+                && (listener.binds_all_interfaces()
                     || listener.host.as_deref().is_some_and(is_localhost))
         });
     reaches_itself.then(|| collision(&sender.quorum_voters, sender_address))?

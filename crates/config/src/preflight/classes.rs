@@ -1,7 +1,7 @@
 //! The classes that a configuration makes a server load.
 
 use releases::definitions::ValueKind;
-use releases::{Definitions, of_listener};
+use releases::{Definitions, split_listener_prefix};
 
 use super::lines::{is_unresolved, items, property};
 use super::security::{AUTHORIZER, Channel};
@@ -37,7 +37,7 @@ fn loads_classes(config: &ServerConfig, key: &str) -> bool {
         return items(property(config, "config.providers").unwrap_or(""), ',')
             .any(|name| name == provider);
     }
-    let (prefix, unprefixed_key) = of_listener(key);
+    let (prefix, unprefixed_key) = split_listener_prefix(key);
     let Some((_, definition)) = Definitions::of(config.release).get(unprefixed_key) else {
         return false;
     };

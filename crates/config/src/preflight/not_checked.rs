@@ -5,7 +5,7 @@ use std::fmt;
 
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, releases_with};
-use releases::of_listener;
+use releases::split_listener_prefix;
 
 use super::classes;
 use super::lines::{is_unresolved, items};
@@ -89,7 +89,7 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
     }
     for (key, value) in &config.lines {
         if let "sasl.oauthbearer.jwks.endpoint.url" | "sasl.oauthbearer.token.endpoint.url" =
-            of_listener(key).1
+            split_listener_prefix(key).1
         {
             assumptions.insert(NotChecked::OAuthAllowedUrls);
         }

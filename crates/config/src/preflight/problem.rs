@@ -43,7 +43,7 @@ impl fmt::Display for Problem {
 }
 
 /// Returns the problems that occur when all `nodes` start, each on its own Kafka release. Configurations that fail to
-/// parse are skipped, because [`ServerConfig::read_by`] reports those errors.
+/// parse are skipped, because [`ServerConfig::reparse_with`] reports those errors.
 pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
     problems_with(nodes, None)
 }
@@ -55,7 +55,7 @@ pub fn problems_with(
 ) -> Vec<Problem> {
     let configs = nodes
         .iter()
-        .filter_map(|(config, rules)| config.read_by(rules).ok());
+        .filter_map(|(config, rules)| config.reparse_with(rules).ok());
     let mut brokers: Vec<_> = configs.collect();
     let configs: Vec<_> = brokers
         .iter()

@@ -5,7 +5,7 @@
 
 use super::Cause;
 use super::lines::{is_unresolved, property};
-use crate::{ProcessRole, ServerConfig, whole_number};
+use crate::{ProcessRole, ServerConfig, parse_java_integer};
 
 #[derive(Clone, Copy)]
 enum Constraint {
@@ -50,7 +50,8 @@ const SAFE_MINIMUMS: [(&str, f64); 8] = [
 impl Constraint {
     /// Describes the expected values; `None` if `value` is valid.
     fn violation(self, value: &str) -> Option<&'static str> {
-        let satisfies = |predicate: fn(i64) -> bool| whole_number(value).is_none_or(predicate);
+        let satisfies =
+            |predicate: fn(i64) -> bool| parse_java_integer(value).is_none_or(predicate);
         let (is_accepted, expected) = match self {
             Constraint::NotNegative => (satisfies(|number| number >= 0), "at least 0"),
             Constraint::Positive => (satisfies(|number| number > 0), "at least 1"),

@@ -46,8 +46,8 @@ proptest! {
         let random_entries = picks.into_iter().map(|(pick, value)| (keys[pick.index(keys.len())], value));
         let rules = release.rules();
         if let Ok(config) = ServerConfig::parse(&rules, base_entries.into_iter().chain(random_entries)) {
-            prop_assert_eq!(config.read_by(&rules), Ok(config.clone()));
-            let _ = config.start_problem();
+            prop_assert_eq!(config.reparse_with(&rules), Ok(config.clone()));
+            let _ = config.startup_error();
             prop_assert!(!config.all_directories().is_empty());
         }
     }

@@ -29,8 +29,7 @@ pub struct Listener {
 
 impl Listener {
     /// Whether the process listens on all addresses of its machine.
-    #[deprecated = "RENAME binds_all_interfaces"]
-    pub fn binds_everywhere(&self) -> bool {
+    pub fn binds_all_interfaces(&self) -> bool {
         self.host.as_deref().is_none_or(|host| host == "0.0.0.0")
     }
 }

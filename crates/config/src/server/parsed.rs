@@ -70,8 +70,7 @@ impl ServerConfig {
     }
 
     /// The reason why a process refuses to start, for settings that formatting does not check.
-    #[deprecated = "RENAME startup_error"]
-    pub fn start_problem(&self) -> Option<String> {
+    pub fn startup_error(&self) -> Option<String> {
         let log = &self.metadata_log;
         if log.segment_bytes < log.segment_min_bytes {
             let (size, minimum) = (log.segment_bytes, log.segment_min_bytes);
@@ -127,7 +126,7 @@ impl ServerConfig {
             };
             let voter_address = match unadvertised {
                 UnadvertisedController::AtItsVoterAddress
-                    if index == 0 && listener.binds_everywhere() =>
+                    if index == 0 && listener.binds_all_interfaces() =>
                 {
                     self.quorum_voter(self.node_id)
                 }
@@ -141,7 +140,7 @@ impl ServerConfig {
                     port: i32::from(address.port),
                     ..listener.clone()
                 },
-                None if listener.binds_everywhere()
+                None if listener.binds_all_interfaces()
                     && unadvertised != UnadvertisedController::AsBound =>
                 {
                     Listener {

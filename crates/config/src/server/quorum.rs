@@ -8,7 +8,7 @@ use records::NodeId;
 use releases::config::HostPrefix;
 
 use super::error::abbreviate;
-use crate::whole_number;
+use crate::parse_java_integer;
 
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const BOOTSTRAP_SERVERS: &str = "controller.quorum.bootstrap.servers";
@@ -86,7 +86,7 @@ pub(super) fn voters(
         let mut parts = item.trim_end_matches('@').split('@');
         let voter = match (parts.next(), parts.next(), parts.next()) {
             (Some(id), Some(address), None) => {
-                whole_number(id).zip(HostAndPort::parse(address, prefix))
+                parse_java_integer(id).zip(HostAndPort::parse(address, prefix))
             }
             _ => None,
         };

@@ -235,19 +235,19 @@ fn startup_checks_more_than_formatting() {
     let parse_4_0 = |extra_lines: &str| {
         read(Release::V4_0_2, &format!("{STATIC_CONFIG}\n{extra_lines}")).unwrap()
     };
-    assert_eq!(parse_4_0("").start_problem(), None);
+    assert_eq!(parse_4_0("").startup_error(), None);
     for extra_lines in [
         "metadata.log.segment.bytes=100",
         "controller.quorum.fetch.timeout.ms=-1",
         "listeners=CONTROLLER://:70000",
     ] {
         assert!(
-            parse_4_0(extra_lines).start_problem().is_some(),
+            parse_4_0(extra_lines).startup_error().is_some(),
             "{extra_lines}"
         );
     }
     let small = "metadata.log.segment.bytes=100\nmetadata.log.segment.min.bytes=100";
-    assert_eq!(parse_4_0(small).start_problem(), None);
+    assert_eq!(parse_4_0(small).startup_error(), None);
 }
 
 #[test]

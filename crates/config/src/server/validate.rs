@@ -334,7 +334,7 @@ fn check_routable_voters(
     let listener = config.listeners.iter().find(is_default_listener);
     let needs_voter = unadvertised == UnadvertisedController::AtItsVoterAddress
         && !is_advertised
-        && listener.is_some_and(Listener::binds_everywhere);
+        && listener.is_some_and(Listener::binds_all_interfaces);
     let mut voters = config.quorum_voters.iter();
     if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
         return reject_entry(

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use records::feature::{FeatureTable, Line};
-use releases::definitions::{Comparison, Default, Definition, Relation, Valid, ValueKind};
+use releases::definitions::{Comparison, Default, Definition, Relation, Validator, ValueKind};
 use releases::{ConfigRules, Definitions};
 
 use super::error::{abbreviate, invalid_value, reject};
 use super::{ConfigError, quorum};
-use crate::whole_number;
+use crate::parse_java_integer;
 
 /// Maximum number of comma-separated items in a value.
 pub const MAX_ITEMS: usize = 1000;
@@ -93,7 +93,7 @@ impl Values<'_> {
             let applies = prefixes.any(|prefix| relation.left.starts_with(prefix));
             if applies && !self.relation_holds(relation) {
                 let (left, right, comparison) =
-                    (relation.left, relation.right, relation.is.words());
+                    (relation.left, relation.right, relation.is.description());
                 let found = self.text(left).unwrap_or("nothing");
                 let remedy = format!("it must be {comparison} {right}");
                 return reject(format!("{left} is {found}"), &remedy);
@@ -143,7 +143,7 @@ impl Values<'_> {
 
     /// An integer; `None` if there is no value.
     pub(super) fn number(&self, key: &str) -> Option<i64> {
-        whole_number(self.text(key)?)
+        parse_java_integer(self.text(key)?)
     }
 
     /// An integer that is known to fit in 32 bits; `fallback` in a release that does not have the key.
@@ -182,7 +182,7 @@ impl Values<'_> {
                 .map(str::to_owned)
                 .collect(),
         };
-        if let Valid::Distinct { .. } = definition.valid {
+        if let Validator::Distinct { .. } = definition.valid {
             let mut seen = BTreeSet::new();
             list.retain(|item| seen.insert(item.clone()));
         }
@@ -247,7 +247,7 @@ fn value_error(definition: &Definition, value: &str, values: &Values) -> Option<
 }
 
 fn is_unparsable<T: FromStr>(text: &str) -> bool {
-    whole_number::<T>(text).is_none()
+    parse_java_integer::<T>(text).is_none()
 }
 
 fn describe_integer(bits: u8) -> String {
@@ -308,13 +308,13 @@ fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
 fn validator_error(definition: &Definition, text: &str, values: &Values) -> Option<String> {
     let one_of = |allowed: &[&str]| format!("one of {}", allowed.join(", "));
     match &definition.valid {
-        Valid::Any => None,
-        Valid::Whole {
+        Validator::Any => None,
+        Validator::Whole {
             min,
             max,
             also: exception,
         } => {
-            let number: i64 = whole_number(text)?;
+            let number: i64 = parse_java_integer(text)?;
             let is_valid = (*min..=*max).contains(&number) || *exception == Some(number);
             let alternative = exception.map_or_else(String::new, |value| format!(", or {value}"));
             let upper_bound = if *max == i64::MAX {
@@ -324,28 +324,28 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
             };
             (!is_valid).then(|| format!("at least {min}{upper_bound}{alternative}"))
         }
-        Valid::Decimal { min, max } => {
+        Validator::Decimal { min, max } => {
             let number = decimal(text)?;
             // As in Kafka, NaN is accepted, because both comparisons are false.
             let is_outside = number < *min || number > *max;
             is_outside.then(|| format!("a number from {min} to {max}"))
         }
-        Valid::NonEmpty => text
+        Validator::NonEmpty => text
             .is_empty()
             .then(|| "a text that is not empty".to_owned()),
-        Valid::OneOf(allowed) => (!allowed.contains(&text)).then(|| one_of(allowed)),
-        Valid::OneOfAnyCase(allowed) => {
+        Validator::OneOf(allowed) => (!allowed.contains(&text)).then(|| one_of(allowed)),
+        Validator::OneOfAnyCase(allowed) => {
             let is_allowed = allowed
                 .iter()
                 .any(|choice| choice.eq_ignore_ascii_case(text));
             (!is_allowed).then(|| one_of(allowed))
         }
-        Valid::ListOf(allowed) => {
+        Validator::ListOf(allowed) => {
             let is_known = |item: &str| allowed.contains(&item);
             let is_valid = text.is_empty() || items(text).all(is_known);
             (!is_valid).then(|| format!("a list of {}", allowed.join(", ")))
         }
-        Valid::Distinct {
+        Validator::Distinct {
             words: allowed,
             needs_item,
         } => {
@@ -363,9 +363,9 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
             };
             (!is_valid).then(|| format!("a list{choices} without empty items"))
         }
-        Valid::Voters => values.voters().err(),
-        Valid::Servers => values.bootstrap_servers().err(),
-        Valid::MetadataVersion => {
+        Validator::Voters => values.voters().err(),
+        Validator::Servers => values.bootstrap_servers().err(),
+        Validator::MetadataVersion => {
             (!is_metadata_version(text)).then(|| "a release such as 3.9".to_owned())
         }
     }

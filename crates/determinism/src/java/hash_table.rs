@@ -55,8 +55,7 @@ impl HashTable {
 
     /// The table after it has grown to hold `entries` entries.
     #[must_use]
-    #[deprecated = "RENAME grown_to_fit"]
-    pub fn holding(mut self, entries: usize) -> Self {
+    pub fn grown_to_fit(mut self, entries: usize) -> Self {
         while entries > self.buckets * 3 / 4 {
             self.buckets *= 2;
         }
@@ -79,7 +78,7 @@ impl HashTable {
     /// too long.
     fn after_inserting<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
         if items.len() <= MAX_BUCKET_LEN {
-            return self.holding(items.len());
+            return self.grown_to_fit(items.len());
         }
         let mut table = self;
         let mut counts = table.count(&[], &hash);
@@ -90,7 +89,7 @@ impl HashTable {
             if *count > MAX_BUCKET_LEN && table.buckets < MIN_BUCKETS_WITH_TREES {
                 grown.buckets *= 2;
             }
-            grown = grown.holding(index + 1);
+            grown = grown.grown_to_fit(index + 1);
             if grown != table {
                 table = grown;
                 counts = table.count(&items[..=index], &hash);

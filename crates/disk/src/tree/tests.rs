@@ -9,8 +9,11 @@ fn put(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
 }
 
 fn read_all(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
-    let contents = read_tree(disk, root, &mut Budget::default(), &mut |_| Want::Whole).unwrap();
-    let (files, not_read) = contents.parts();
+    let contents = read_tree(disk, root, &mut Budget::default(), &mut |_| {
+        ReadPolicy::Whole
+    })
+    .unwrap();
+    let (files, not_read) = contents.into_parts();
     let names = files.into_iter().map(|file| file.path).collect();
     (names, not_read.iter().map(ToString::to_string).collect())
 }
@@ -22,21 +25,21 @@ fn selected_entries_are_read() {
         put(&mut disk, path, b"12");
     }
     let mut policy = |candidate: &Candidate| match candidate.path {
-        "x" => Want::Nothing,
-        "d/c" => Want::Name,
-        "a" => Want::File,
-        _ => Want::Whole,
+        "x" => ReadPolicy::Nothing,
+        "d/c" => ReadPolicy::Name,
+        "a" => ReadPolicy::File,
+        _ => ReadPolicy::Whole,
     };
     let contents = read_tree(&mut disk, "r", &mut Budget::default(), &mut policy).unwrap();
-    let files = contents.whole().unwrap();
+    let files = contents.into_complete_files().unwrap();
     let actual: Vec<(&str, bool)> = files
         .iter()
         .map(|file| (file.path.as_str(), file.content.is_some()))
         .collect();
     assert_eq!(actual, [("a", true), ("d/b", true), ("d/c", false)]);
-    let mut policy = |_: &Candidate| Want::File;
+    let mut policy = |_: &Candidate| ReadPolicy::File;
     let contents = read_tree(&mut disk, "r", &mut Budget::default(), &mut policy).unwrap();
-    assert_eq!(contents.whole().unwrap_err().len(), 2);
+    assert_eq!(contents.into_complete_files().unwrap_err().len(), 2);
 }
 
 #[test]
@@ -46,8 +49,8 @@ fn exceeded_limits_are_reported() {
     put(&mut disk, "r/b", b"1234");
     let mut read_within = |entries, bytes| {
         let mut budget = Budget { entries, bytes };
-        let contents = read_tree(&mut disk, "r", &mut budget, &mut |_| Want::Whole);
-        contents.unwrap().parts()
+        let contents = read_tree(&mut disk, "r", &mut budget, &mut |_| ReadPolicy::Whole);
+        contents.unwrap().into_parts()
     };
     let (files, not_read) = read_within(10, 5);
     assert_eq!(files.len(), 0);
@@ -59,7 +62,7 @@ fn exceeded_limits_are_reported() {
     let (_, not_read) = read_all(&mut disk, "r");
     assert!(not_read[0].contains("directories deep"), "{not_read:?}");
     assert_eq!(
-        Budget::default().file(MAX_FILE_BYTES + 1),
+        Budget::default().charge_file(MAX_FILE_BYTES + 1),
         Err(LimitExceeded::File {
             size: MAX_FILE_BYTES + 1
         })
@@ -142,9 +145,9 @@ impl Disk for ChangingDisk {
 fn concurrent_changes_other_than_appends_are_reported() {
     let mut grows = ChangingDisk::new("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
     let contents = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
-        Want::Whole
+        ReadPolicy::Whole
     });
-    let files = contents.unwrap().whole().unwrap();
+    let files = contents.unwrap().into_complete_files().unwrap();
     assert_eq!(files[0].grew_by, 1);
     let mut shrinks = ChangingDisk::new("r/f", |disk| disk.truncate("r/f", 1));
     let (files, not_read) = read_all(&mut shrinks, "r");
@@ -178,12 +181,12 @@ fn special_files_are_reported_and_links_are_followed() {
     symlink(".", root.join("loop")).unwrap();
     let mut disk = StdDisk::new();
     let mut policy = |candidate: &Candidate| match (candidate.kind, candidate.via) {
-        (EntryKind::Directory, Via::Link) => Want::File,
-        _ => Want::Whole,
+        (EntryKind::Directory, Via::Link) => ReadPolicy::File,
+        _ => ReadPolicy::Whole,
     };
     let root = root.to_str().unwrap();
     let contents = read_tree(&mut disk, root, &mut Budget::default(), &mut policy).unwrap();
-    let (files, not_read) = contents.parts();
+    let (files, not_read) = contents.into_parts();
     let files: Vec<String> = files.into_iter().map(|file| file.path).collect();
     assert_eq!(files, ["link", "plain"]);
     let not_read: Vec<String> = not_read.iter().map(ToString::to_string).collect();

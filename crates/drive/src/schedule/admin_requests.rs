@@ -10,7 +10,7 @@ use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::{self, Api, Message};
 use records::feature::Line;
 use records::{FieldKind, StructSchema};
-use releases::client::{ClientForms, FixedReplicationFactor, TopicNaming};
+use releases::client::{ClientFormats, FixedReplicationFactor, TopicNaming};
 use releases::controller_api_versions;
 use serde_json::{Map, Value};
 
@@ -76,7 +76,7 @@ pub(super) fn read_partial(
     json: &Value,
     line: Line,
 ) -> Result<Option<ControllerRequest>, Exception> {
-    let client_rules = ClientForms::of(line);
+    let client_rules = ClientFormats::of(line);
     let (api, version) = match operation {
         "allocateProducerIds" => (ControllerApi::AllocateProducerIds, 0),
         "alterPartition" => (ControllerApi::AlterPartition, 2),

@@ -15,7 +15,7 @@ pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
 pub(super) fn to_json(message: &Message, version: i16) -> Value {
     let mut fields = Fields::new(Secrets::Shown).with_bytes(ByteStrings::Counted);
-    wire::show(message, version, &mut fields);
+    wire::visit_message(message, version, &mut fields);
     fields.finish()
 }
 

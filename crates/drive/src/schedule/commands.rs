@@ -6,7 +6,9 @@ use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, hint};
 use super::{client_requests, json_records, operations};
-use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, RestartDirectory, RunPlan, Until};
+use crate::{
+    DriveCommand, DropFilter, LogBytes, MessageSide, RestartDirectory, RunPlan, StopCondition,
+};
 
 /// The commands, in the order of `drive --help`.
 pub(super) const NAMES: [&str; 20] = [
@@ -54,9 +56,10 @@ pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveC
             id: id()?,
             error: {
                 let name = fields.text("error")?.unwrap_or("BROKER_NOT_AVAILABLE");
-                raft::message::Errors::named(name).filter(|code| {
+                raft::message::Errors::from_name(name).filter(|code| {
                     code.0
-                        <= releases::ClientForms::of(context.rules.features.line).highest_error_code
+                        <= releases::ClientFormats::of(context.rules.features.line)
+                            .highest_error_code
                 })
             },
         },
@@ -184,9 +187,9 @@ const ROLES: [&str; 7] = [
     "Resigned",
 ];
 
-fn condition(fields: &Fields<'_>) -> Result<Until, Exception> {
+fn condition(fields: &Fields<'_>) -> Result<StopCondition, Exception> {
     let roles = ROLES.map(|role| (role, role));
-    let until = Until {
+    let until = StopCondition {
         node: fields.number("node")?.map(NodeId),
         role: fields.keyword("role", &roles)?.map(str::to_owned),
         min_epoch: fields.number("min_epoch")?,
@@ -197,13 +200,13 @@ fn condition(fields: &Fields<'_>) -> Result<Until, Exception> {
     Ok(until)
 }
 
-fn drop_rule(fields: &Fields<'_>) -> Result<DropCommand, Exception> {
+fn drop_rule(fields: &Fields<'_>) -> Result<DropFilter, Exception> {
     let apis = ApiKey::ALL.map(|api| (api.name(), api));
     let kinds = [
         ("request", MessageSide::Request),
         ("response", MessageSide::Response),
     ];
-    let rule = DropCommand {
+    let rule = DropFilter {
         from: fields.number("from")?.map(NodeId),
         to: fields.number("to")?.map(NodeId),
         node: fields.number("node")?.map(NodeId),

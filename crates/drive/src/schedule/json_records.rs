@@ -1,7 +1,7 @@
 //! Reads records of any type from JSON, like Kafka's own converters.
 
 use files::recorded;
-use files::recorded::{EncodeError, Expected};
+use files::recorded::{EncodeError, ExpectedType};
 use records::metadata::{NoOpRecord, RecordKind, VersionedRecord, valid_versions};
 use releases::Rules;
 use serde_json::Value;
@@ -43,7 +43,7 @@ fn read_record(value: &Value, rules: &Rules) -> Result<VersionedRecord, Exceptio
         return Err(Exception::NullPointer("data"));
     }
     let bytes = recorded::record(value).map_err(|error| exception(&error))?;
-    VersionedRecord::decode_unwritable(&bytes)
+    VersionedRecord::decode_without_string_limit(&bytes)
         .map_err(|error| Exception::runtime(error.to_string()))
 }
 
@@ -54,11 +54,11 @@ fn exception(error: &EncodeError) -> Exception {
         EncodeError::UnknownType(_) => Exception::illegal_argument(text),
         EncodeError::Missing { .. } => Exception::runtime(text),
         EncodeError::Value { expected, .. } => match expected {
-            Expected::WholeNumber | Expected::FloatingPointNumber => {
+            ExpectedType::WholeNumber | ExpectedType::FloatingPointNumber => {
                 Exception::number_format(&text)
             }
-            Expected::Base64 => Exception::new("java.io.UncheckedIOException", text),
-            Expected::Id => Exception::illegal_argument(text),
+            ExpectedType::Base64 => Exception::new("java.io.UncheckedIOException", text),
+            ExpectedType::Id => Exception::illegal_argument(text),
             _ => Exception::runtime(text),
         },
     }

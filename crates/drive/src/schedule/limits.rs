@@ -3,8 +3,7 @@
 /// Maximum number of voters and observers.
 pub(super) const MAX_NODES: usize = 100;
 /// Maximum size of a line in a schedule, in bytes.
-#[deprecated = "RENAME MAX_LINE_BYTES"]
-pub const LINE_BYTES: usize = 16 << 20;
+pub const MAX_LINE_BYTES: usize = 16 << 20;
 /// Maximum number of records in one command.
 pub(super) const MAX_RECORDS: i64 = 1 << 20;
 /// The highest node id. The port of a node is 9000 plus its id.

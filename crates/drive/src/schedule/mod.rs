@@ -1,7 +1,7 @@
 //! A schedule is a list of commands for [`Drive`](crate::Drive), one JSON object per line. Our Java test driver, which runs real
 //! Kafka classes, reads the same format.
 //!
-//! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
+//! Reading order: [`ScheduleSession`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
 //! `admin_requests`, `client_requests`, `json_records`), `exceptions` (errors), `responses` and `states` (write
 //! the responses), `results` (results of controllers), `calls` (calls between replica and listener), `bodies` (messages in the format
 //! of Kafka's own JSON converters).
@@ -24,6 +24,10 @@ mod session;
 mod setup;
 mod states;
 
-pub use limits::LINE_BYTES;
+pub use limits::MAX_LINE_BYTES;
 pub use lines::{ScheduleLine, ScheduleLines};
-pub use session::DrivenSchedule;
+pub use session::ScheduleSession;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{MAX_LINE_BYTES as LINE_BYTES, ScheduleSession as DrivenSchedule};

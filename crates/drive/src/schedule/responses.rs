@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 use super::context::ScheduleContext;
 use super::{bodies, calls, states};
 use crate::{
-    CommandResponse, CommandResult, FlightPayload, LogBytes, MessageSide, MessageSummary, Sent,
+    CommandResponse, CommandResult, LogBytes, MessagePayload, MessageSide, MessageSummary,
+    SentMessage,
 };
 
 /// Writes the fields of `response` into `line`, the JSON object that is printed for a command.
@@ -92,16 +93,16 @@ fn summary(message: &MessageSummary) -> Map<String, Value> {
     object
 }
 
-fn message(sent: &Sent, context: &ScheduleContext) -> Value {
+fn message(sent: &SentMessage, context: &ScheduleContext) -> Value {
     let mut object = summary(&sent.brief);
     object.insert("version".into(), sent.version.into());
     object.insert("correlation".into(), sent.correlation.into());
     let (body, batches) = match &sent.payload {
-        FlightPayload::Request(request) => (
+        MessagePayload::Request(request) => (
             bodies::request(request, sent.version, &context.rules),
             Vec::new(),
         ),
-        FlightPayload::Response(response) => (
+        MessagePayload::Response(response) => (
             bodies::response(response, sent.version, context),
             bodies::batches(response),
         ),

@@ -7,7 +7,7 @@ use quorum_controller::request::{ConfigResource, HeartbeatReply};
 use quorum_controller::{ApiError, ControllerResponse, ErrorCode, RequestError};
 use records::feature::Line;
 use releases::Rules;
-use releases::client::{ClientForms, ReplyText};
+use releases::client::{ClientFormats, ReplyText};
 use serde_json::Value;
 
 use super::bodies;
@@ -56,7 +56,7 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
                 topic.configs.get_or_insert_default();
             }
         }
-        (_, ControllerResponse::Reassigned { .. }) if !line.is_since(Line::V4_1) => version = 0,
+        (_, ControllerResponse::Reassigned { .. }) if !line.is_at_least(Line::V4_1) => version = 0,
         _ => {}
     }
     let mut json = bodies::to_json(&Message::Controller(message), version);
@@ -93,7 +93,7 @@ fn api_error(outcome: &Result<(), ApiError>) -> String {
 
 /// The `toString()` of Kafka's reply, which changed when the class became a Java record.
 fn registration_reply(epoch: i64, line: Line) -> String {
-    match ClientForms::of(line).broker_replies {
+    match ClientFormats::of(line).broker_replies {
         ReplyText::Class => format!("BrokerRegistrationReply(epoch={epoch})"),
         ReplyText::Record => format!("BrokerRegistrationReply[epoch={epoch}]"),
     }
@@ -109,7 +109,7 @@ fn heartbeat_reply(reply: HeartbeatReply, line: Line) -> String {
     let fields = format!(
         "isCaughtUp={is_caught_up}, isFenced={is_fenced}, inControlledShutdown={in_controlled_shutdown}"
     );
-    match ClientForms::of(line).broker_replies {
+    match ClientFormats::of(line).broker_replies {
         ReplyText::Class => {
             format!("BrokerHeartbeatReply({fields}, shouldShutDown = {should_shut_down})")
         }

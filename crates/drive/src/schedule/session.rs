@@ -5,15 +5,14 @@ use serde_json::{Map, Value, json};
 
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
-use super::limits::LINE_BYTES;
+use super::limits::MAX_LINE_BYTES;
 use super::lines::ScheduleLine;
 use super::{commands, responses, setup};
 use crate::{Drive, DriveCommand, RunPlan};
 
 /// Executes a schedule, a sequence of JSON commands, and returns a JSON response for each command.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME ScheduleSession"]
-pub struct DrivenSchedule {
+pub struct ScheduleSession {
     context: ScheduleContext,
     drive: Option<Drive>,
     /// The time of the clock before the setup.
@@ -21,10 +20,10 @@ pub struct DrivenSchedule {
     bad_input: Option<String>,
 }
 
-impl DrivenSchedule {
+impl ScheduleSession {
     /// Creates a session without nodes. The `init` command creates them.
     pub fn new(rules: Rules) -> Self {
-        DrivenSchedule {
+        ScheduleSession {
             context: ScheduleContext {
                 rules,
                 unstable: UnstableFeatureVersions::Disabled,
@@ -50,11 +49,11 @@ impl DrivenSchedule {
     pub fn line(&mut self, line: &ScheduleLine) -> Option<Value> {
         self.bad_input = None;
         let ScheduleLine::Whole(line) = line else {
-            let max_bytes = LINE_BYTES;
+            let max_bytes = MAX_LINE_BYTES;
             let text = format!("a line of more than {max_bytes} bytes");
             return Some(self.error_response(&Exception::malformed(text)));
         };
-        let line = line.trim_start_matches(files::text_file::MARK);
+        let line = line.trim_start_matches(files::text_file::BYTE_ORDER_MARK);
         if line.trim().is_empty() || line.trim_start().starts_with('#') {
             return None;
         }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::{bodies, calls, results};
-use crate::{NodeState, OperationOutcome, Purpose, ReplicaState};
+use crate::{NodeState, OperationOutcome, RandomPurpose, ReplicaState};
 
 #[derive(Serialize)]
 struct Node<'a> {
@@ -62,8 +62,8 @@ pub(super) fn state(state: &NodeState, context: &ScheduleContext) -> Value {
     let operations = state.operations.iter();
     let operations = operations.map(|(number, outcome)| operation(*number, outcome, context));
     let draws = state.draws.iter().map(|(purpose, random)| match purpose {
-        Purpose::Raft => format!("raft {} {}", random.bound, random.value),
-        Purpose::Placer => format!("placer {} {}", random.bound, random.value),
+        RandomPurpose::Raft => format!("raft {} {}", random.bound, random.value),
+        RandomPurpose::Placer => format!("placer {} {}", random.bound, random.value),
     });
     files::to_json(Node {
         id: state.node.0,

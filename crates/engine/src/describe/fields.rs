@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::ops::Range;
 
 use determinism::visible;
-use invariants::one_line::OneLine;
+use invariants::one_line::OneLineFormatter;
 use raft_log::batch::{Batch, BatchField, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -102,11 +102,11 @@ impl FieldTrace for Trace {
         secrecy: Secrecy,
         visit_value: &dyn Fn(&mut dyn Visitor),
     ) {
-        let mut value = OneLine::default();
+        let mut value = OneLineFormatter::default();
         visit_value(&mut value);
         let name = match path {
             Path::Root(name) => (*name).to_owned(),
-            inner => inner.within(),
+            inner => inner.relative_to_root(),
         };
         self.fields.borrow_mut().push(RecordField {
             name,

@@ -17,7 +17,7 @@ mod without_numbers;
 
 pub use batch::{RecordLine, batch_lines};
 pub use counted::counted;
-pub use determinism::{is_hidden, push_escape, visible};
+pub use determinism::{needs_escape, push_escape, visible};
 pub use fields::{RecordField, record_fields};
 pub use file::file;
 pub use nodes::nodes;
@@ -25,3 +25,7 @@ pub(crate) use record::{config_of, config_value};
 pub use record::{control_record, feature_level, record};
 pub use version::version_name;
 pub use without_numbers::without_numbers;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::needs_escape as is_hidden;

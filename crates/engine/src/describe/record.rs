@@ -1,5 +1,5 @@
 use determinism::visible;
-use invariants::one_line::{OneLine, joined};
+use invariants::one_line::{OneLineFormatter, joined};
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -23,7 +23,7 @@ pub fn record(record: &VersionedRecord) -> String {
 
 fn describe(record: &VersionedRecord) -> String {
     // The content is left out, because any part of it can be a secret.
-    if let Some(raw) = record.carried() {
+    if let Some(raw) = record.as_opaque() {
         return format!("{} ({} bytes, not decoded)", raw.type_name, raw.bytes.len());
     }
     match &record.record {
@@ -62,7 +62,7 @@ fn describe(record: &VersionedRecord) -> String {
             format!("ZooKeeper migration state {}", state.zk_migration_state)
         }
         _ => {
-            let mut fields = OneLine::default();
+            let mut fields = OneLineFormatter::default();
             record.accept(&mut fields);
             format!("{} {}", record.record.type_name(), fields.finish())
         }

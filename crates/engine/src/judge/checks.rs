@@ -130,7 +130,7 @@ impl Checks {
             CheckResult::NotChecked(NotChecked::NotStrict)
         } else {
             let no_input =
-                || NotChecked::NoInput(Invariants::input_of(id).unwrap_or("an observation"));
+                || NotChecked::NoInput(Invariants::required_input(id).unwrap_or("an observation"));
             CheckResult::NotChecked(skipped.next().map_or_else(no_input, NotChecked::Skipped))
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use invariants::{ExitExcuse, ProcessExit, StrictProperty, Violation};
+use invariants::{ExitJustification, ProcessExit, StrictProperty, Violation};
 use node::ExitReason;
 use records::NodeId;
 use scenario::Problem;
@@ -27,8 +27,8 @@ pub(super) fn candidates<'a>(
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
     // An exit after a disk fault counts as injected. A justified refusal to start is reported by its `start` line instead.
     let others = exits.iter().filter(|exit| {
-        exit.excuse
-            .is_none_or(|excuse| excuse != ExitExcuse::DiskFault && !exit.is_refused_start)
+        exit.justification
+            .is_none_or(|excuse| excuse != ExitJustification::DiskFault && !exit.is_refused_start)
     });
     violations
         .iter()

@@ -99,7 +99,9 @@ impl Judgement {
 
     /// Whether nothing fails the run. [`Self::checks`] says which invariants that covers.
     pub fn passed(&self) -> bool {
-        self.assertions_hold() && self.other_output().next().is_none() && !self.fails_by_warnings()
+        self.assertions_hold()
+            && self.output_mismatches().next().is_none()
+            && !self.fails_by_warnings()
     }
 
     /// Like [`Self::passed`], but ignores output and warnings.
@@ -178,8 +180,7 @@ impl Judgement {
     }
 
     /// The commands that fail the run because their output differs from the transcript.
-    #[deprecated = "RENAME output_mismatches"]
-    pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
+    pub fn output_mismatches(&self) -> impl Iterator<Item = &Problem> {
         let failed =
             self.output
                 .iter()
@@ -274,7 +275,7 @@ impl Judgement {
             .chain(&mut self.warnings)
             .chain(self.output.iter_mut().map(|(problem, _)| problem))
         {
-            *problem = problem.clone().located(text);
+            *problem = problem.clone().with_line(text);
         }
     }
 }
@@ -292,7 +293,7 @@ impl fmt::Display for Judgement {
                 write!(f, "; {}", describe_causes(causes))?;
             }
         }
-        for problem in self.failed_lines().chain(self.other_output()) {
+        for problem in self.failed_lines().chain(self.output_mismatches()) {
             write!(f, "\nfailed: {problem}")?;
         }
         for warning in &self.warnings {

@@ -117,14 +117,14 @@ impl Policy {
     pub fn of(scenario: &Scenario) -> Self {
         let exits = if scenario.has_default(VersionDefault::ExitsFail) {
             Exits::Unexpected
-        } else if scenario.demands_effects() {
+        } else if scenario.requires_effects() {
             Exits::Violations
         } else {
             Exits::Undocumented
         };
         Policy {
             exits,
-            demands_effects: scenario.demands_effects(),
+            demands_effects: scenario.requires_effects(),
             ..Policy::default()
         }
     }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use disk::{Disk, path};
 use invariants::observation::SnapshotContent;
 use invariants::{SourceKind, sets_metadata_version};
-use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
+use quorum_controller::{Activation, Atomicity, BootstrapSource, LogContent};
 use raft_log::batch::read_batches;
 use raft_log::checkpoint::{self, Checkpoint};
 use raft_log::legacy::{self, LegacyFile};
@@ -53,7 +53,7 @@ pub(super) fn decision(activation: &Activation) -> ActivationDecision {
         source: source(activation),
         bootstrap_records: activation.bootstrap_records,
         records: activation.records.len(),
-        in_transaction: activation.shape == Shape::MayBeSplit,
+        in_transaction: activation.shape == Atomicity::MayBeSplit,
         metadata_version: activation.metadata_version.clone(),
     }
 }
@@ -61,7 +61,7 @@ pub(super) fn decision(activation: &Activation) -> ActivationDecision {
 /// The records of `bootstrap.checkpoint`; empty if the file is missing or unreadable.
 pub fn legacy_records(machine: &Machine) -> Vec<VersionedRecord> {
     let path = path::join(machine.metadata_dir(), legacy::FILE_NAME);
-    let file = machine.disk().look(&path);
+    let file = machine.disk().peek(&path);
     let parsed = file.and_then(|file| LegacyFile::parse(legacy::FILE_NAME, &file).ok());
     parsed.map_or_else(Vec::new, |file| file.records().cloned().collect())
 }
@@ -106,7 +106,7 @@ pub(super) fn loaded_content(machine: &Machine, id: OffsetAndEpoch) -> (Snapshot
 
 pub(super) fn snapshot_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
     let path = path::join(machine.partition_dir(), &checkpoint::snapshot_file_name(id));
-    machine.disk().look(&path).unwrap_or_default()
+    machine.disk().peek(&path).unwrap_or_default()
 }
 
 /// The metadata records of a snapshot file, up to the first error.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use determinism::Digest;
 use invariants::inspection::Inspection;
-use invariants::observation::KnownUpTo;
+use invariants::observation::ObservedImage;
 use releases::Rules;
 use world::World;
 
@@ -20,7 +20,7 @@ impl Results {
             };
             if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
                 let image = loader.image;
-                let metadata = KnownUpTo {
+                let metadata = ObservedImage {
                     offset: loader.offset,
                     hash: image.hash(),
                     image,

@@ -264,8 +264,7 @@ impl fmt::Display for BootstrapItem {
 impl BootstrapOutcome {
     /// Describes the differences, with one entry each for the lost, the replaced and the added records, if there are
     /// any.
-    #[deprecated = "RENAME describe_differences"]
-    pub fn compared(&self) -> Vec<String> {
+    pub fn describe_differences(&self) -> Vec<String> {
         let mut parts = [
             ("lost", Vec::new()),
             ("replaced", Vec::new()),
@@ -297,7 +296,7 @@ impl fmt::Display for BootstrapOutcome {
             Some(source) => write!(f, "source {}", source.name())?,
             None => f.write_str("no committed bootstrap is known")?,
         }
-        self.compared()
+        self.describe_differences()
             .iter()
             .try_for_each(|part| write!(f, "; {part}"))?;
         match self.exited.as_slice() {

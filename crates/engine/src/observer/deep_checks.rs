@@ -4,7 +4,7 @@ use determinism::Time;
 use image::MetadataImage;
 use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Inspection;
-use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
+use invariants::observation::{ElectionState, Leadership, LogStartState, ObservedImage, Voters};
 use invariants::{Comparison, Observed};
 use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
@@ -114,7 +114,9 @@ impl MachineObserver<'_> {
         let election_is_durable = state.listing.is_election_durable();
         let initial_end = *state.deep.initial_end.get_or_insert(state.log.end_offset());
         if alive {
-            self.results.invariants.compared(Comparison::Durability);
+            self.results
+                .invariants
+                .record_comparison(Comparison::Durability);
         }
         if alive && !election_is_durable {
             self.check(Observed::NotDurable("quorum-state"));
@@ -135,7 +137,7 @@ impl MachineObserver<'_> {
 
     /// Reports the log start offset and the latest durable snapshot, if either changed.
     pub(super) fn check_log_start(&mut self, state: &mut MachineState, node: NodeView<'_>) {
-        let log_start = LogBegin {
+        let log_start = LogStartState {
             start: node.log_start_offset().max(state.deep.first_segment),
             latest: state.deep.durable_snapshot,
         };
@@ -161,13 +163,13 @@ impl MachineObserver<'_> {
             Callback::LoadSnapshot(id) => (*position, *snapshot_epoch) = (id.offset, id.epoch),
             Callback::LeaderChange(_) if promise == LeaderPromise::UnlessResigned => {}
             Callback::LeaderChange(change) if change.is_leader(self.machine.id()) => {
-                let log = self.results.invariants.logs().of(self.machine.id())?;
+                let log = self.results.invariants.logs().replica(self.machine.id())?;
                 let reached_epoch = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
                 self.results
                     .invariants
-                    .compared(Comparison::ListenerPosition);
+                    .record_comparison(Comparison::ListenerPosition);
                 return (reached_epoch < change.epoch).then_some(
                     ContractViolation::LedBeforeCaughtUp {
                         epoch: change.epoch,
@@ -316,12 +318,12 @@ impl MachineObserver<'_> {
 
     fn report_image<'b>(
         &mut self,
-        variant: fn(KnownUpTo<'b>) -> Observed<'b>,
+        variant: fn(ObservedImage<'b>) -> Observed<'b>,
         offset: i64,
         image: &'b MetadataImage,
         node: NodeView<'b>,
     ) {
-        self.check(variant(KnownUpTo {
+        self.check(variant(ObservedImage {
             offset,
             hash: image.hash(),
             image,

@@ -42,7 +42,7 @@ pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
         .chain(new.files_in(""))
         .map(|file| file.name)
         .collect();
-    let differs = |name: &&str| match (old.look(name), new.look(name)) {
+    let differs = |name: &&str| match (old.peek(name), new.peek(name)) {
         // Input files are large and shared, so avoid comparing their bytes.
         (Some(old), Some(new)) => !std::ptr::eq(&raw const *old, &raw const *new) && old != new,
         _ => true,

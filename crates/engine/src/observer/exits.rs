@@ -14,7 +14,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use releases::raft::PreVote;
-use world::{Down, FaultEffect};
+use world::{DownReason, FaultEffect};
 
 use super::activation::{data_records, snapshot_file};
 use super::expected_bootstrap::latest_snapshot;
@@ -110,7 +110,7 @@ impl MachineObserver<'_> {
         let has_io_error = self.has_io_error();
         let faults = self.injected_faults();
         (faults.earlier_errors, faults.was_error_injected) = (machine.disk().errors(), false);
-        let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down()) else {
+        let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down_reason()) else {
             return;
         };
         if !self.results.is_strict && rules.release.is_jars() && reason == ExitReason::EndlessLoop {
@@ -131,7 +131,7 @@ impl MachineObserver<'_> {
         let has_happened = |effect: FaultEffect| {
             machine
                 .disk()
-                .faults_that_happened()
+                .fired_faults()
                 .iter()
                 .any(|(kind, _)| *kind == effect.name())
         };
@@ -143,7 +143,7 @@ impl MachineObserver<'_> {
         let exit = Exit {
             reason,
             description: down.to_string(),
-            is_refused_start: matches!(down, Down::Refused(_)),
+            is_refused_start: matches!(down, DownReason::Refused(_)),
             damage,
             has_too_new_level: levels
                 .iter()
@@ -247,11 +247,11 @@ impl MachineObserver<'_> {
     pub(super) fn track_start(&mut self) {
         let (history, invariants) = (&mut self.results.history, &mut self.results.invariants);
         if self.machine.has_lost_unsynced_tail() {
-            invariants.circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
+            invariants.begin_circumstance(self.now, Circumstance::LostUnsyncedTail);
         }
         let line = self.machine.started_rules().features.line;
         if *history.first_line.get_or_insert(line) != line {
-            invariants.circumstance_begins(self.now, Circumstance::MixedReleases);
+            invariants.begin_circumstance(self.now, Circumstance::MixedReleases);
         }
     }
 
@@ -268,7 +268,7 @@ impl MachineObserver<'_> {
         } = self.results;
         history.voters_appended(batch.base_offset(), &voters, directories);
         if !history.lost_voters.is_empty() {
-            invariants.circumstance_begins(self.now, Circumstance::KRaftVersionUpgrade);
+            invariants.begin_circumstance(self.now, Circumstance::KRaftVersionUpgrade);
         }
     }
 
@@ -280,7 +280,7 @@ impl MachineObserver<'_> {
         {
             history.lost_voters.retain(|key| voters.contains(key));
             if history.lost_voters.is_empty() {
-                invariants.circumstance_ends(self.now, Circumstance::KRaftVersionUpgrade);
+                invariants.end_circumstance(self.now, Circumstance::KRaftVersionUpgrade);
             }
         }
     }

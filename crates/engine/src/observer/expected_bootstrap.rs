@@ -42,7 +42,7 @@ pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
 pub(super) fn formatted_records(machine: &Machine) -> Option<Vec<VersionedRecord>> {
     let mut files = machine.disk().files_in(machine.partition_dir());
     let has_log = files.any(|file| {
-        file.size() > 0 && raft_log::FileKind::of_name(file.name) == raft_log::FileKind::Segment
+        file.size() > 0 && raft_log::FileKind::from_name(file.name) == raft_log::FileKind::Segment
     });
     if has_log || latest_snapshot(machine) > Some(BOOTSTRAP_SNAPSHOT_ID) {
         return None;
@@ -86,7 +86,7 @@ fn allowed_bootstraps(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let rules = machine.started_rules();
     let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
-    let has_legacy = machine.disk().look(&legacy_file).is_some();
+    let has_legacy = machine.disk().peek(&legacy_file).is_some();
     // If the zero checkpoint has the only formatted records, overriding a single rule does not permit ignoring them. A
     // whole rule set may ignore them, and the bootstrap outcome then reports the loss.
     let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;

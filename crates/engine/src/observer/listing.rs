@@ -62,19 +62,19 @@ impl Listing {
             match file {
                 Some(file) => self.segments.insert(
                     name.to_owned(),
-                    (base.parse().ok(), file.size(), file.is_kept()),
+                    (base.parse().ok(), file.size(), file.is_durable()),
                 ),
                 None => self.segments.remove(name),
             };
         } else if name == quorum_state::FILE_NAME {
-            self.has_unsynced_election = file.is_some_and(|file| !file.is_kept());
+            self.has_unsynced_election = file.is_some_and(|file| !file.is_durable());
         } else if let Ok(Some(snapshot)) = parse_name(name)
             && snapshot.state == SnapshotState::Frozen
         {
             let key = (snapshot.id, name.to_owned());
             match file {
                 Some(file) => {
-                    if self.snapshots.insert(key, file.is_kept()).is_none() {
+                    if self.snapshots.insert(key, file.is_durable()).is_none() {
                         self.new_snapshots.push(snapshot.id);
                     }
                 }
@@ -139,7 +139,7 @@ mod tests {
     use scenario::{Command, parse_command};
 
     use super::Listing;
-    use crate::run::{Run, Setting};
+    use crate::run::{ClusterSpec, Run};
 
     #[test]
     fn incremental_updates_match_a_full_listing() {
@@ -149,10 +149,10 @@ mod tests {
             .lines()
             .map(|line| parse_command(line).unwrap())
             .collect();
-        let mut setting = Setting::default();
+        let mut setting = ClusterSpec::default();
         for command in &commands {
             if let Command::Declaration(declaration) = command {
-                setting.take(declaration, &(0..0));
+                setting.apply(declaration, &(0..0));
             }
         }
         let (mut run, mut listing, mut since, mut new) =

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use disk::path;
-use invariants::logs::{ReplicaLog, identity};
+use invariants::logs::{ReplicaLog, batch_hash};
 use invariants::{SharedBatches, is_no_op};
 use raft_log::Corrupt;
 use raft_log::batch::{Batch, BatchRange, read_segment};
@@ -210,7 +210,7 @@ impl LogBatches {
         let mut count = 0;
         while let Some((part, batch)) = self.locate(index + count)
             && let Some((other_part, other_batch)) = other.locate(other_index + count)
-            && identity(batch) == identity(other_batch)
+            && batch_hash(batch) == batch_hash(other_batch)
         {
             let offset = batch.base_offset();
             let shared = part.shared().zip(other_part.shared());
@@ -240,7 +240,7 @@ impl LogBatches {
         let is_present = |batch: &Batch| {
             let stored = log.batch_at(batch.base_offset());
             batch.last_offset() < log.start_offset()
-                || stored.is_some_and(|stored| identity(&stored.batch) == identity(batch))
+                || stored.is_some_and(|stored| batch_hash(&stored.batch) == batch_hash(batch))
         };
         self.parts.iter().find_map(|(_, part)| match part {
             LogPart::Single(batch) => (!is_present(batch) && !is_no_op(batch)).then_some(batch),

@@ -1,7 +1,7 @@
 //! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
 
 use invariants::SharedBatches;
-use invariants::logs::identity;
+use invariants::logs::batch_hash;
 use raft_log::batch::Batch;
 use raft_log::log::check_offsets;
 use world::{FileView, Machine, SimDisk};
@@ -130,7 +130,7 @@ impl LogReader {
             .filter(|last| last.segment == self.last_segment)?;
         let file = disk
             .only_appended_to(&self.last_path, since)
-            .filter(FileView::is_kept)?;
+            .filter(FileView::is_durable)?;
         let mut changes = Vec::new();
         self.append(&file, (last.segment, last.position), &mut changes);
         Some(changes)
@@ -213,7 +213,7 @@ impl LogReader {
     /// Adds the batches at byte `start` of a segment, and returns the position after them.
     fn push(&mut self, segment: i64, start: u64, part: &LogPart) -> u64 {
         let (size, identity, shared) = match part {
-            LogPart::Single(batch) => (batch.size() as u64, identity(batch), None),
+            LogPart::Single(batch) => (batch.size() as u64, batch_hash(batch), None),
             LogPart::Shared(range) => (
                 range.size(),
                 range.sum(range.count()),

@@ -46,11 +46,15 @@ impl MachineObserver<'_> {
     }
 
     fn record_exit(&mut self, event: JournalEvent) {
-        if self.machine.down().is_some_and(world::Down::by_itself) {
+        if self
+            .machine
+            .down_reason()
+            .is_some_and(world::DownReason::is_error_exit)
+        {
             self.results.bootstraps.on_exit(self.id);
         }
-        let disk_crash = world::Down::Ended(node::Ended::CrashedAtDisk);
-        self.results.crashes_at_disk += u64::from(self.machine.down() == Some(&disk_crash));
+        let disk_crash = world::DownReason::Ended(node::Termination::CrashedAtDisk);
+        self.results.crashes_at_disk += u64::from(self.machine.down_reason() == Some(&disk_crash));
         self.record_data(event, EventData::Exit(self.machine.exit_reason()));
         if let Some(entry) = self.results.journal.last_mut() {
             entry.exception = self.machine.exit_exception();
@@ -87,7 +91,7 @@ impl MachineObserver<'_> {
                     JournalEvent::Started(release.to_string()),
                     EventData::Start(release),
                 );
-            } else if let Some(down) = self.machine.down() {
+            } else if let Some(down) = self.machine.down_reason() {
                 self.record_exit(JournalEvent::Refused(down.to_string()));
                 self.observe_log(state);
                 self.on_exit(state);
@@ -102,7 +106,7 @@ impl MachineObserver<'_> {
         let up = self.machine.process().is_some();
         if state.up
             && !up
-            && let Some(down) = self.machine.down()
+            && let Some(down) = self.machine.down_reason()
         {
             self.record_exit(JournalEvent::Ended(down.to_string()));
             state.claim_epoch = None;
@@ -179,9 +183,11 @@ impl MachineObserver<'_> {
             if node.model().is_some() {
                 self.results
                     .invariants
-                    .compared(Comparison::ListenerPosition);
+                    .record_comparison(Comparison::ListenerPosition);
                 if state.claim_epoch.is_some() {
-                    self.results.invariants.compared(Comparison::ActiveListener);
+                    self.results
+                        .invariants
+                        .record_comparison(Comparison::ActiveListener);
                 }
             }
             if let Callback::LoadSnapshot(id) = callback
@@ -191,7 +197,7 @@ impl MachineObserver<'_> {
             {
                 self.results
                     .invariants
-                    .circumstance_begins(self.now, Circumstance::OlderThanTool);
+                    .begin_circumstance(self.now, Circumstance::OlderThanTool);
             }
             let orders = &mut self.results.callback_orders;
             orders.record(&mut state.last_callbacks, *listener, *callback);
@@ -221,7 +227,7 @@ impl MachineObserver<'_> {
     fn observe_quorum_state(&mut self, state: &mut MachineState) {
         let path = path::join(self.machine.partition_dir(), quorum_state::FILE_NAME);
         // No message can depend on a file whose name or content is not durable yet: see DUR-1.
-        let Some(file) = self.machine.disk().look_durable(&path) else {
+        let Some(file) = self.machine.disk().peek_durable(&path) else {
             return;
         };
         if file == state.quorum_state_bytes {
@@ -244,7 +250,7 @@ impl MachineObserver<'_> {
         let changes = state.log.read(self.machine, &state.listing);
         self.log_changed(state, before, changes);
         // The log can still be truncated after its own high watermark.
-        let pruned_offset = self.results.invariants.logs().forgotten_before();
+        let pruned_offset = self.results.invariants.logs().pruned_before();
         state
             .log
             .merge_before(pruned_offset.min(state.high_watermark.unwrap_or(0)));
@@ -300,7 +306,9 @@ impl MachineObserver<'_> {
             self.record(JournalEvent::Leads(epoch));
             self.check(Observed::Leads(epoch));
             if node.model().is_some() {
-                self.results.invariants.compared(Comparison::Activation);
+                self.results
+                    .invariants
+                    .record_comparison(Comparison::Activation);
             }
             if self.results.leaders.last() != Some(&self.id) {
                 self.results.leaders.push(self.id);
@@ -347,7 +355,7 @@ impl MachineObserver<'_> {
                 text,
             });
             state.bootstrap_end = (completed.bootstrap_records > 0).then_some(end_offset);
-            let log = self.results.invariants.logs().of(self.id);
+            let log = self.results.invariants.logs().replica(self.id);
             let is_empty = || {
                 log.is_none_or(|log| {
                     log.end_before(|batch| batch.is_control() || invariants::is_no_op(batch)) == 0
@@ -384,7 +392,7 @@ impl MachineObserver<'_> {
         self.track_lost_voters();
         let logs = self.results.invariants.logs();
         self.results.bootstraps.on_high_watermark(offset, |at| {
-            Some(logs.of(self.id)?.batch_at(at)?.batch.leader_epoch())
+            Some(logs.replica(self.id)?.batch_at(at)?.batch.leader_epoch())
         });
     }
 

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use determinism::Time;
-use invariants::observation::{ElectionState, LogBegin};
+use invariants::observation::{ElectionState, LogStartState};
 use raft_log::quorum_state::QuorumStateFile;
 use records::OffsetAndEpoch;
 
@@ -59,7 +59,7 @@ pub(super) struct DeepCheckState {
     pub(super) request_versions: usize,
     /// The base offset of the first segment on disk.
     pub(super) first_segment: i64,
-    pub(super) log_start: Option<LogBegin>,
+    pub(super) log_start: Option<LogStartState>,
     /// The log end offset at the start of the process.
     pub(super) initial_end: Option<i64>,
     pub(super) committed_offset: Option<i64>,

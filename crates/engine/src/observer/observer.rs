@@ -65,7 +65,7 @@ impl Observer {
     /// Records that a wait or an expectation tests this liveness property.
     pub(crate) fn mark_checked(&mut self, id: Option<&str>) {
         if let Some(id) = id {
-            self.results.invariants.awaited(id);
+            self.results.invariants.record_liveness_check(id);
         }
     }
 
@@ -77,8 +77,8 @@ impl Observer {
     ) {
         self.results
             .invariants
-            .circumstance_begins(now, circumstance);
-        self.results.invariants.circumstance_ends(now, circumstance);
+            .begin_circumstance(now, circumstance);
+        self.results.invariants.end_circumstance(now, circumstance);
     }
 
     /// Records that the quorum is unavailable to a broker.
@@ -342,12 +342,11 @@ impl Observer {
     }
 
     /// Examines a machine after an event.
-    #[deprecated = "RENAME observe"]
-    pub fn look(&mut self, now: Time, machine: &Machine) {
+    pub fn observe(&mut self, now: Time, machine: &Machine) {
         self.observe_after(now, machine, None);
     }
 
-    /// Like [`Self::look`]. `only_thread` is the only thread that has run, if that is known.
+    /// Like [`Self::observe`]. `only_thread` is the only thread that has run, if that is known.
     pub(crate) fn observe_after(
         &mut self,
         now: Time,

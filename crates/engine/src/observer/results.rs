@@ -102,7 +102,7 @@ impl Results {
 
     pub(super) fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) {
         let hashed = self.invariants.violations().len();
-        if let Some(violation) = self.invariants.exited(now, node, exit)
+        if let Some(violation) = self.invariants.on_exit(now, node, exit)
             && (self.reports_all_exits || self.invariants.violations().len() > hashed)
         {
             self.record_violation(now, &violation);
@@ -125,7 +125,7 @@ impl Results {
 
     /// Records the violation of a liveness property.
     pub(super) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
-        let is_new = self.invariants.judge_as(now, id, breach);
+        let is_new = self.invariants.report_liveness(now, id, breach);
         self.record_violations(now, usize::from(is_new));
     }
 }

@@ -116,7 +116,7 @@ impl MachineObserver<'_> {
         expected.insert(METADATA_VERSION, version.0);
         self.results
             .invariants
-            .compared(Comparison::AdvertisedFeatures);
+            .record_comparison(Comparison::AdvertisedFeatures);
         // A wrong image is a violation of SNAP-3.
         if !levels
             .iter()

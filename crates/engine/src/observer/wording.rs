@@ -18,8 +18,7 @@ impl JournalEntry {
 
     /// The entry's transcript line in scenario version 2 and later, or in version 1 if `is_version_2` is false. `None`
     /// if that version omits the entry.
-    #[deprecated = "RENAME transcript_line"]
-    pub fn worded(&self, is_version_2: bool) -> Option<String> {
+    pub fn transcript_line(&self, is_version_2: bool) -> Option<String> {
         if is_version_2 {
             return Some(CurrentWording(self).to_string());
         }
@@ -79,7 +78,7 @@ impl fmt::Display for CurrentWording<'_> {
             JournalEvent::Acted(command) => write!(f, "command for node {node}: {command}"),
             JournalEvent::Role(role, epoch) => write!(f, "node {node} is {role} in epoch {epoch}"),
             JournalEvent::Leads(epoch) => write!(f, "node {node} leads epoch {epoch}"),
-            JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.words()),
+            JournalEvent::Broker(_, state) => write!(f, "broker {node} {}", state.description()),
             JournalEvent::BrokerExited(_, reason) => write!(f, "broker {node} exits: {reason}"),
             JournalEvent::Claimed(epoch) => write!(f, "node {node} claims epoch {epoch}"),
             JournalEvent::Active(epoch, text) => {

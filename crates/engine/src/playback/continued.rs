@@ -3,7 +3,7 @@
 use determinism::Fingerprint;
 use invariants::Violation;
 use scenario::check::check;
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned, Statement};
 
 use super::executor::{Executor, LoadFiles, Options, coverage_warnings};
@@ -32,7 +32,7 @@ impl Continuation<'_, '_, '_> {
     /// Executes a command, and records it.
     pub fn execute(&mut self, command: Command) -> Result<(), Problem> {
         self.commands.push(command.clone());
-        self.executor.execute(&Statement::made(command))
+        self.executor.execute(&Statement::new(command))
     }
 
     /// Stops checking the `never` assertions at these source positions.
@@ -80,10 +80,9 @@ pub fn run_continued(
 /// The checks still pending after a scenario's last command: `never` assertions, unanswered requests and scheduled
 /// faults.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME PendingChecks"]
-pub struct OpenLines(pub(super) ScenarioAgent);
+pub struct PendingChecks(pub(super) ScenarioAgent);
 
-impl OpenLines {
+impl PendingChecks {
     /// Runs a scenario for a caller that continues the run with an agent of its own. Also returns the warnings so far.
     ///
     /// # Errors
@@ -114,7 +113,7 @@ impl OpenLines {
             let line = end_times.into_iter().find(|(end, _)| *end >= violation.at);
             let message = format!("the scenario itself fails: {violation}");
             return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)
-                .suggesting("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
+                .with_suggestion("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
         let waiting = agent
             .waiting
@@ -126,7 +125,7 @@ impl OpenLines {
         let mut warnings = std::mem::take(&mut agent.warnings);
         warnings.extend(coverage_warnings(scenario, &run));
         warnings.extend(agent.exit_warnings(&agent.judge(&run, &[])));
-        Ok((run, OpenLines(agent), warnings))
+        Ok((run, PendingChecks(agent), warnings))
     }
 
     /// Evaluates the `never` lines. Call it after every event and action.
@@ -146,13 +145,13 @@ impl OpenLines {
         for never in &self.0.never {
             into.add(&(never.span.start, never.failure().is_some()));
         }
-        into.add(&run.answers());
+        into.add(&run.responses());
     }
 
     /// Checks `expectations` and finishes all pending checks, so that the caller's later actions cannot affect them.
     pub fn close(&mut self, run: &mut Run, expectations: &[Spanned<Condition>]) {
         for expectation in expectations {
-            let assertion = Judging::Expect(expectation.value.clone(), None);
+            let assertion = Assertion::Expect(expectation.value.clone(), None);
             self.0.check_assertion(run, &assertion, &expectation.span);
         }
         let mut ineffective = self.0.finish_lines(run);

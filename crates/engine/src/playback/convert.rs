@@ -4,11 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Demand, Problem, VERSION, VersionDefault, parse, respelled};
+use scenario::{
+    Command, ExpectedOutcome, Problem, VERSION, VersionDefault, modernize_syntax, parse,
+};
 
 use super::executor::{LoadFiles, Options, format_release_warning, run};
 use super::outcome::ScenarioOutcome;
-use crate::run::Setting;
+use crate::run::ClusterSpec;
 
 /// The prefix that conversion adds to a command that was refused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,8 +33,7 @@ pub enum Refusals {
 /// # Errors
 ///
 /// If the scenario is invalid, or a command is impossible.
-#[deprecated = "RENAME convert_scenario"]
-pub fn converted(
+pub fn convert_scenario(
     text: &str,
     options: &Options,
     refusals: Refusals,
@@ -60,7 +61,7 @@ pub fn converted(
         && failed_assertions(&new) == failed_assertions(&old)
         && failed.iter().all(|violation| still_fails(violation.id));
     Ok(if is_same {
-        expecting(&text, &added)
+        with_expected_violations(&text, &added)
     } else {
         old_text
     })
@@ -76,14 +77,16 @@ fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
 /// # Errors
 ///
 /// If the scenario is invalid, or a command is impossible.
-#[deprecated = "RENAME migrate_scenario"]
-pub fn migrated(text: &str, version: u32, load: &mut LoadFiles<'_>) -> Result<String, Problem> {
+pub fn migrate_scenario(
+    text: &str,
+    version: u32,
+    load: &mut LoadFiles<'_>,
+) -> Result<String, Problem> {
     Ok(convert_to(text, version, &Options::default(), Refusals::Expected, load)?.0)
 }
 
 /// Appends an `expect violation` line for each of the invariants.
-#[deprecated = "RENAME with_expected_violations"]
-pub fn expecting(text: &str, invariants: &BTreeSet<&str>) -> String {
+pub fn with_expected_violations(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
     for id in invariants {
         let separator = if text.ends_with('\n') { "" } else { "\n" };
@@ -120,13 +123,13 @@ fn convert_to(
 ) -> Result<(String, ScenarioOutcome), Problem> {
     let mut text = text.to_owned();
     if version >= VersionDefault::Quantifiers.since() {
-        text = respelled(&text)?;
+        text = modernize_syntax(&text)?;
     }
     if format_release_warning(&parse(&text)?, options).is_some() {
         // In the current version, the release option would also select the storage tool, so pin the tool's release.
         text.insert_str(
             0,
-            &format!("release {}\n", Setting::default().tool_release(None)),
+            &format!("release {}\n", ClusterSpec::default().tool_release(None)),
         );
     }
     text = parse(&text)?.with_declaration(&text, &Declaration::Version(version));
@@ -153,13 +156,13 @@ fn with_demands(
             continue;
         }
         let demand = match refusals {
-            Refusals::Expected if unmet.is_refusal() => Demand::Refusal,
-            _ => Demand::Any,
+            Refusals::Expected if unmet.is_refusal() => ExpectedOutcome::Refusal,
+            _ => ExpectedOutcome::Any,
         };
         demands.insert(unmet.problem.span.start, demand);
     }
     let with_prefixes =
-        |text: &str, demands: &BTreeMap<usize, Demand>| -> Result<String, Problem> {
+        |text: &str, demands: &BTreeMap<usize, ExpectedOutcome>| -> Result<String, Problem> {
             let mut text = text.to_owned();
             for (statement, old) in parse(&text)?
                 .all_statements()
@@ -175,7 +178,10 @@ fn with_demands(
         };
     // A command for several nodes, or in a `repeat`, can be refused only in part.
     let mut candidate = scenario.clone();
-    if demands.values().any(|demand| *demand == Demand::Refusal) {
+    if demands
+        .values()
+        .any(|demand| *demand == ExpectedOutcome::Refusal)
+    {
         candidate = parse(&with_prefixes(text, &demands)?)?;
     }
     let failures = if candidate == scenario {
@@ -185,12 +191,12 @@ fn with_demands(
     };
     for (statement, old) in candidate.all_statements().into_iter().zip(&statements) {
         // A `refused` that the author wrote keeps failing.
-        if demands.get(&old.command.span.start) == Some(&Demand::Refusal)
+        if demands.get(&old.command.span.start) == Some(&ExpectedOutcome::Refusal)
             && failures
                 .iter()
                 .any(|failure| failure.span == statement.command.span)
         {
-            demands.insert(old.command.span.start, Demand::Any);
+            demands.insert(old.command.span.start, ExpectedOutcome::Any);
         }
     }
     let text = with_prefixes(&scenario.bless(text, &outcome.printed), &demands)?;

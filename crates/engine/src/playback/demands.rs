@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use scenario::condition::{Fact, Sense};
-use scenario::{Condition, Demand, Problem, Span, Statement};
+use scenario::condition::{Fact, Polarity};
+use scenario::{Condition, ExpectedOutcome, Problem, Span, Statement};
 
 use crate::judge::{FailedLine, UnmetDemand};
 use crate::run::{Effect, Refusal, Run};
@@ -11,14 +11,13 @@ use crate::run::{Effect, Refusal, Run};
 /// A command that was refused or had no effect, although its statement does not allow that.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-#[deprecated = "RENAME IneffectiveCommand"]
-pub struct Ineffective {
+pub struct IneffectiveCommand {
     /// The position of the command, and its result.
     pub problem: Problem,
     effect: Effect,
 }
 
-impl Ineffective {
+impl IneffectiveCommand {
     /// Whether a format, a start or a request was refused.
     pub fn is_refusal(&self) -> bool {
         matches!(self.effect, Effect::Refused(_) | Effect::Undecided(_))
@@ -32,15 +31,19 @@ impl Ineffective {
             Effect::Unanswered => "this request has no response, and its change may be committed: ",
             _ => "this command has no effect: ",
         };
-        Problem::new(span.clone(), format!("{prefix}{message}")).suggesting(match self.effect {
-            // In a strict run, `try` does not permit the exit.
-            Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
-            Effect::Refused(_) => "write `refused` before it to expect this, or `try` to allow it",
-            Effect::Undecided(_) => {
-                "add `expect response CODE`, or write `try` before it to allow this"
-            }
-            _ => "write `try` before it to allow this",
-        })
+        Problem::new(span.clone(), format!("{prefix}{message}")).with_suggestion(
+            match self.effect {
+                // In a strict run, `try` does not permit the exit.
+                Effect::Refused(Refusal::Start(_)) => "write `refused` before it to expect this",
+                Effect::Refused(_) => {
+                    "write `refused` before it to expect this, or `try` to allow it"
+                }
+                Effect::Undecided(_) => {
+                    "add `expect response CODE`, or write `try` before it to allow this"
+                }
+                _ => "write `try` before it to allow this",
+            },
+        )
     }
 }
 
@@ -48,10 +51,10 @@ impl Ineffective {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Demands {
     /// The non-default requirements, keyed by the position of the command.
-    by_position: BTreeMap<usize, Demand>,
-    pub(super) unmet: Vec<Ineffective>,
+    by_position: BTreeMap<usize, ExpectedOutcome>,
+    pub(super) unmet: Vec<IneffectiveCommand>,
     /// The commands that had to be refused, and were not.
-    not_refused: Vec<Ineffective>,
+    not_refused: Vec<IneffectiveCommand>,
     /// The positions of the requests.
     requests: BTreeSet<usize>,
     /// The position of the statement that began last.
@@ -60,20 +63,20 @@ pub(super) struct Demands {
 
 impl Demands {
     pub(super) fn allows_anything(&self, span: &Span) -> bool {
-        self.by_position.get(&span.start) == Some(&Demand::Any)
+        self.by_position.get(&span.start) == Some(&ExpectedOutcome::Any)
     }
 
     pub(super) fn expects_refusal(&self, span: &Span) -> bool {
-        self.by_position.get(&span.start) == Some(&Demand::Refusal)
+        self.by_position.get(&span.start) == Some(&ExpectedOutcome::Refusal)
     }
 
     /// The failures of a scenario and its ineffective commands, each with the kind of demand that it has not met.
     pub(super) fn failed_lines(
         &self,
         failures: &[Problem],
-        ineffective: &[Ineffective],
+        ineffective: &[IneffectiveCommand],
     ) -> Vec<FailedLine> {
-        let demand = |command: &Ineffective, expects_refusal| UnmetDemand {
+        let demand = |command: &IneffectiveCommand, expects_refusal| UnmetDemand {
             expects_refusal,
             is_request: self.requests.contains(&command.problem.span.start),
             is_decided: matches!(command.effect, Effect::Succeeded | Effect::Refused(_)),
@@ -101,7 +104,7 @@ impl Demands {
         self.requests
             .extend(statement.command.value.is_request().then_some(position));
         match statement.demand.value {
-            Demand::Effect => self.by_position.remove(&position),
+            ExpectedOutcome::Effect => self.by_position.remove(&position),
             other => self.by_position.insert(position, other),
         };
     }
@@ -109,17 +112,17 @@ impl Demands {
     /// Returns a failure if the command had to be refused, and was not.
     pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
-            (Some(Demand::Refusal), _) if !matches!(effect, Effect::Refused(_)) => {
+            (Some(ExpectedOutcome::Refusal), _) if !matches!(effect, Effect::Refused(_)) => {
                 let message = format!("expected a refusal, but {}", problem.message);
                 let problem = Problem::new(problem.span, message);
-                self.not_refused.push(Ineffective {
+                self.not_refused.push(IneffectiveCommand {
                     problem: problem.clone(),
                     effect,
                 });
                 return Some(problem);
             }
             (None, _) if effect != Effect::Succeeded => {
-                self.unmet.push(Ineffective { problem, effect });
+                self.unmet.push(IneffectiveCommand { problem, effect });
             }
             _ => {}
         }
@@ -131,7 +134,7 @@ impl Demands {
         for clause in condition
             .clauses
             .iter()
-            .filter(|clause| clause.sense == Sense::Holds)
+            .filter(|clause| clause.sense == Polarity::Holds)
         {
             let expected = match clause.fact.unquantified() {
                 Fact::Response(_) => Vec::from_iter(run.last_refusal()),
@@ -145,8 +148,8 @@ impl Demands {
             for refusal in expected {
                 let is_current = match refusal {
                     Refusal::Start(id) => matches!(
-                        run.machine(id).and_then(world::Machine::down),
-                        Some(world::Down::Refused(_))
+                        run.machine(id).and_then(world::Machine::down_reason),
+                        Some(world::DownReason::Refused(_))
                     ),
                     _ => true,
                 };
@@ -164,7 +167,7 @@ impl Demands {
 
     /// The unmet requirements, one per statement, in source order. A missing effect takes precedence over a refusal,
     /// because `try` allows both.
-    pub(super) fn take_unmet(&mut self) -> Vec<Ineffective> {
+    pub(super) fn take_unmet(&mut self) -> Vec<IneffectiveCommand> {
         self.unmet
             .sort_by_key(|unmet| (unmet.problem.span.start, unmet.is_refusal()));
         self.unmet.dedup_by_key(|unmet| unmet.problem.span.start);

@@ -2,10 +2,10 @@
 
 use raft_log::SourceKind;
 use releases::Release;
-use scenario::{Demand, Problem, parse};
+use scenario::{ExpectedOutcome, Problem, parse};
 
 use super::tests::{no_files, outcome, with_options};
-use super::{Options, Refusals, Verdict, converted};
+use super::{Options, Refusals, Verdict, convert_scenario};
 use crate::observer::JournalEvent;
 
 /// A five-line preamble that starts an idle quorum with node 1 as leader.
@@ -15,7 +15,7 @@ const PREAMBLE: &str =
 fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
         .into_iter()
-        .map(|problem| problem.place(text).line)
+        .map(|problem| problem.position(text).line)
         .collect();
     lines.sort_unstable();
     lines
@@ -287,10 +287,10 @@ fn a_transcript_is_absent_or_complete() {
 fn a_converted_scenario_has_the_same_run_and_passes() {
     let old = "controllers 1 2\nstart 1\nformat 1\nstart all\nheal\nrun 1s\n";
     for (refusals, start) in [
-        (Refusals::Expected, Demand::Refusal),
-        (Refusals::Allowed, Demand::Any),
+        (Refusals::Expected, ExpectedOutcome::Refusal),
+        (Refusals::Allowed, ExpectedOutcome::Any),
     ] {
-        let new = converted(old, &Options::default(), refusals, &mut no_files).unwrap();
+        let new = convert_scenario(old, &Options::default(), refusals, &mut no_files).unwrap();
         let scenario = parse(&new).unwrap();
         let demands: Vec<_> = scenario
             .statements()
@@ -302,10 +302,10 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
             demands,
             [
                 start,
-                Demand::Effect,
-                Demand::Any,
-                Demand::Any,
-                Demand::Effect
+                ExpectedOutcome::Effect,
+                ExpectedOutcome::Any,
+                ExpectedOutcome::Any,
+                ExpectedOutcome::Effect
             ]
         );
         let result = outcome(&new);

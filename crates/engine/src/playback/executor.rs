@@ -8,18 +8,18 @@ use scenario::action::{
 use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
-use scenario::verbs::judging::Judging;
-use scenario::verbs::looking::Looking;
+use scenario::verbs::judging::Assertion;
+use scenario::verbs::looking::Inspection;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span, VersionDefault};
-use world::{Detail, Wire};
+use world::{TraceOptions, Wire};
 
 use super::broker_sessions::session_warning;
 use super::outcome::ScenarioOutcome;
 use super::recorder::Recorder;
 use super::saver::{SavePoint, StateSaver};
 use super::scenario_agent::ScenarioAgent;
-use crate::run::{BugOverrides, Echo, Files, Run, Setting};
+use crate::run::{BugOverrides, ClusterSpec, Echo, Files, Run};
 
 /// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
@@ -38,7 +38,7 @@ pub struct Options {
     /// Whether messages are encoded and decoded. This overrides the scenario.
     pub wire: Option<Wire>,
     /// Whether the journal contains messages and disk operations.
-    pub detail: Detail,
+    pub detail: TraceOptions,
     pub states: States,
 }
 
@@ -138,17 +138,17 @@ impl<'l, 's> Executor<'l, 's> {
             let command = &statement.command.value;
             matches!(
                 command,
-                Command::Looking(Looking::Callbacks(_) | Looking::Timeline)
+                Command::Looking(Inspection::Callbacks(_) | Inspection::Timeline)
             )
         };
-        run.record_trace(Detail {
+        run.record_trace(TraceOptions {
             progress: options.detail.progress
                 || scenario.all_statements().iter().any(needs_progress),
             ..options.detail
         });
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
-        agent.is_version_2_or_later = scenario.demands_effects();
+        agent.is_version_2_or_later = scenario.requires_effects();
         agent.policy = crate::judge::Policy::of(scenario);
         if agent.is_version_2_or_later {
             run.observer_mut().report_all_exits();
@@ -199,7 +199,7 @@ impl<'l, 's> Executor<'l, 's> {
             return self.declaration(declaration, span);
         }
         self.in_preamble = false;
-        if let Command::Judging(Judging::Expect(condition, _)) = command {
+        if let Command::Judging(Assertion::Expect(condition, _)) = command {
             self.run.check_exit_texts(condition, span)?;
         }
         if self
@@ -259,35 +259,35 @@ impl<'l, 's> Executor<'l, 's> {
             let files = (self.load)(&path.value).map_err(|error| {
                 Problem::new(path.span.clone(), format!("cannot load: {error}"))
             })?;
-            self.run.give(&path.value, files);
+            self.run.add_input_files(&path.value, files);
         }
         Ok(())
     }
 }
 
 /// The description of the world from the declarations at the top of a scenario.
-fn setting(scenario: &Scenario, options: &Options) -> Setting {
-    let mut setting = Setting::default();
+fn setting(scenario: &Scenario, options: &Options) -> ClusterSpec {
+    let mut setting = ClusterSpec::default();
     setting.quorum = implied_quorum(scenario);
-    if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
+    if let Some(release) = options.release.filter(|_| scenario.requires_effects()) {
         setting.default_to(release);
     }
     for statement in scenario.statements() {
         let Command::Declaration(declaration) = &statement.command.value else {
             break;
         };
-        setting.take(declaration, &statement.command.span);
+        setting.apply(declaration, &statement.command.span);
     }
     setting.may_start_brokers = may_start_brokers(scenario);
     setting.version = scenario.version().unwrap_or(1);
     if scenario.has_default(VersionDefault::Strict) {
-        setting.take(&Declaration::Strict, &(0..0));
+        setting.apply(&Declaration::Strict, &(0..0));
     }
     setting.wire = options.wire.unwrap_or(setting.wire);
     if let Some(release) = options.release {
         setting.force_release(release);
     }
-    setting.force_quirks(&options.quirks);
+    setting.override_bugs(&options.quirks);
     setting.variation = options.variation.clone();
     setting
 }
@@ -328,10 +328,10 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
 
 /// Warns of the first `format` in a version 1 scenario that implicitly uses a different release than the processes.
 pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> Option<Problem> {
-    let default = Setting::default().tool_release(None);
+    let default = ClusterSpec::default().tool_release(None);
     let release = options
         .release
-        .filter(|release| *release != default && !scenario.demands_effects())?;
+        .filter(|release| *release != default && !scenario.requires_effects())?;
     let names_release =
         |command: &Command| matches!(command, Command::Declaration(Declaration::Release(_)));
     let uses_default_tool = |command: &Command| match command.deferred().unwrap_or(command) {

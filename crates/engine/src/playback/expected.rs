@@ -3,7 +3,7 @@
 use invariants::{Invariants, Violation};
 use records::NodeId;
 use scenario::action::Nodes;
-use scenario::condition::{Fact, Sense};
+use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Span};
 
 use super::scenario_agent::ScenarioAgent;
@@ -14,11 +14,11 @@ impl ScenarioAgent {
     /// Expects the exits that a satisfied condition refers to.
     pub(super) fn expect_exits(&mut self, run: &Run, condition: &Condition) {
         for clause in &condition.clauses {
-            if let (Sense::Holds, Fact::Exited(nodes, text)) =
+            if let (Polarity::Holds, Fact::Exited(nodes, text)) =
                 (clause.sense, clause.fact.unquantified())
             {
                 for id in run.select_all(nodes) {
-                    if run.holds(&Fact::Exited(Nodes::one(id), text.clone()).into()) {
+                    if run.holds(&Fact::Exited(Nodes::single(id), text.clone()).into()) {
                         self.expect_last_exit(run, id);
                     }
                 }
@@ -49,7 +49,7 @@ impl ScenarioAgent {
 
     /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
-        let ids = Invariants::named(id);
+        let ids = Invariants::resolve_id(id);
         if !self
             .violations(run)
             .any(|(violation, _)| ids.contains(&violation.id))

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
-use node::{Ended, Node, NodeStart};
+use node::{Node, NodeStart, Termination};
 use records::NodeId;
 use world::{Machine, SimDisk, TraceEvent, World};
 
@@ -11,7 +11,7 @@ use super::outcome::{FinalNodeState, ScenarioOutcome};
 use super::recorder::Recorder;
 use super::saver::SavePoint;
 use crate::observer::{JournalEntry, JournalEvent};
-use crate::run::{Files, Run, Setting};
+use crate::run::{ClusterSpec, Files, Run};
 
 /// Records one process that the caller drives on a simulated disk. The invariants need a whole cluster, so violations are discarded.
 #[derive(Debug)]
@@ -34,7 +34,7 @@ impl ExternalRun {
             disk.put(path, content.clone());
         }
         world.start_manually(id, start.parts, start.chance);
-        let mut run = Run::over(world, Setting::default());
+        let mut run = Run::with_world(world, ClusterSpec::default());
         run.observer_mut().keep_progress();
         ExternalRun {
             run,
@@ -60,9 +60,8 @@ impl ExternalRun {
     }
 
     /// Records what has changed. Call it after the start, and once after each event of a thread.
-    #[deprecated = "RENAME observe"]
-    pub fn look(&mut self) {
-        self.run.look(self.id);
+    pub fn observe(&mut self) {
+        self.run.observe(self.id);
         self.recorder.observe(&self.run, SavePoint::Turn);
     }
 
@@ -87,7 +86,12 @@ impl ExternalRun {
     }
 
     /// The outcome, in which each peer is a node without events and properties. `hash` and `events` describe the caller's steps.
-    pub fn finish(mut self, ended: Option<&Ended>, hash: u64, events: u64) -> ScenarioOutcome {
+    pub fn finish(
+        mut self,
+        ended: Option<&Termination>,
+        hash: u64,
+        events: u64,
+    ) -> ScenarioOutcome {
         if let Some(ended) = ended {
             self.record(JournalEvent::Ended(ended.to_string()));
         }

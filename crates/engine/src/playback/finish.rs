@@ -8,7 +8,7 @@ use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
-use super::demands::Ineffective;
+use super::demands::IneffectiveCommand;
 use super::executor::{Executor, Options, coverage_warnings, format_release_warning};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, matches_line_by_line};
@@ -18,7 +18,7 @@ use crate::run::{Echo, Effect, Run};
 
 impl ScenarioAgent {
     /// Finishes all pending assertions and commands, and returns the commands that were refused or had no effect.
-    pub(super) fn finish_lines(&mut self, run: &mut Run) -> Vec<Ineffective> {
+    pub(super) fn finish_lines(&mut self, run: &mut Run) -> Vec<IneffectiveCommand> {
         for fault in run.world().wire_faults() {
             let why = format!("a message was not the same after encoding and decoding: {fault}");
             self.fail(run, &(0..0), &why);
@@ -51,7 +51,7 @@ impl ScenarioAgent {
     }
 
     /// Judges the run so far, in which these commands were ineffective.
-    pub(super) fn judge(&self, run: &Run, ineffective: &[Ineffective]) -> Judgement {
+    pub(super) fn judge(&self, run: &Run, ineffective: &[IneffectiveCommand]) -> Judgement {
         let violations = run.observer().invariants().violations();
         let mut judgement = Judgement::expecting(
             violations,

@@ -3,7 +3,7 @@
 use determinism::Time;
 use scenario::document::Scenario;
 use scenario::{Condition, Problem};
-use world::Detail;
+use world::TraceOptions;
 
 use super::executor::{LoadFiles, Options, run_with};
 use super::outcome::ScenarioOutcome;
@@ -56,7 +56,7 @@ impl History {
         load: &mut LoadFiles<'_>,
     ) -> Result<Self, Problem> {
         let options = Options {
-            detail: Detail {
+            detail: TraceOptions {
                 messages: true,
                 disk: false,
                 progress: true,

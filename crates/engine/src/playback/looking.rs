@@ -5,7 +5,7 @@ use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 use scenario::action::Nodes;
-use scenario::verbs::looking::Looking;
+use scenario::verbs::looking::Inspection;
 use world::Machine;
 
 use super::show;
@@ -15,26 +15,25 @@ use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
 
 /// Returns the output of an inspection command, with random ids replaced by placeholders.
-#[deprecated = "RENAME inspect"]
-pub fn look(run: &Run, looking: &Looking) -> Vec<String> {
+pub fn inspect(run: &Run, looking: &Inspection) -> Vec<String> {
     let lines = lines(run, looking, false).into_iter();
     lines
-        .map(|line| run.roles().replace(&visible(&line)))
+        .map(|line| run.placeholders().replace(&visible(&line)))
         .collect()
 }
 
 /// The output of an inspection command. `uses_v2_wording` selects the transcript wording of scenario version 2 and
 /// later.
-pub(super) fn lines(run: &Run, looking: &Looking, uses_v2_wording: bool) -> Vec<String> {
+pub(super) fn lines(run: &Run, looking: &Inspection, uses_v2_wording: bool) -> Vec<String> {
     match looking {
-        Looking::Files(nodes) => per_machine(run, nodes, show::files),
-        Looking::Log(nodes, from) => {
+        Inspection::Files(nodes) => per_machine(run, nodes, show::files),
+        Inspection::Log(nodes, from) => {
             per_machine(run, nodes, |machine| show::log(machine, from.unwrap_or(0)))
         }
-        Looking::Quorum => quorum(run),
-        Looking::Image(nodes) => per_process(run, nodes, show::image),
-        Looking::Registrations(nodes) => per_process(run, nodes, show::registrations),
-        Looking::Diff(a, b) => {
+        Inspection::Quorum => quorum(run),
+        Inspection::Image(nodes) => per_process(run, nodes, show::image),
+        Inspection::Registrations(nodes) => per_process(run, nodes, show::registrations),
+        Inspection::Diff(a, b) => {
             let first = |selector| run.select(selector).first().copied();
             let machine = |selector| first(selector).and_then(|id| run.machine(id));
             match (machine(a.value), machine(b.value)) {
@@ -42,13 +41,13 @@ pub(super) fn lines(run: &Run, looking: &Looking, uses_v2_wording: bool) -> Vec<
                 _ => vec!["there are no two nodes to compare".to_owned()],
             }
         }
-        Looking::Callbacks(nodes) => {
+        Inspection::Callbacks(nodes) => {
             let ids = run.select_all(nodes);
             let lines = ids.iter().flat_map(|id| callbacks(run, *id, ids.len()));
             lines.collect()
         }
-        Looking::Timeline => timeline(run, uses_v2_wording),
-        Looking::Versions(nodes) => per_process(run, nodes, versions),
+        Inspection::Timeline => timeline(run, uses_v2_wording),
+        Inspection::Versions(nodes) => per_process(run, nodes, versions),
     }
 }
 
@@ -90,7 +89,10 @@ fn quorum(run: &Run) -> Vec<String> {
     for machine in run.machines() {
         let id = machine.id().to_string();
         let Some(node) = machine.process() else {
-            let why = machine.down().map(ToString::to_string).unwrap_or_default();
+            let why = machine
+                .down_reason()
+                .map(ToString::to_string)
+                .unwrap_or_default();
             let release = machine.rules().release.to_string();
             table.row([id.as_str(), &release, "down", "", "", "", "", &why]);
             continue;
@@ -180,7 +182,7 @@ fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
         |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
     let journal = run.observer().journal();
     for entry in journal.iter().filter(|entry| !is_report_only(entry)) {
-        if let Some(line) = entry.worded(uses_v2_wording) {
+        if let Some(line) = entry.transcript_line(uses_v2_wording) {
             table.row([entry.at.to_string(), line]);
         }
     }

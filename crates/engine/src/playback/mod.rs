@@ -45,22 +45,29 @@ pub(crate) mod trial_end;
 mod version_tests;
 mod write;
 
-pub use convert::{Refusals, converted};
-pub use demands::Ineffective;
+pub use convert::{Refusals, convert_scenario};
+pub use demands::IneffectiveCommand;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;
 pub use history::History;
-pub use looking::look;
+pub use looking::inspect;
 pub use outcome::{FinalNodeState, Mismatch, ScenarioOutcome, Verdict};
-pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
+pub use recorder::{MAX_RECORDED_BYTES, StateChange, StateDelta};
 pub use saver::Stop;
 pub use session::Session;
-pub use trial::{Trial, attempt, finished, finished_with_warnings, trial};
+pub use trial::{Trial, attempt, run_to_end, run_to_end_with_warnings, trial};
 
 #[doc(hidden)]
 pub use crate::compat::Left;
 pub use crate::run::Files;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    IneffectiveCommand as Ineffective, InputFiles as Given, StateDelta as Changed,
+    convert_scenario as converted, inspect as look, run_to_end as finished,
+    run_to_end_with_warnings as finished_with_warnings,
+};
+
 /// The files at each path that a scenario's `load` names.
-#[deprecated = "RENAME InputFiles"]
-pub type Given = std::collections::BTreeMap<String, Files>;
+pub type InputFiles = std::collections::BTreeMap<String, Files>;

@@ -2,7 +2,7 @@
 
 use determinism::Time;
 use node::BrokerState;
-use scenario::condition::{Fact, Sense};
+use scenario::condition::{Fact, Polarity};
 use scenario::{Condition, Problem, Span, duration};
 
 use super::pitfalls::weak_assertion;
@@ -49,14 +49,14 @@ impl NeverAssertion {
             self.unknown = (self.unknown.0 + now.since(since), why);
         }
         if self.pitfall.is_none() {
-            self.pitfall = weak_assertion(run, condition, Sense::Holds, &self.span);
+            self.pitfall = weak_assertion(run, condition, Polarity::Holds, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
             format!(
                 "`{}` must never hold, but it held: {}{}",
                 self.text,
-                run.found(condition),
+                run.explain(condition),
                 fencing_hint(run, condition)
             )
         })
@@ -92,7 +92,7 @@ fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
             .any(|broker| broker.id() == id && broker.state() < BrokerState::Running)
     };
     for clause in &condition.clauses {
-        if let (Sense::Holds, Fact::Fenced(nodes)) = (clause.sense, clause.fact.unquantified())
+        if let (Polarity::Holds, Fact::Fenced(nodes)) = (clause.sense, clause.fact.unquantified())
             && run.select_all(nodes).into_iter().any(is_starting)
         {
             return "; a starting broker is fenced until it has caught up";

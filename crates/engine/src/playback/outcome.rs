@@ -28,7 +28,7 @@ pub struct ScenarioOutcome {
     /// Warnings about skipped or weak checks and, in version 1, about commands without effect.
     pub warnings: Vec<Problem>,
     /// The commands that were refused or had no effect. They are among the failures too, or in version 1 among the warnings.
-    pub ineffective: Vec<super::Ineffective>,
+    pub ineffective: Vec<super::IneffectiveCommand>,
     /// All violated invariants, expected or not.
     pub violations: Vec<Violation>,
     /// Ids of the expected violations.

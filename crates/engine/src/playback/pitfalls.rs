@@ -6,9 +6,11 @@ use records::NodeId;
 use releases::topic_configs::TopicConfig;
 use releases::{Release, is_known_key};
 use scenario::action::{Action, DiskAction, NodeSelector, Nodes};
-use scenario::condition::{Entity, Fact, Quantifier, Sense};
+use scenario::condition::{Entity, Fact, Polarity, Quantifier};
 use scenario::verbs::time::Timing;
-use scenario::{Command, Condition, Demand, Problem, Scenario, Span, VersionDefault, group};
+use scenario::{
+    Command, Condition, ExpectedOutcome, Problem, Scenario, Span, VersionDefault, group,
+};
 
 use crate::run::Run;
 
@@ -23,7 +25,8 @@ pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let statements = scenario.all_statements();
     let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
-            statement.command.span == problem.span && statement.demand.value == Demand::Effect
+            statement.command.span == problem.span
+                && statement.demand.value == ExpectedOutcome::Effect
         })
     };
     run.tolerated_settings().filter(requires_effect).collect()
@@ -153,7 +156,7 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
 pub(super) fn weak_assertion(
     run: &Run,
     condition: &Condition,
-    excluded: Sense,
+    excluded: Polarity,
     span: &Span,
 ) -> Option<Problem> {
     let checks_writable = condition
@@ -178,11 +181,11 @@ fn partial_group_warning(run: &Run, fact: &Fact) -> Option<String> {
     let holds = |fact: Fact| run.holds(&fact.into());
     let id = ids
         .iter()
-        .find(|id| ids.len() > 1 && holds(group::about(fact, Nodes::one(**id))))?;
+        .find(|id| ids.len() > 1 && holds(group::with_nodes(fact, Nodes::single(**id))))?;
     (!holds(fact.clone())).then(|| format!(
         "`{}` is true for node {id}, and this line passes because it is not true for all of these nodes; to exclude it for each, write `{}`",
         run.format_condition(&fact.clone().into()),
-        run.format_condition(&group::quantified(Quantifier::Any, fact).into())
+        run.format_condition(&group::with_quantifier(Quantifier::Any, fact).into())
     ))
 }
 
@@ -223,7 +226,7 @@ pub(super) fn bootstrap_warning(scenario: &Scenario, run: &Run) -> Option<Proble
         || run
             .machines()
             .any(|machine| !machine.rules().release.changes().is_empty());
-    let parts = run.observer().bootstrap_outcome().compared();
+    let parts = run.observer().bootstrap_outcome().describe_differences();
     let last = scenario.all_statements().into_iter().rfind(|statement| {
         matches!(
             statement.command.value,

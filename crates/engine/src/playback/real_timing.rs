@@ -25,8 +25,7 @@ struct Difference {
 impl ScenarioOutcome {
     /// Removes the mismatches that only depend on the schedule, and returns them. It is meant for a run of `scenario` on real nodes.
     #[doc(hidden)]
-    #[deprecated = "RENAME remove_timing_mismatches"]
-    pub fn excuse_timing(
+    pub fn remove_timing_mismatches(
         &mut self,
         scenario: &Scenario,
         load: &mut LoadFiles<'_>,

@@ -27,13 +27,12 @@ pub struct StateChange {
     /// The length of the journal up to and including the entry that caused the change.
     pub entries: usize,
     pub node: NodeId,
-    pub what: Changed,
+    pub what: StateDelta,
 }
 
 /// A change to the node state that an HTML report shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME StateDelta"]
-pub enum Changed {
+pub enum StateDelta {
     /// The file now consists of its first `kept` bytes and of `rest`. The path is relative to the metadata directory.
     /// `kept` includes bytes that were never recorded: see [`MAX_RECORDED_BYTES`].
     File {
@@ -145,7 +144,7 @@ impl Recorder {
 }
 
 impl RecordedNode {
-    fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<Changed> {
+    fn update_files(&mut self, machine: &Machine, point: SavePoint) -> Vec<StateDelta> {
         let (disk, folder) = (machine.disk(), machine.metadata_dir());
         let by_process = point == SavePoint::Turn;
         if by_process && disk.operations() == self.operations {
@@ -159,7 +158,7 @@ impl RecordedNode {
             .filter(|file| !is_topic_data(file.name))
         {
             let (name, size) = (file.name.to_owned(), file.size());
-            let kind = FileKind::of_name(path::file_name(&name));
+            let kind = FileKind::from_name(path::file_name(&name));
             if matches!(kind, FileKind::Index | FileKind::Lock) {
                 continue;
             }
@@ -182,7 +181,7 @@ impl RecordedNode {
                 parts.clear();
             }
             let read_from = |at| {
-                disk.look_at(&path::join(folder, &name), at)
+                disk.peek_from(&path::join(folder, &name), at)
                     .unwrap_or_default()
             };
             let (kept, rest) = if is_appended && skipped <= old_size {
@@ -194,35 +193,35 @@ impl RecordedNode {
             };
             if is_new || !rest.is_empty() || size != old_size {
                 let (path, rest) = (name.clone(), rest.clone());
-                changed.push(Changed::File { path, kept, rest });
+                changed.push(StateDelta::File { path, kept, rest });
             }
             if !rest.is_empty() {
                 parts.push(rest);
             }
             self.files.insert(name, RecordedFile { skipped, parts });
         }
-        let removed = before.into_keys().map(|path| Changed::Removed { path });
+        let removed = before.into_keys().map(|path| StateDelta::Removed { path });
         changed.extend(removed);
         changed
     }
 
-    fn update_unreachable(&mut self, from: NodeId, run: &Run) -> Option<Changed> {
+    fn update_unreachable(&mut self, from: NodeId, run: &Run) -> Option<StateDelta> {
         let network = run.world().network();
         let is_cut = |to: &NodeId| network.state(Direction { from, to: *to }) == LinkState::Cut;
         let cut = run.machines().map(Machine::id).filter(is_cut);
         let cut: Vec<NodeId> = cut.collect();
         let changed = cut != self.unreachable;
         self.unreachable.clone_from(&cut);
-        changed.then_some(Changed::Unreachable(cut))
+        changed.then_some(StateDelta::Unreachable(cut))
     }
 
-    fn update_paused(&mut self, machine: &Machine) -> Option<Changed> {
+    fn update_paused(&mut self, machine: &Machine) -> Option<StateDelta> {
         let paused = machine.is_paused();
         let changed = paused != std::mem::replace(&mut self.paused, paused);
-        changed.then_some(Changed::Paused(paused))
+        changed.then_some(StateDelta::Paused(paused))
     }
 
-    fn update_queue(&mut self, machine: &Machine) -> Option<Changed> {
+    fn update_queue(&mut self, machine: &Machine) -> Option<StateDelta> {
         let controller = machine
             .process()
             .and_then(|node| node.model()?.controller());
@@ -232,10 +231,13 @@ impl RecordedNode {
             return None;
         }
         self.queue = (events().collect(), offsets().collect());
-        Some(Changed::Queue(self.queue.0.clone(), self.queue.1.clone()))
+        Some(StateDelta::Queue(
+            self.queue.0.clone(),
+            self.queue.1.clone(),
+        ))
     }
 
-    fn update_image(&mut self, machine: &Machine, run: &Run) -> Option<Changed> {
+    fn update_image(&mut self, machine: &Machine, run: &Run) -> Option<StateDelta> {
         let key = machine.process().map(|node| ImageKey {
             hash: node.image().hash(),
             kraft_version: node.kraft_version(),
@@ -248,8 +250,10 @@ impl RecordedNode {
             .process()
             .map_or_else(Vec::new, |node| abridged_image(node, MAX_IMAGE_ENTRIES));
         self.image = key;
-        let lines = lines.iter().map(|line| run.roles().replace(&visible(line)));
-        Some(Changed::Image(lines.collect()))
+        let lines = lines
+            .iter()
+            .map(|line| run.placeholders().replace(&visible(line)));
+        Some(StateDelta::Image(lines.collect()))
     }
 }
 

@@ -29,7 +29,7 @@ impl Executor<'_, '_> {
         let named = if selected.is_empty() {
             nodes.clone()
         } else {
-            Nodes::some(selected)
+            Nodes::from_ids(selected)
         };
         let ids = self.run.running(&named, span);
         self.agent.print_output(&mut self.run);
@@ -37,9 +37,9 @@ impl Executor<'_, '_> {
             if until.is_none() && !executor.may_stop(id, span)? {
                 return Ok(false);
             }
-            executor.stop(&Nodes::one(id), None, span)?;
+            executor.stop(&Nodes::single(id), None, span)?;
             executor
-                .start(&Nodes::one(id), release, span)
+                .start(&Nodes::single(id), release, span)
                 .map(|()| true)
         };
         let wait = |executor: &mut Self, id| {
@@ -67,7 +67,7 @@ impl Executor<'_, '_> {
         if self.agent.warnings.iter().all(|known| known.span != *span) {
             let message = format!(
                 "this roll stops broker {id} while another one is out of sync ({}); from version 3 on, it waits for the ISRs",
-                self.run.found(&in_sync)
+                self.run.explain(&in_sync)
             );
             self.agent
                 .warnings
@@ -77,8 +77,8 @@ impl Executor<'_, '_> {
     }
 
     fn recovery_condition(&self, id: NodeId, until: Option<&Condition>) -> Condition {
-        let mut facts = vec![Fact::CaughtUp(Nodes::one(id)), Fact::Working];
-        facts.extend(RollingRestart::broker_is_back(&self.run, id));
+        let mut facts = vec![Fact::CaughtUp(Nodes::single(id)), Fact::Working];
+        facts.extend(RollingRestart::broker_recovery_facts(&self.run, id));
         if until.is_some() || !self.waits_for_isrs() {
             facts.retain(|fact| !matches!(fact, Fact::InIsr(_)));
         }

@@ -4,9 +4,9 @@ use determinism::Time;
 use records::NodeId;
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
-use scenario::condition::Sense;
+use scenario::condition::Polarity;
 use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::{Condition, Problem, Span};
 
 use super::demands::Demands;
@@ -141,7 +141,7 @@ fn kind_of(action: &Action) -> CommandKind {
 
 /// The error for an exceeded limit. The executor adds the position of the current command.
 fn limit_error(message: String) -> Problem {
-    Problem::new(0..0, message).suggesting("docs/limits.md lists the limits")
+    Problem::new(0..0, message).with_suggestion("docs/limits.md lists the limits")
 }
 
 impl ScenarioAgent {
@@ -326,7 +326,7 @@ impl ScenarioAgent {
     }
 
     pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let pitfall = weak_assertion(run, condition, Sense::HoldsNot, span);
+        let pitfall = weak_assertion(run, condition, Polarity::HoldsNot, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.take_effects(run);
@@ -343,7 +343,7 @@ impl ScenarioAgent {
             {
                 self.expect_last_exit(run, id);
             }
-            problem.message = run.roles().replace(&problem.message);
+            problem.message = run.placeholders().replace(&problem.message);
             self.failures
                 .extend(self.demands.record_effect(effect, problem));
         }
@@ -361,12 +361,12 @@ impl ScenarioAgent {
             Truth::Unknown(why) => format!("{message}; it cannot be evaluated, because {why}"),
             _ => message.to_owned(),
         };
-        self.fail(run, span, &run.roles().replace(&message));
+        self.fail(run, span, &run.placeholders().replace(&message));
     }
 
-    pub(super) fn check_assertion(&mut self, run: &mut Run, assertion: &Judging, span: &Span) {
+    pub(super) fn check_assertion(&mut self, run: &mut Run, assertion: &Assertion, span: &Span) {
         match assertion {
-            Judging::Expect(condition, invariant) => {
+            Assertion::Expect(condition, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
                 match run.expect(condition, id) {
                     Ok(()) => self.on_condition_met(run, condition, span),
@@ -376,22 +376,22 @@ impl ScenarioAgent {
                     Err(_) => {}
                 }
             }
-            Judging::Never(condition) => {
+            Assertion::Never(condition) => {
                 let mut never = NeverAssertion::new(condition.clone(), span.clone());
                 match never.check(run) {
                     Some(message) => self.fail(run, span, &message),
                     None => self.never.push(never),
                 }
             }
-            Judging::Audit => run.audit(),
-            Judging::Violation(id) => self.expect_violation(run, &id.value, span),
+            Assertion::Audit => run.audit(),
+            Assertion::Violation(id) => self.expect_violation(run, &id.value, span),
         }
     }
 
     // ── Printing ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     pub(super) fn print(&mut self, run: &Run, line: &str) {
-        let line = run.roles().replace(&visible(line));
+        let line = run.placeholders().replace(&visible(line));
         self.printed_bytes += line.len() + 1;
         self.output.push(line);
     }
@@ -429,7 +429,7 @@ impl ScenarioAgent {
         let journal = run.observer().journal();
         for entry in journal.iter().skip(self.printed_entries) {
             if entry.what.weight() == Weight::Headline
-                && let Some(line) = entry.worded(self.is_version_2_or_later)
+                && let Some(line) = entry.transcript_line(self.is_version_2_or_later)
             {
                 self.print(run, &line);
             }

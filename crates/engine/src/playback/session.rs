@@ -9,7 +9,7 @@ use scenario::document::{Scenario, ScenarioLine, Statement};
 use scenario::parse::parse;
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Spanned};
-use world::{AdminResponse, Detail, Machine, World};
+use world::{AdminResponse, Machine, TraceOptions, World};
 
 use super::executor::{Executor, LoadFiles, Options};
 use crate::judge::Judgement;
@@ -33,11 +33,11 @@ impl<'l, 's> Session<'l, 's> {
     pub fn begin(header: &str, load: &'l mut LoadFiles<'s>) -> Result<Self, Problem> {
         let scenario = parse(header)?;
         let mut checker = Checker::default();
-        checker.part(&scenario)?;
+        checker.check_part(&scenario)?;
         let options = Options {
-            detail: Detail {
+            detail: TraceOptions {
                 progress: true,
-                ..Detail::default()
+                ..TraceOptions::default()
             },
             ..Options::default()
         };
@@ -59,7 +59,7 @@ impl<'l, 's> Session<'l, 's> {
     pub fn execute(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
         let scenario = parse(&format!("{commands}\n"))?;
         let mut checker = self.checker.clone();
-        checker.part(&scenario)?;
+        checker.check_part(&scenario)?;
         let mut output = Vec::new();
         for statement in scenario.statements() {
             self.execute_statement(statement)?;
@@ -98,7 +98,7 @@ impl<'l, 's> Session<'l, 's> {
                 statement.command.span.clone(),
                 "this describes the cluster, which exists already",
             );
-            return Err(problem.suggesting(
+            return Err(problem.with_suggestion(
                 "declare it where the cluster is created, for example in `Cluster::described`",
             ));
         }
@@ -114,8 +114,8 @@ impl<'l, 's> Session<'l, 's> {
     /// Waits like `run until`, but a timeout is not a failure. Only the elapsed time is recorded in the scenario.
     pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
         let wait = Timing::RunUntil(condition.clone(), within, None);
-        let wait = Statement::made(wait.into());
-        self.checker.clone().part(&Scenario {
+        let wait = Statement::new(wait.into());
+        self.checker.clone().check_part(&Scenario {
             lines: vec![ScenarioLine::Statement(wait.clone())],
         })?;
         self.executor.check_time(&Timing::RunFor(within), &(0..0))?;
@@ -125,7 +125,7 @@ impl<'l, 's> Session<'l, 's> {
         let statement = if is_met {
             wait
         } else {
-            Statement::made(Timing::RunFor(within).into())
+            Statement::new(Timing::RunFor(within).into())
         };
         self.append_to_text(statement, &printed);
         Ok(is_met)
@@ -133,7 +133,7 @@ impl<'l, 's> Session<'l, 's> {
 
     fn append_to_text(&mut self, statement: Statement, printed: &[String]) {
         let statement = Statement {
-            expected: Spanned::made(printed.to_vec()),
+            expected: Spanned::unspanned(printed.to_vec()),
             comment: None,
             ..statement
         };
@@ -168,8 +168,7 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     /// Adds a comment to the text, after a blank line.
-    #[deprecated = "RENAME add_comment"]
-    pub fn remark(&mut self, text: &str) {
+    pub fn add_comment(&mut self, text: &str) {
         self.text.push('\n');
         for line in text.lines() {
             self.text.push_str(format!("# {line}").trim_end());
@@ -216,9 +215,8 @@ impl<'l, 's> Session<'l, 's> {
     }
 
     /// The responses with their commands, in the order of arrival.
-    #[deprecated = "RENAME responses"]
-    pub fn answers(&self) -> &[(String, AdminResponse)] {
-        self.executor.run.answers()
+    pub fn responses(&self) -> &[(String, AdminResponse)] {
+        self.executor.run.responses()
     }
 
     /// The failed expectations.

@@ -38,7 +38,7 @@ fn an_invalid_property_is_reported_where_it_was_set() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms \
                 1500\nset 1 metadata.max.idle.interval.ms 0\nstart 1\n";
     let problem = input_error(text);
-    assert_eq!(problem.place(text).line, 2, "{problem:?}");
+    assert_eq!(problem.position(text).line, 2, "{problem:?}");
 }
 
 const SINGLE_NODE: &str = "controllers 1\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
@@ -189,7 +189,10 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
         .map(|violation| violation.id)
         .collect();
     assert!(unexpected.contains(&"LOG-1"), "{unexpected:?}");
-    let result = outcome(&crate::expecting(text, &unexpected.into_iter().collect()));
+    let result = outcome(&crate::with_expected_violations(
+        text,
+        &unexpected.into_iter().collect(),
+    ));
     assert_eq!(result.unexpected_violations().count(), 0);
     assert!(result.failures.is_empty());
 }

@@ -6,9 +6,9 @@ use releases::Release;
 use scenario::action::{Action, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use scenario::limits::MAX_TIME;
-use scenario::verbs::time::{Else, Timing};
+use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Condition, Problem, Span, duration};
-use world::STOP_LIMIT;
+use world::STOP_TIMEOUT;
 
 use super::executor::Executor;
 use super::saver::SavePoint;
@@ -27,7 +27,9 @@ impl Executor<'_, '_> {
             }
             Timing::RunWhile(condition, length, invariant) => {
                 let id = invariant.as_ref().map(|id| id.value.as_str());
-                let result = self.run.stay(condition, *length, id, &mut self.agent)?;
+                let result = self
+                    .run
+                    .run_while(condition, *length, id, &mut self.agent)?;
                 self.finish_wait(result, condition, invariant, span);
                 Ok(())
             }
@@ -60,7 +62,7 @@ impl Executor<'_, '_> {
                 for id in self.stop(nodes, None, span)? {
                     let machine = self.run.machine(id);
                     let last = machine.map(|machine| machine.rules().release);
-                    self.start(&Nodes::one(id), release.or(last), span)?;
+                    self.start(&Nodes::single(id), release.or(last), span)?;
                 }
                 Ok(())
             }
@@ -74,7 +76,7 @@ impl Executor<'_, '_> {
                 unmet.extend(
                     added.filter(|unmet| unmet.problem.span != *span || selected.is_empty()),
                 );
-                self.start(&Nodes::some(selected), Some(*release), span)
+                self.start(&Nodes::from_ids(selected), Some(*release), span)
             }
             Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),
             Timing::RollUntil(nodes, release, until) => {
@@ -105,7 +107,7 @@ impl Executor<'_, '_> {
         }
         let max = duration::print(MAX_TIME);
         let message = format!("a scenario has at most {max} of simulated time");
-        Err(Problem::new(span.clone(), message).suggesting("docs/limits.md lists the limits"))
+        Err(Problem::new(span.clone(), message).with_suggestion("docs/limits.md lists the limits"))
     }
 
     /// Prints a condition that did not hold. The scenario fails, unless the command names an invariant.
@@ -113,7 +115,7 @@ impl Executor<'_, '_> {
         &mut self,
         result: Result<(), String>,
         condition: &Condition,
-        invariant: &Else,
+        invariant: &ElseInvariant,
         span: &Span,
     ) {
         let Err(message) = result else {
@@ -150,9 +152,9 @@ impl Executor<'_, '_> {
         let mut running = self.run.select_all(nodes);
         running.retain(|id| self.run.is_up(*id));
         self.perform(ProcessAction::Stop(nodes.clone(), limit), span)?;
-        let down = Fact::Down(Nodes::some(running.iter().copied())).into();
+        let down = Fact::Down(Nodes::from_ids(running.iter().copied())).into();
         if !running.is_empty() {
-            self.advance(STOP_LIMIT, Some(&down))?;
+            self.advance(STOP_TIMEOUT, Some(&down))?;
         }
         Ok(running)
     }

@@ -4,13 +4,17 @@ use scenario::Problem;
 use scenario::check::check;
 use scenario::document::Scenario;
 
-use super::continued::OpenLines;
+use super::continued::PendingChecks;
 use super::executor::{Executor, LoadFiles, Options};
 pub use super::partial::Trial;
 use super::partial::trial_until;
 use super::trial_end::TrialEnd;
 use crate::judge::AddedFaults;
 use crate::run::Run;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{run_to_end as finished, run_to_end_with_warnings as finished_with_warnings};
 
 /// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
 ///
@@ -44,28 +48,26 @@ pub fn attempt(
 /// # Errors
 ///
 /// Fails if the scenario does not pass, or if a deferred command or a `never` is still pending.
-#[deprecated = "RENAME run_to_end"]
-pub fn finished(
+pub fn run_to_end(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<Run, Problem> {
-    finished_with_warnings(scenario, options, load).map(|(run, _)| run)
+    run_to_end_with_warnings(scenario, options, load).map(|(run, _)| run)
 }
 
-/// Like [`finished`], with the warnings of a whole run.
-#[deprecated = "RENAME run_to_end_with_warnings"]
-pub fn finished_with_warnings(
+/// Like [`run_to_end`], with the warnings of a whole run.
+pub fn run_to_end_with_warnings(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
 ) -> Result<(Run, Vec<Problem>), Problem> {
-    let (mut run, mut checks, warnings) = OpenLines::after(scenario, options, load)?;
+    let (mut run, mut checks, warnings) = PendingChecks::after(scenario, options, load)?;
     if let Some(never) = checks.0.never.first() {
         let message = "`never` is not checked beyond the end of the scenario";
-        return Err(Problem::new(never.span.clone(), message).suggesting("remove this line"));
+        return Err(Problem::new(never.span.clone(), message).with_suggestion("remove this line"));
     }
-    if scenario.demands_effects() {
+    if scenario.requires_effects() {
         checks.close(&mut run, &[]);
         if let Some(failure) = checks.judge(&run, AddedFaults::None).failed_lines().next() {
             return Err(failure.clone());

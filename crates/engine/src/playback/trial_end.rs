@@ -24,8 +24,7 @@ impl TrialEnd {
     }
 
     /// Like [`Self::at`], but the violation must also have the same [`signature`].
-    #[deprecated = "RENAME at_signature"]
-    pub fn like(violation: &Violation) -> Self {
+    pub fn at_signature(violation: &Violation) -> Self {
         let mut digest = Digest::new();
         digest.write_bytes(signature(violation).as_bytes());
         TrialEnd::Signature(violation.id, digest.value())
@@ -38,7 +37,9 @@ impl TrialEnd {
             TrialEnd::Violation(id, exit) => {
                 id == violation.id && (exit.is_none() || exit == violation.breach.exit_reason())
             }
-            TrialEnd::Signature(id, _) => id == violation.id && self == Self::like(violation),
+            TrialEnd::Signature(id, _) => {
+                id == violation.id && self == Self::at_signature(violation)
+            }
             TrialEnd::EndOfScenario => false,
         }
     }

@@ -3,7 +3,7 @@
 use scenario::Problem;
 
 use super::tests::{no_files, outcome};
-use super::{Options, Refusals, converted};
+use super::{Options, Refusals, convert_scenario};
 
 const VOTERS: &str = "controllers 1 2 3;format all;start all;run until quiescent within 10s";
 const NONE: [[&str; 0]; 2] = [[], []];
@@ -218,7 +218,8 @@ fn a_converted_file_keeps_its_run_and_its_verdict() {
         format!("{VOTERS};refused describe-quorum;run 1s"),
     ] {
         let old = text(2, &commands);
-        let new = converted(&old, &Options::default(), Refusals::Allowed, &mut no_files).unwrap();
+        let new =
+            convert_scenario(&old, &Options::default(), Refusals::Allowed, &mut no_files).unwrap();
         assert!(new.starts_with("version 3"), "{new}");
         let [old, new] = [old, new].map(|text| outcome(&text));
         assert_eq!((old.hash, old.verdict()), (new.hash, new.verdict()));
@@ -283,5 +284,10 @@ fn hashed_texts_and_old_transcripts_keep_their_wording() {
     assert!(violated.violations[0].what.ends_with("it runs"));
     let format = &violated.journal[0];
     assert_eq!(format.description(), "node 1 is formatted");
-    assert!(format.worded(true).unwrap().ends_with("from outside"));
+    assert!(
+        format
+            .transcript_line(true)
+            .unwrap()
+            .ends_with("from outside")
+    );
 }

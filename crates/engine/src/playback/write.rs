@@ -78,18 +78,18 @@ impl Executor<'_, '_> {
         }
         let end = self.log_end(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
-        self.run.ask_quietly(active, admin_request);
+        self.run.send_unrecorded(active, admin_request);
         self.agent
             .save_state(&mut self.run, SavePoint::PartOfAction);
         let condition: Condition = match until {
             WriteUntil::Committed => Fact::Answered.into(),
             WriteUntil::Logged => {
-                let on = Spanned::made(NodeSelector::Number(active));
+                let on = Spanned::unspanned(NodeSelector::Number(active));
                 Fact::LogEnd(Count::AtLeast(end), Some(on)).into()
             }
         };
         let mut is_written = self.advance(BATCH_TIMEOUT, Some(&condition))?;
-        for response in self.run.take_quiet_answers() {
+        for response in self.run.take_unrecorded_responses() {
             if let AdminResponse::Controller(Err(error)) = response {
                 is_written = false;
                 self.agent

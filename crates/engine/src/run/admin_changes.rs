@@ -1,6 +1,6 @@
 //! Extracts the changes from admin requests and classifies the responses, for the linearizability check LIN-1.
 
-use invariants::observation::{AdminChange, Answer};
+use invariants::observation::{AdminChange, AdminOutcome};
 use quorum_controller::request::{
     ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
 };
@@ -116,29 +116,29 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
 }
 
 /// What a response implies about the requested change.
-pub(super) fn classify_response(response: &AdminResponse) -> Answer {
+pub(super) fn classify_response(response: &AdminResponse) -> AdminOutcome {
     match response {
         AdminResponse::Raft(
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
-        ) => Answer::of(changed.error_code),
+        ) => AdminOutcome::from_code(changed.error_code),
         AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
             Ok(ControllerResponse::Features(results)) if results.values().any(Result::is_err) => {
-                Answer::Refused
+                AdminOutcome::Refused
             }
-            Ok(ControllerResponse::Features(_)) => Answer::Confirmed,
+            Ok(ControllerResponse::Features(_)) => AdminOutcome::Confirmed,
             Ok(response) => match response.first_error() {
-                Some(_) => Answer::Refused,
-                None => Answer::Confirmed,
+                Some(_) => AdminOutcome::Refused,
+                None => AdminOutcome::Confirmed,
             },
             Err(
                 RequestError::NotController { .. }
                 | RequestError::TimedOut
                 | RequestError::Unknown(_),
-            ) => Answer::SaysNothing,
-            Err(_) => Answer::Refused,
+            ) => AdminOutcome::SaysNothing,
+            Err(_) => AdminOutcome::Refused,
         },
         AdminResponse::Raft(_) | AdminResponse::Told(_) | AdminResponse::Disconnected => {
-            Answer::SaysNothing
+            AdminOutcome::SaysNothing
         }
     }
 }

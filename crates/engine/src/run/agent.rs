@@ -74,7 +74,7 @@ impl Run {
             let broker = self.registered.next_at().max(self.now());
             if broker < event && broker <= action.min(deadline) {
                 self.turns += 1;
-                self.world.pass_to(broker);
+                self.world.advance_to(broker);
                 self.poll_registered_broker();
                 agent.touched(self, None)?;
             } else if event <= action && event <= deadline {
@@ -86,10 +86,10 @@ impl Run {
                 agent.touched(self, touched)?;
             } else if action <= deadline {
                 self.turns += 1;
-                self.world.pass_to(action);
+                self.world.advance_to(action);
                 agent.woken(self)?;
             } else {
-                self.world.pass_to(deadline);
+                self.world.advance_to(deadline);
                 return self.check_drivers().map(|()| until(self));
             }
         }

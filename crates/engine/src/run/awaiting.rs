@@ -17,7 +17,7 @@ impl Run {
             .0
             .iter()
             .filter(|selector| !matches!(selector.value, All | Brokers | Controllers | Followers));
-        single.any(|selector| self.means(selector.value, id))
+        single.any(|selector| self.selector_matches(selector.value, id))
     }
 
     /// Waits for an effect on one of the nodes of a command.
@@ -32,7 +32,7 @@ impl Run {
     fn still_armed(&self, id: NodeId) -> Vec<bool> {
         let mut armed = self
             .machine(id)
-            .map_or(&[][..], |machine| machine.disk().armed());
+            .map_or(&[][..], |machine| machine.disk().armed_faults());
         let faults =
             self.effects
                 .pending
@@ -68,7 +68,7 @@ impl Run {
         let mut unused_flips = self
             .world
             .disk_mut(id)
-            .map_or(0, SimDisk::take_wasted_flips);
+            .map_or(0, SimDisk::take_ineffective_flips);
         self.effects.resolve(|expected| match expected {
             Expectation::Fault(node, fault) if *node == id => {
                 let has_fired = !armed.next()?;
@@ -91,7 +91,7 @@ impl Run {
 
     fn hindered_operations(&self, id: NodeId) -> u64 {
         let machine = self.world.machine(id);
-        machine.map_or(0, |machine| machine.disk().hindered_operations())
+        machine.map_or(0, |machine| machine.disk().degraded_operations())
     }
 
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {

@@ -45,11 +45,11 @@ impl Run {
             );
         };
         let now = self.now();
-        let mut ids = self.world.stream(&format!("broker {id} at {now}"));
+        let mut ids = self.world.fork_rng(&format!("broker {id} at {now}"));
         let ids = [(); 2].map(|()| Uuid::from_bytes(ids.bytes16()));
         let rules = release.map(|release| Arc::new(self.setting.rules(release)));
         let settings = (Arc::new(active.config().clone()), active.rules().features);
-        let mut broker = Broker::of_registration(record, rules.clone(), settings, ids, now);
+        let mut broker = Broker::from_registration(record, rules.clone(), settings, ids, now);
         let offset = active.loader().map_or(-1, |loader| loader.offset);
         broker.image_published(now, active.image(), offset);
         if let Some(rules) = &rules {
@@ -100,7 +100,7 @@ impl Run {
             Ok(requests) => {
                 for (to, number, request) in requests {
                     open_requests.insert(
-                        self.world.ask_as_broker(to, request),
+                        self.world.send_broker_request(to, request),
                         (id, process_id, number),
                     );
                 }

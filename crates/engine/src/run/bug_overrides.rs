@@ -22,7 +22,7 @@ impl BugOverrides {
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
         self.without_all(releases, |bug| {
-            !bug.is_outside_the_contract() && !bug.is_pedantic()
+            !bug.is_outside_fault_model() && !bug.is_pedantic()
         })
     }
 
@@ -65,7 +65,7 @@ impl BugOverrides {
 
     /// The same changes as declarations of a scenario.
     pub fn declarations(&self) -> impl Iterator<Item = Declaration> {
-        let spanned = |id: &String| Spanned::made(id.clone());
+        let spanned = |id: &String| Spanned::unspanned(id.clone());
         let with = self.with.iter().map(spanned).map(Declaration::With);
         let without = self.without.iter().map(spanned).map(Declaration::Without);
         with.chain(without)

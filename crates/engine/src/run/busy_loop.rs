@@ -33,18 +33,18 @@ impl Run {
         let pace = std::mem::replace(&mut self.pace, next);
         // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
         let connections =
-            2 * self.world.machines().count().pow(2) + self.world.unanswered() as usize;
+            2 * self.world.machines().count().pow(2) + self.world.pending_admin_requests() as usize;
         let waits = messages - pace.messages_before > EVENTS_PER_CHECK / 4
             && self.world.messages_in_transit() <= connections;
         let (events, elapsed) = (EVENTS_PER_CHECK, now.since(pace.since));
-        let measured = inspection::Pace {
+        let measured = inspection::EventRate {
             events,
             elapsed,
-            waits,
+            is_request_response: waits,
         };
         if let Some(node) = pace.busiest.0.filter(|_| measured.is_busy_loop()) {
             self.observer
-                .inspect(now, node, &Inspection::Pace(measured));
+                .inspect(now, node, &Inspection::EventRate(measured));
             self.world.pause(node);
         }
     }

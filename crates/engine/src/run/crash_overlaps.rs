@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use records::NodeId;
-use world::{Down, Machine};
+use world::{DownReason, Machine};
 
 /// Records when injected crashes overlap a scenario's commands, so that a crash search can avoid interfering with them.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +18,9 @@ pub struct CrashOverlaps {
 }
 
 fn has_crashed(machine: &Machine) -> bool {
-    machine.down().is_some_and(Down::crashed_at_disk)
+    machine
+        .down_reason()
+        .is_some_and(DownReason::crashed_at_disk)
 }
 
 impl CrashOverlaps {

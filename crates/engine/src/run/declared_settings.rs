@@ -4,10 +4,10 @@ use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::Declaration;
 use scenario::{Problem, Span};
-use world::{Down, World};
+use world::{DownReason, World};
 
 use super::modelled_keys::is_modelled;
-use super::setting::{Setting, properties};
+use super::setting::{ClusterSpec, properties};
 
 /// The settings of a scenario, in order.
 #[derive(Clone, Debug, Default)]
@@ -76,18 +76,18 @@ impl DeclaredSettings {
     }
 
     /// Marks the settings that affect the nodes that the last action started or formatted.
-    pub(super) fn resolve(&mut self, setting: &Setting, world: &World) {
+    pub(super) fn resolve(&mut self, setting: &ClusterSpec, world: &World) {
         for (id, release) in std::mem::take(&mut self.readers) {
             self.read_properties(setting, id, release);
-            let down = world.machine(id).and_then(world::Machine::down);
+            let down = world.machine(id).and_then(world::Machine::down_reason);
             match down {
-                None | Some(Down::Refused(_)) => self.read_bugs(release, differs_for_process),
+                None | Some(DownReason::Refused(_)) => self.read_bugs(release, differs_for_process),
                 _ => self.read_bugs(release, differs_for_tool),
             }
         }
     }
 
-    fn read_properties(&mut self, setting: &Setting, id: NodeId, release: Release) {
+    fn read_properties(&mut self, setting: &ClusterSpec, id: NodeId, release: Release) {
         let mut values = properties(id, &setting.controllers, setting.quorum);
         for line in &mut self.lines {
             let Some((key, value)) = line.property(id) else {

@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use records::NodeId;
 use releases::definitions::Definitions;
-use releases::{Release, of_listener};
+use releases::{Release, split_listener_prefix};
 use scenario::{Problem, Span};
-use world::{Direction, DiskFault, FaultEffect, LinkState, Network, Resolved};
+use world::{Direction, DiskFault, DnsResult, FaultEffect, LinkState, Network};
 
 use super::declared_settings::DeclaredSettings;
 use crate::observer::ResponseCode;
@@ -70,7 +70,7 @@ pub(super) enum Impairment {
     Cut,
     Delay(Time),
     Limit(u64),
-    Name(Resolved),
+    Name(DnsResult),
 }
 
 impl Impairment {
@@ -78,8 +78,8 @@ impl Impairment {
         match self {
             Impairment::Cut => network.state(direction) == LinkState::Cut,
             Impairment::Delay(delay) => network.delay(direction) == delay,
-            Impairment::Limit(rate) => network.limit_of(direction) == Some(rate),
-            Impairment::Name(to) => network.resolved(direction) == to,
+            Impairment::Limit(rate) => network.bandwidth(direction) == Some(rate),
+            Impairment::Name(to) => network.dns_result(direction) == to,
         }
     }
 
@@ -180,8 +180,11 @@ impl Effects {
     /// Records that a process or the storage tool of this release has read the configuration of a node.
     pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
         self.settings.add_reader(id, release);
-        let defines =
-            |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
+        let defines = |release, key: &str| {
+            Definitions::of(release)
+                .get(split_listener_prefix(key).1)
+                .is_some()
+        };
         // The keys of plug-ins have no definition in any release.
         let is_read = |key: &str| {
             defines(release, key) || !Release::ALL.iter().any(|other| defines(*other, key))

@@ -6,7 +6,7 @@ use invariants::known_failures::Circumstance;
 use node::ExitReason;
 use records::NodeId;
 use records::metadata::MetadataRecord;
-use scenario::condition::{Clause, Condition, Fact, Sense};
+use scenario::condition::{Clause, Condition, Fact, Polarity};
 use scenario::{Problem, duration};
 use world::Machine;
 
@@ -62,8 +62,7 @@ impl Run {
     /// # Errors
     ///
     /// Returns the error of the agent.
-    #[deprecated = "RENAME run_while"]
-    pub fn stay(
+    pub fn run_while(
         &mut self,
         condition: &Condition,
         length: Time,
@@ -139,12 +138,12 @@ impl Run {
     /// A hint for a failed `exited` condition that probably should be `down`; otherwise empty.
     pub(crate) fn hint(&self, condition: &Condition) -> &'static str {
         let was_stopped = |id| {
-            let down = self.machine(id).and_then(Machine::down);
-            down.is_some_and(|down| !down.by_itself())
+            let down = self.machine(id).and_then(Machine::down_reason);
+            down.is_some_and(|down| !down.is_error_exit())
         };
         let means_down = condition.clauses.iter().any(|clause| {
             match (clause.sense, clause.fact.unquantified()) {
-                (Sense::Holds, Fact::Exited(nodes, _)) => {
+                (Polarity::Holds, Fact::Exited(nodes, _)) => {
                     self.select_all(nodes).into_iter().any(was_stopped)
                 }
                 _ => false,

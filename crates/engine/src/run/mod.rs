@@ -3,8 +3,8 @@
 //! Scenarios, random runs and upgrade rehearsals all consist of the [actions](scenario::Action) and [conditions](scenario::Condition) that
 //! this module implements.
 //!
-//! Reading order: [`Setting`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
-//! action), `facts` and `select` (the meaning of conditions and roles), [`Roles`] (placeholders for ids).
+//! Reading order: [`ClusterSpec`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
+//! action), `facts` and `select` (the meaning of conditions and roles), [`IdPlaceholders`] (placeholders for ids).
 
 mod action_output;
 mod admin_changes;
@@ -51,12 +51,12 @@ pub use partitions::PartitionStates;
 pub(crate) use phrase::{Phrase, Wording};
 pub(crate) use real_nodes::needs_model_error;
 pub use registered_brokers::RegisteredBroker;
-pub use roles::Roles;
+pub use roles::IdPlaceholders;
 pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};
 pub(crate) use select::is_active;
 pub(crate) use setting::Echo;
-pub use setting::{Delays, Setting};
+pub use setting::{ClusterSpec, Delays};
 pub use stopping::until_stopped;
 
 #[doc(hidden)]

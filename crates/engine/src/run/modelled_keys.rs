@@ -6,9 +6,9 @@
 use config::preflight::{exit_causes, may_reject};
 use config::{ProcessRole, ServerConfig};
 use records::NodeId;
-use releases::{Release, of_listener};
+use releases::{Release, split_listener_prefix};
 
-use super::setting::Setting;
+use super::setting::ClusterSpec;
 
 /// Keys that the model looks up by name.
 const UNTYPED_KEYS: &[&str] = &[
@@ -67,7 +67,7 @@ const REAL_NODE_PREFIXES: &[&str] = &[
 
 /// Whether this key can change what a node does. `earlier` is the value that it had before, if any.
 pub(super) fn is_modelled(
-    setting: &Setting,
+    setting: &ClusterSpec,
     (node, release): (NodeId, Release),
     key: &str,
     earlier: Option<&str>,
@@ -100,7 +100,7 @@ pub(super) fn is_modelled(
     }
     let is_real = release.is_jars() && is_controller;
     if UNTYPED_KEYS.contains(&key)
-        || may_reject(&config) && SECURITY_KEYS.contains(&of_listener(key).1)
+        || may_reject(&config) && SECURITY_KEYS.contains(&split_listener_prefix(key).1)
         || is_real
             && REAL_NODE_PREFIXES
                 .iter()

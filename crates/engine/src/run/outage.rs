@@ -31,7 +31,7 @@ impl Run {
         let (network, leader) = (self.world.network(), active.id());
         // Message rules and DNS faults are not visible in the state of a link.
         let ids = || self.world.machines().map(Machine::id);
-        let has_rule = !network.is_whole()
+        let has_rule = !network.is_healthy()
             && (network.rules_used().contains(&true)
                 || !ids().any(|from| ids().any(|to| network.is_impaired(Direction { from, to }))));
         let is_disturbed = |direction| has_rule || network.is_impaired(direction);

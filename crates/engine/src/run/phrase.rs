@@ -1,7 +1,7 @@
 //! Message fragments with two wordings: the current one, and a frozen one that keeps stored hashes and transcripts valid.
 
 use records::NodeId;
-use world::Down;
+use world::DownReason;
 
 use crate::describe;
 
@@ -15,7 +15,7 @@ pub(crate) enum Wording {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Phrase<'a> {
     Running,
-    StoppedExternally(&'a Down),
+    StoppedExternally(&'a DownReason),
     OpenRequests(u32),
     NoneInRole(&'a str),
     NoLeader,

@@ -49,7 +49,10 @@ impl Run {
                 .filter_map(|id| self.machine(id));
             text.contains(' ')
                 && machines.any(|machine| {
-                    is_real(machine) && machine.down().is_some_and(world::Down::by_itself)
+                    is_real(machine)
+                        && machine
+                            .down_reason()
+                            .is_some_and(world::DownReason::is_error_exit)
                 })
         };
         if self.has_used_jars()
@@ -60,8 +63,9 @@ impl Run {
             && !self.holds(condition)
         {
             let problem = needs_model_error("the description of an exit", span);
-            return Err(problem
-                .suggesting("name the class of the exception instead, or run it without jars"));
+            return Err(problem.with_suggestion(
+                "name the class of the exception instead, or run it without jars",
+            ));
         }
         Ok(())
     }
@@ -127,7 +131,7 @@ impl Run {
         } else {
             machine
                 .disk()
-                .armed()
+                .armed_faults()
                 .iter()
                 .any(reads)
                 .then_some("a fault at a read")
@@ -137,13 +141,13 @@ impl Run {
     /// Binds a release name to these jars for later actions. Fails if the name is already bound to other jars.
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
-        let named = Release::with_jars_suffix(release.name()).unwrap_or(release.base());
+        let named = Release::parse_jars_name(release.name()).unwrap_or(release.base());
         let bound_release = self.setting.tool_release(Some(named));
         if bound_release.runner().is_none() {
             self.setting.bind(release);
         } else if release.is_jars() && bound_release != release {
             let problem = Problem::new(0..0, format!("{release} stands for other jars already"));
-            return Err(problem.suggesting("give each build a name of its own"));
+            return Err(problem.with_suggestion("give each build a name of its own"));
         }
         Ok(())
     }
@@ -152,14 +156,19 @@ impl Run {
     #[doc(hidden)]
     pub fn driver_failure(&self) -> Option<DriverError> {
         let mut used = self.used_jars.iter();
-        used.find_map(|release| Runner::of(*release)?.failure())
+        used.find_map(|release| Runner::for_release(*release)?.failure())
     }
 
     /// Marks the drivers as failed unless this run reproduced `original`, because its results would not apply to that run.
     #[doc(hidden)]
     pub fn require_same_as(&self, original: &Run) {
         if self.hash() != original.hash() && !self.is_stopped() {
-            for driver in self.used_jars.iter().copied().filter_map(Runner::of) {
+            for driver in self
+                .used_jars
+                .iter()
+                .copied()
+                .filter_map(Runner::for_release)
+            {
                 driver.fail(DriverError(
                     "the same seed has given two different runs".to_owned(),
                 ));
@@ -191,7 +200,7 @@ impl Run {
             _ => Vec::new(),
         };
         for release in releases.into_iter().filter(|release| release.is_jars()) {
-            if Runner::of(release).is_none() {
+            if Runner::for_release(release).is_none() {
                 return Err(missing_jars_error(release, span));
             }
             if !self.used_jars.contains(&release) {
@@ -205,7 +214,7 @@ impl Run {
 
 fn missing_jars_error(release: Release, span: &Span) -> Problem {
     let message = format!("{release} stands for Kafka's own classes, and no jars are given");
-    Problem::new(span.clone(), message).suggesting(format!(
+    Problem::new(span.clone(), message).with_suggestion(format!(
         "give `--jars {release}=DIR` to run, sweep or shrink"
     ))
 }
@@ -216,5 +225,5 @@ pub(crate) fn needs_model_error(feature: &str, span: &Span) -> Problem {
         span.clone(),
         format!("this scenario cannot run on real nodes: {feature} needs the model"),
     )
-    .suggesting("run it without jars")
+    .with_suggestion("run it without jars")
 }

@@ -89,7 +89,7 @@ impl RegisteredBrokers {
                 AdminResponse::Controller(outcome) => Some(outcome),
                 _ => None,
             };
-            entry.broker.answered(now, number, outcome);
+            entry.broker.on_response(now, number, outcome);
             self.reschedule();
         }
         true

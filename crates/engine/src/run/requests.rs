@@ -3,7 +3,7 @@
 use invariants::Observed;
 use invariants::controller_model::ControllerState;
 use invariants::inspection::{ActiveController, Inspection, Reply};
-use invariants::observation::Answer;
+use invariants::observation::AdminOutcome;
 use node::{NodeView, Thread};
 use quorum_controller::ControllerRequest;
 use quorum_controller::request::Execution;
@@ -18,7 +18,9 @@ use super::responses::{LastRequest, kind};
 /// Normalizes a request for the invariants. The controller receives the original, because the hash covers it.
 fn normalize(admin_request: &AdminRequest) -> AdminRequest {
     match admin_request {
-        AdminRequest::Controller(request) => request.general_form().map(AdminRequest::Controller),
+        AdminRequest::Controller(request) => {
+            request.to_general_variant().map(AdminRequest::Controller)
+        }
         _ => None,
     }
     .unwrap_or_else(|| admin_request.clone())
@@ -42,8 +44,7 @@ fn active_controller(world: &World, id: NodeId) -> Option<(NodeView<'_>, ActiveC
 
 impl Run {
     /// Sends a request to a node. The journal will contain the response, together with `command`.
-    #[deprecated = "RENAME send_request"]
-    pub fn ask(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
+    pub fn send_request(&mut self, node: NodeId, admin_request: AdminRequest, command: String) {
         let (normalized, now) = (normalize(&admin_request), self.now());
         let single = single_change(&normalized);
         let modelled = self.model_request(node, &normalized);
@@ -66,12 +67,12 @@ impl Run {
         });
         let possible = possible
             .iter()
-            .map(|change| (change, Some(Answer::SaysNothing)));
+            .map(|change| (change, Some(AdminOutcome::SaysNothing)));
         // A validate-only change must never be applied, so it counts as refused.
         let single = single.iter().map(|(change, execution)| {
             (
                 change,
-                (*execution == Execution::ValidateOnly).then_some(Answer::Refused),
+                (*execution == Execution::ValidateOnly).then_some(AdminOutcome::Refused),
             )
         });
         for (change, answer) in possible.chain(single) {
@@ -85,13 +86,13 @@ impl Run {
                     .check(now, node, Observed::Answered { number, answer });
             }
         }
-        self.look(node);
+        self.observe(node);
     }
 
     /// Sends a request and returns its number.
     pub(super) fn send(&mut self, id: NodeId, admin_request: AdminRequest) -> u32 {
         if !self.setting.is_strict {
-            return self.world.ask(id, admin_request);
+            return self.world.send_admin_request(id, admin_request);
         }
         let normalized = match normalize(&admin_request) {
             AdminRequest::Controller(request) => Some(request),
@@ -105,7 +106,7 @@ impl Run {
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());
-        let is_only_client = self.world.unanswered() == 0
+        let is_only_client = self.world.pending_admin_requests() == 0
             && self.setting.brokers.is_empty()
             && self.registered.all.is_empty();
         let active = request
@@ -125,7 +126,7 @@ impl Run {
                 idle,
             },
         );
-        self.world.ask(id, admin_request)
+        self.world.send_admin_request(id, admin_request)
     }
 
     /// Reports the completion of a request to LIN-3. `receiver` is the target node and the command text; without it,
@@ -180,23 +181,22 @@ impl Run {
             return;
         }
         let mut answer = classify_response(admin_response);
-        if answer == Answer::Refused && self.setting.has_auto_join() {
+        if answer == AdminOutcome::Refused && self.setting.has_auto_join() {
             // A controller may have asked for the same change.
-            answer = Answer::SaysNothing;
+            answer = AdminOutcome::SaysNothing;
         }
         self.observer
             .check(now, node, Observed::Answered { number, answer });
     }
 
     /// The number of requests that LIN-3 has compared with its model.
-    #[deprecated = "RENAME checked_request_count"]
-    pub fn judged_requests(&self) -> u64 {
-        self.observer.invariants().exact_checks().0
+    pub fn checked_request_count(&self) -> u64 {
+        self.observer.invariants().effect_check_counts().0
     }
 
     /// A warning, if a strict run has requests about metadata that LIN-3 has not checked.
     pub(crate) fn unchecked_requests(&self) -> Option<Problem> {
-        let (checked, sent) = self.observer.invariants().exact_checks();
+        let (checked, sent) = self.observer.invariants().effect_check_counts();
         let (span, before) = self.first_metadata_request.clone()?;
         let (checked, sent) = (checked - before.0, sent - before.1);
         let message = format!(

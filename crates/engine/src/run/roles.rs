@@ -7,12 +7,11 @@ const MIN_CLUSTER_ID_BYTES: usize = 8;
 ///
 /// Output shows the placeholders instead of the ids, so that it does not depend on the random values.
 #[derive(Clone, Debug, Default)]
-#[deprecated = "RENAME IdPlaceholders"]
-pub struct Roles {
+pub struct IdPlaceholders {
     entries: Vec<(String, String)>,
 }
 
-impl Roles {
+impl IdPlaceholders {
     /// Adds the id of a node's metadata directory. A second id of the same node gets a number.
     pub fn directory(&mut self, node: NodeId, id: Uuid) {
         if !id.is_reserved() {
@@ -67,12 +66,12 @@ impl Roles {
 
 #[cfg(test)]
 mod tests {
-    use super::{NodeId, Roles, Uuid};
+    use super::{IdPlaceholders, NodeId, Uuid};
 
     #[test]
     fn ids_are_replaced_by_placeholders() {
         let id = |n| Uuid::from_bytes([n; 16]);
-        let mut roles = Roles::default();
+        let mut roles = IdPlaceholders::default();
         roles.directory(NodeId(1), id(7));
         roles.directory(NodeId(1), id(7));
         roles.directory(NodeId(11), id(6));

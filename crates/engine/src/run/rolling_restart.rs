@@ -36,10 +36,12 @@ impl RollingRestart {
 
     /// The conditions for a restarted broker to count as recovered; empty if `id` is not a broker. Other brokers are ignored, because one
     /// that stays down would block the restart.
-    #[deprecated = "RENAME broker_recovery_facts"]
-    pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<Fact> {
+    pub fn broker_recovery_facts(run: &Run, id: NodeId) -> Vec<Fact> {
         if run.has_role(id, ProcessRole::Broker) {
-            vec![Fact::Unfenced(Nodes::one(id)), Fact::InIsr(Nodes::one(id))]
+            vec![
+                Fact::Unfenced(Nodes::single(id)),
+                Fact::InIsr(Nodes::single(id)),
+            ]
         } else {
             Vec::new()
         }
@@ -50,7 +52,7 @@ impl RollingRestart {
     pub fn lagging_brokers(run: &Run, next: NodeId) -> Option<Condition> {
         let brokers = run.setting().brokers.iter().copied();
         let running: Vec<NodeId> = brokers.filter(|id| run.is_up(*id)).collect();
-        let others = Nodes::some(running.iter().copied().filter(|id| *id != next));
+        let others = Nodes::from_ids(running.iter().copied().filter(|id| *id != next));
         let in_sync = Condition::from(Fact::InIsr(others));
         (running.contains(&next) && running.len() > 1 && !run.holds(&in_sync)).then_some(in_sync)
     }

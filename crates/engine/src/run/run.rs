@@ -8,7 +8,7 @@ use records::NodeId;
 use releases::{Release, Rules};
 use scenario::action::{Action, Declaration};
 use scenario::{Problem, Span};
-use world::{AdminRequest, AdminResponse, Detail, Machine, SimDisk, World};
+use world::{AdminRequest, AdminResponse, Machine, SimDisk, TraceOptions, World};
 
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
@@ -16,8 +16,8 @@ use super::pace::Pace;
 use super::phrase::{Phrase, Wording};
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, code, describe};
-use super::roles::Roles;
-use super::setting::{Delays, Setting};
+use super::roles::IdPlaceholders;
+use super::setting::{ClusterSpec, Delays};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
 
 /// The files of a directory, with their relative paths.
@@ -26,10 +26,10 @@ pub type Files = Vec<(String, Bytes)>;
 /// Maximum additional delay of a message with `random delays`.
 const MAX_JITTER: Time = Time::from_millis(5);
 
-fn spread_delays(world: &mut World, setting: &Setting) {
+fn spread_delays(world: &mut World, setting: &ClusterSpec) {
     if setting.delays == Delays::Random {
-        let rng = world.stream("delays");
-        world.network_mut().spread_delays(rng, MAX_JITTER);
+        let rng = world.fork_rng("delays");
+        world.network_mut().set_jitter(rng, MAX_JITTER);
     }
 }
 
@@ -43,8 +43,8 @@ fn spread_delays(world: &mut World, setting: &Setting) {
 pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
-    pub(super) setting: Setting,
-    pub(super) placeholders: Roles,
+    pub(super) setting: ClusterSpec,
+    pub(super) placeholders: IdPlaceholders,
     /// The file contents that `copy` kept.
     pub(super) copies: BTreeMap<String, Bytes>,
     /// The disks that `back-up` kept.
@@ -84,24 +84,23 @@ impl Run {
     /// # Errors
     ///
     /// Fails if the configuration of a node is not valid.
-    pub fn new(setting: Setting) -> Result<Self, Problem> {
-        let mut run = Run::over(World::new(setting.seed), setting);
+    pub fn new(setting: ClusterSpec) -> Result<Self, Problem> {
+        let mut run = Run::with_world(World::new(setting.seed), setting);
         run.configure_all()?;
         Ok(run)
     }
 
     /// Makes a run from a world with existing machines.
-    #[deprecated = "RENAME with_world"]
-    pub fn over(mut world: World, setting: Setting) -> Self {
+    pub fn with_world(mut world: World, setting: ClusterSpec) -> Self {
         world.set_wire(setting.wire);
         if setting.connection_errors {
             world.fail_all_lost_requests();
         }
         if !setting.brokers.is_empty() {
-            world.run_brokers();
+            world.enable_brokers();
         }
         spread_delays(&mut world, &setting);
-        let mut placeholders = Roles::default();
+        let mut placeholders = IdPlaceholders::default();
         placeholders.cluster(super::setting::CLUSTER_ID);
         Run {
             shared: super::sharing::pool(&mut world),
@@ -192,7 +191,7 @@ impl Run {
     ///
     /// Fails if the configuration of a node is not valid.
     pub fn declare(&mut self, declaration: &Declaration, span: &Span) -> Result<(), Problem> {
-        self.setting.take(declaration, span);
+        self.setting.apply(declaration, span);
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } => self.configure_all(),
             _ => Ok(()),
@@ -210,16 +209,14 @@ impl Run {
         self.observer.add_invariant(invariant);
     }
 
-    /// Sends a request to a node without a journal entry for the response: see [`Self::take_quiet_answers`].
-    #[deprecated = "RENAME send_unrecorded"]
-    pub fn ask_quietly(&mut self, node: NodeId, admin_request: AdminRequest) {
+    /// Sends a request to a node without a journal entry for the response: see [`Self::take_unrecorded_responses`].
+    pub fn send_unrecorded(&mut self, node: NodeId, admin_request: AdminRequest) {
         self.send(node, admin_request);
-        self.look(node);
+        self.observe(node);
     }
 
     /// The new responses to requests from `ask_quietly`.
-    #[deprecated = "RENAME take_unrecorded_responses"]
-    pub fn take_quiet_answers(&mut self) -> Vec<AdminResponse> {
+    pub fn take_unrecorded_responses(&mut self) -> Vec<AdminResponse> {
         std::mem::take(&mut self.quiet_responses)
     }
 
@@ -235,8 +232,7 @@ impl Run {
     }
 
     /// Provides the files for a path that `load` and `write` use.
-    #[deprecated = "RENAME add_input_files"]
-    pub fn give(&mut self, path: &str, files: Files) {
+    pub fn add_input_files(&mut self, path: &str, files: Files) {
         self.input_files.insert(path.to_owned(), files);
     }
 
@@ -257,18 +253,17 @@ impl Run {
     // ── Advancing time ──────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Updates the observer after an action has changed a machine.
-    #[deprecated = "RENAME observe"]
-    pub fn look(&mut self, id: NodeId) {
+    pub fn observe(&mut self, id: NodeId) {
         self.flush_trace();
         if let Some(machine) = self.world.machine(id) {
             self.effects.overlaps.on_event(machine, self.world.now());
-            self.observer.look(self.world.now(), machine);
+            self.observer.observe(self.world.now(), machine);
         }
     }
 
     /// Records messages and disk operations in the journal from now on. Disk operations are recorded from the next
     /// start of a process.
-    pub fn record_trace(&mut self, detail: Detail) {
+    pub fn record_trace(&mut self, detail: TraceOptions) {
         if detail.progress {
             self.observer.keep_progress();
         }
@@ -286,11 +281,16 @@ impl Run {
     }
 
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
-        let touched = self.world.touched().map(Machine::id);
-        if self.world.touched().and_then(Machine::down).is_some() {
+        let touched = self.world.touched_machine().map(Machine::id);
+        if self
+            .world
+            .touched_machine()
+            .and_then(Machine::down_reason)
+            .is_some()
+        {
             self.record_outages();
         }
-        if let Some(machine) = self.world.touched() {
+        if let Some(machine) = self.world.touched_machine() {
             self.observer
                 .observe_after(self.world.now(), machine, self.world.touched_thread());
             self.effects.overlaps.on_event(machine, self.world.now());
@@ -302,7 +302,7 @@ impl Run {
     }
 
     fn record_responses(&mut self) {
-        for (number, response) in self.world.take_answers() {
+        for (number, response) in self.world.take_admin_responses() {
             if let Some((node, command, kind)) = self.open_requests.remove(&number) {
                 self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
@@ -358,7 +358,7 @@ impl Run {
     }
 
     /// The description of the world.
-    pub fn setting(&self) -> &Setting {
+    pub fn setting(&self) -> &ClusterSpec {
         &self.setting
     }
 
@@ -368,14 +368,12 @@ impl Run {
     }
 
     /// The placeholders, such as `<dir 1>`, that replace random ids in output.
-    #[deprecated = "RENAME placeholders"]
-    pub fn roles(&self) -> &Roles {
+    pub fn placeholders(&self) -> &IdPlaceholders {
         &self.placeholders
     }
 
     /// The responses with their commands, in the order of arrival.
-    #[deprecated = "RENAME responses"]
-    pub fn answers(&self) -> &[(String, AdminResponse)] {
+    pub fn responses(&self) -> &[(String, AdminResponse)] {
         &self.responses
     }
 
@@ -402,8 +400,7 @@ impl Run {
     }
 
     /// Whether the latest response to an admin request reports success.
-    #[deprecated = "RENAME last_request_succeeded"]
-    pub fn is_granted(&self) -> bool {
+    pub fn last_request_succeeded(&self) -> bool {
         let last = self.responses.last();
         last.is_some_and(|(_, response)| code(response) == ResponseCode::NONE)
     }
@@ -452,7 +449,7 @@ impl Run {
 
     /// Records a declaration. The caller makes the corresponding change.
     pub fn record_declaration(&mut self, declaration: &Declaration) {
-        self.setting.take(declaration, &(0..0));
+        self.setting.apply(declaration, &(0..0));
     }
 
     pub fn observer_mut(&mut self) -> &mut Observer {

@@ -46,12 +46,13 @@ impl Run {
             return vec![id];
         }
         let nodes = self.machines().map(Machine::id);
-        nodes.filter(|id| self.means(selector, *id)).collect()
+        nodes
+            .filter(|id| self.selector_matches(selector, *id))
+            .collect()
     }
 
     /// Whether a selector matches this node. It allocates nothing, because conditions call it after every event.
-    #[deprecated = "RENAME selector_matches"]
-    pub fn means(&self, selector: NodeSelector, id: NodeId) -> bool {
+    pub fn selector_matches(&self, selector: NodeSelector, id: NodeId) -> bool {
         match selector {
             NodeSelector::Number(number) => number == id,
             NodeSelector::All => true,

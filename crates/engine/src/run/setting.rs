@@ -1,4 +1,4 @@
-//! [`Setting`]: collects declarations, and makes configurations and rules from them.
+//! [`ClusterSpec`]: collects declarations, and makes configurations and rules from them.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -14,6 +14,10 @@ use world::{EPOCH_MS, Wire};
 
 use super::bug_overrides::BugOverrides;
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ClusterSpec as Setting;
+
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";
 /// The port of every controller listener.
@@ -28,8 +32,7 @@ pub const DIRECTORY: &str = "/data";
     clippy::struct_excessive_bools,
     reason = "they are independent declarations"
 )]
-#[deprecated = "RENAME ClusterSpec"]
-pub struct Setting {
+pub struct ClusterSpec {
     pub seed: u64,
     pub controllers: Vec<NodeId>,
     /// Controllers that are not voters.
@@ -105,10 +108,10 @@ enum BugChange {
     Without,
 }
 
-impl Default for Setting {
+impl Default for ClusterSpec {
     /// Seed 1, no nodes, fixed delays, and release 4.4.0.
     fn default() -> Self {
-        Setting {
+        ClusterSpec {
             seed: 1,
             controllers: Vec::new(),
             observers: Vec::new(),
@@ -138,7 +141,7 @@ impl Default for Setting {
     }
 }
 
-impl Setting {
+impl ClusterSpec {
     /// Uses this release for every process, even if an action names another one.
     pub fn force_release(&mut self, release: Release) {
         self.bind(release);
@@ -169,8 +172,7 @@ impl Setting {
     }
 
     /// Adds and removes known bugs in every release, after the declarations.
-    #[deprecated = "RENAME override_bugs"]
-    pub fn force_quirks(&mut self, quirks: &BugOverrides) {
+    pub fn override_bugs(&mut self, quirks: &BugOverrides) {
         self.forced_bugs = quirks.clone();
     }
 
@@ -181,8 +183,7 @@ impl Setting {
     }
 
     /// Adds a declaration. `span` is its position, for errors in the configuration.
-    #[deprecated = "RENAME apply"]
-    pub fn take(&mut self, declaration: &Declaration, span: &Span) {
+    pub fn apply(&mut self, declaration: &Declaration, span: &Span) {
         let ids = |nodes: &[Spanned<NodeId>]| nodes.iter().map(|node| node.value).collect();
         if matches!(
             declaration,
@@ -307,7 +308,7 @@ impl Setting {
                 rules
             })
         } else {
-            CACHE.with(|recent| recent.get_or(&self.rules_key(release), build))
+            CACHE.with(|recent| recent.get_or_try_compute(&self.rules_key(release), build))
         };
         rules.vary(&self.variation);
         for change in &self.changes {
@@ -332,7 +333,7 @@ impl Setting {
         let hint = "`with` and --rule change every release; --with RELEASE+RULE=BEHAVIOUR changes only that one";
         self.rules(release)
             .check()
-            .map_err(|error| Problem::new(span.clone(), error.to_string()).suggesting(hint))
+            .map_err(|error| Problem::new(span.clone(), error.to_string()).with_suggestion(hint))
     }
 
     /// The cache key for the rules of a release and its known bugs, before any variation or change.
@@ -368,8 +369,9 @@ impl Setting {
         for text in lines.iter().flat_map(|(key, value)| [key, value]) {
             push_text(&mut key, text);
         }
-        CACHE
-            .with(|recent| recent.get_or(&key, || ServerConfig::parse(&self.rules(release), lines)))
+        CACHE.with(|recent| {
+            recent.get_or_try_compute(&key, || ServerConfig::parse(&self.rules(release), lines))
+        })
     }
 
     /// The `server.properties` of a node.
@@ -444,7 +446,7 @@ impl Setting {
             let message =
                 format!("node {node} is not a controller, and is not among the `brokers`");
             let problem = Problem::new(self.error_span(node, "process.roles"), message);
-            return Err(problem.suggesting(format!(
+            return Err(problem.with_suggestion(format!(
                 "declare it with `brokers {node}`, or let process.roles name controller"
             )));
         }

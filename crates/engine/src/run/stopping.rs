@@ -39,7 +39,7 @@ mod tests {
 
     use super::*;
     use crate::playback::{Options, run};
-    use crate::run::{Run, Setting};
+    use crate::run::{ClusterSpec, Run};
 
     fn scenario_completes() -> bool {
         let scenario = scenario::parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n");
@@ -49,7 +49,7 @@ mod tests {
 
     #[test]
     fn a_stop_interrupts_a_loop_without_events() {
-        let mut run = Run::new(Setting::default()).unwrap();
+        let mut run = Run::new(ClusterSpec::default()).unwrap();
         run.turns = 1;
         let rounds = || (0..1_000).for_each(|_| run.run_for(Time::from_secs(1)));
         assert_eq!(unless_stopped(|| true, rounds), None);
@@ -57,7 +57,7 @@ mod tests {
 
     #[test]
     fn a_loop_that_ignores_the_error_reaches_its_time() {
-        let mut run = Run::new(Setting::default()).unwrap();
+        let mut run = Run::new(ClusterSpec::default()).unwrap();
         let second = Time::from_secs(1);
         let result = until_stopped(|| true, || run.advance(second, &mut (), |_| false));
         assert!(result.is_err() && run.is_stopped());

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 
 use disk::regular::MAX_FILE_BYTES;
-use disk::tree::{Budget, Candidate, LimitExceeded, MAX_DEPTH, ReadFile, Reading, Want};
+use disk::tree::{Budget, Candidate, LimitExceeded, MAX_DEPTH, ReadFile, ReadPolicy, TreeContents};
 use disk::{EntryKind, Via, path};
 use tar::Entry;
 
@@ -18,7 +18,7 @@ const OVERHEAD_BYTES: u64 = 4 * 512;
 
 #[derive(Default)]
 pub(super) struct Pass {
-    pub(super) reading: Reading,
+    pub(super) reading: TreeContents,
     /// The requested files whose content is still missing, keyed by the member that stores it.
     pub(super) deferred: BTreeMap<String, Vec<ReadFile>>,
     /// Whether the requested files together exceed the budget.
@@ -31,7 +31,7 @@ pub(super) fn run_pass(
     limit: u64,
     eager_bytes: u64,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> Want,
+    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> Pass {
     let byte_limit = &ByteLimit::new(limit);
     let mut members = MemberReader {
@@ -58,7 +58,7 @@ pub(super) fn run_pass(
                 "the archive is damaged after {member_count} members: the rest cannot be unpacked"
             )
         };
-        members.pass.reading.leave_out("", reason);
+        members.pass.reading.add_skipped("", reason);
     }
     members.report_file_directory_conflicts();
     members.pass
@@ -66,7 +66,7 @@ pub(super) fn run_pass(
 
 struct MemberReader<'a> {
     budget: &'a mut Budget,
-    want: &'a mut dyn FnMut(&Candidate) -> Want,
+    want: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
     byte_limit: &'a ByteLimit,
     eager_bytes: u64,
     seen_entries: BTreeMap<String, EntryKind>,
@@ -81,9 +81,9 @@ impl MemberReader<'_> {
     fn read_all(&mut self, mut archive: tar::Archive<LimitedReader>) -> io::Result<()> {
         for entry in archive.entries_with_seek()? {
             if self.read_member(entry?)?
-                && let Err(error) = self.budget.entry()
+                && let Err(error) = self.budget.charge_entry()
             {
-                self.pass.reading.leave_out("", error);
+                self.pass.reading.add_skipped("", error);
                 return Ok(());
             }
             if self.pass.is_over_budget {
@@ -93,7 +93,7 @@ impl MemberReader<'_> {
         let mut rest = archive.into_inner();
         if rest.reached_eof {
             let reason = "the archive has no end-of-archive marker: it may be truncated";
-            self.pass.reading.leave_out("", reason);
+            self.pass.reading.add_skipped("", reason);
             return Ok(());
         }
         // Read to the end, so that the decoder verifies the trailing checksum.
@@ -110,27 +110,27 @@ impl MemberReader<'_> {
                 }
             }
         };
-        self.pass.reading.leave_out("", reason);
+        self.pass.reading.add_skipped("", reason);
         Ok(())
     }
 
     /// Handles one member. Returns whether it counts against the entry limit; all skipped files of a partition count as one.
     fn read_member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
         let (raw_name, kind) = describe(&mut entry)?;
-        let path = match (path::below(&raw_name), &kind) {
+        let path = match (path::sanitize_relative(&raw_name), &kind) {
             (_, Kind::Header) => return Ok(false),
             (_, Kind::IncrementalDirectory) => {
                 let reason = format!(
                     "it is an incremental archive, which lacks the unchanged files of {raw_name}"
                 );
-                self.pass.reading.leave_out("", reason);
+                self.pass.reading.add_skipped("", reason);
                 return Ok(true);
             }
             // This member is the packed directory itself.
             (_, Kind::Directory) if path::clean(&raw_name).is_empty() => return Ok(true),
             (Ok(path), _) => path,
             (Err(error), _) => {
-                self.pass.reading.leave_out(raw_name, error);
+                self.pass.reading.add_skipped(raw_name, error);
                 return Ok(true);
             }
         };
@@ -163,23 +163,23 @@ impl MemberReader<'_> {
             .clone()
             .ok()
             .or(is_topic.then_some(EntryKind::File { size: 0 }));
-        let want = candidate_kind.map_or(Want::Nothing, |kind| {
+        let want = candidate_kind.map_or(ReadPolicy::Nothing, |kind| {
             (self.want)(&Candidate {
                 path: &path,
                 kind,
                 via: Via::Name,
             })
         });
-        if is_topic && want == Want::Nothing {
+        if is_topic && want == ReadPolicy::Nothing {
             return Ok(std::mem::replace(&mut self.folder, folder.to_owned()) != folder);
         }
         match (entry_kind, self.seen_entries.get(&path)) {
-            (Err(reason), _) => self.pass.reading.leave_out(raw_name, reason),
+            (Err(reason), _) => self.pass.reading.add_skipped(raw_name, reason),
             (Ok(EntryKind::Directory), Some(EntryKind::Directory)) => {}
             (Ok(_), Some(_)) => self
                 .pass
                 .reading
-                .leave_out(path, "it appears in the archive twice"),
+                .add_skipped(path, "it appears in the archive twice"),
             (Ok(entry_kind), None) => {
                 self.seen_entries.insert(path.clone(), entry_kind);
                 if let Some(file) = self.admit(path, entry_kind, want) {
@@ -191,28 +191,30 @@ impl MemberReader<'_> {
     }
 
     /// Records an entry, or returns it if its content is to be read.
-    fn admit(&mut self, path: String, kind: EntryKind, want: Want) -> Option<ReadFile> {
+    fn admit(&mut self, path: String, kind: EntryKind, want: ReadPolicy) -> Option<ReadFile> {
         let reading = &mut self.pass.reading;
         match (want, kind) {
-            (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-            (Want::Refused(reason), _) => reading.leave_out(path, reason),
-            (Want::Whole, EntryKind::Directory) => reading.add_directory(path),
-            (_, EntryKind::Directory) => reading.leave_out(path, "a directory, not a regular file"),
-            (_, EntryKind::Special(special)) => reading.leave_out(path, special),
-            (Want::Name | Want::Openable, EntryKind::File { size }) => {
-                reading.add(ReadFile::named(path, size));
+            (ReadPolicy::Nothing, _) | (ReadPolicy::Name, EntryKind::Directory) => {}
+            (ReadPolicy::Refused(reason), _) => reading.add_skipped(path, reason),
+            (ReadPolicy::Whole, EntryKind::Directory) => reading.add_directory(path),
+            (_, EntryKind::Directory) => {
+                reading.add_skipped(path, "a directory, not a regular file");
+            }
+            (_, EntryKind::Special(special)) => reading.add_skipped(path, special),
+            (ReadPolicy::Name | ReadPolicy::Openable, EntryKind::File { size }) => {
+                reading.add(ReadFile::without_content(path, size));
             }
             _ if path.split('/').count() > MAX_DEPTH => {
-                reading.leave_out(path, LimitExceeded::Depth);
+                reading.add_skipped(path, LimitExceeded::Depth);
             }
-            (_, EntryKind::File { size }) => match self.budget.file(size) {
-                Ok(()) => return Some(ReadFile::named(path, size)),
+            (_, EntryKind::File { size }) => match self.budget.charge_file(size) {
+                Ok(()) => return Some(ReadFile::without_content(path, size)),
                 // This aborts the pass, so the error applies to the whole archive.
                 Err(error @ LimitExceeded::Bytes { .. }) => {
                     self.pass.is_over_budget = true;
-                    reading.leave_out("", format!("{path}: {error}"));
+                    reading.add_skipped("", format!("{path}: {error}"));
                 }
-                Err(error) => reading.leave_out(path, error),
+                Err(error) => reading.add_skipped(path, error),
             },
         }
         None
@@ -258,7 +260,7 @@ impl MemberReader<'_> {
         let length = content.len() as u64;
         if read.is_err() || length < size {
             let reason = format!("the archive ends after {length} of its {size} bytes");
-            self.pass.reading.leave_out(&file.path, reason);
+            self.pass.reading.add_skipped(&file.path, reason);
             return read.and_then(|()| Err(io::ErrorKind::UnexpectedEof.into()));
         }
         Ok(content)
@@ -276,7 +278,7 @@ impl MemberReader<'_> {
             if next.is_some_and(|(other, _)| other.starts_with(&prefix)) {
                 self.pass
                     .reading
-                    .leave_out(path, "it is a file and a directory in the archive");
+                    .add_skipped(path, "it is a file and a directory in the archive");
             }
         }
     }

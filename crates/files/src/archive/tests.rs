@@ -1,6 +1,6 @@
 use std::io::Write;
 
-use disk::tree::NotRead;
+use disk::tree::SkippedEntry;
 use tar::EntryType::{self, Regular};
 
 use super::*;
@@ -30,16 +30,18 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-fn read_all(bytes: &[u8]) -> Reading {
-    let packing = packing(bytes).unwrap_or(Packing::Plain);
+fn read_all(bytes: &[u8]) -> TreeContents {
+    let packing = detect_compression(bytes).unwrap_or(Compression::Plain);
     let (size, mut budget) = (bytes.len() as u64, Budget::default());
-    read(packing, bytes, size, &mut budget, &mut |_| Want::Whole)
+    read(packing, bytes, size, &mut budget, &mut |_| {
+        ReadPolicy::Whole
+    })
 }
 
 fn files_and_errors(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
-    let (files, errors) = read_all(bytes).parts();
+    let (files, errors) = read_all(bytes).into_parts();
     let names = files.into_iter().map(|file| file.path).collect();
-    (names, errors.iter().map(NotRead::to_string).collect())
+    (names, errors.iter().map(SkippedEntry::to_string).collect())
 }
 
 #[track_caller]
@@ -51,15 +53,15 @@ fn assert_reported(errors: &[String], text: &str) {
 #[test]
 fn plain_and_compressed_archives_have_the_same_content() {
     let plain = tar_of(&[("./a", b"first"), ("d/b", b"second")]);
-    assert_eq!(packing(&plain), Some(Packing::Plain));
-    let files = read_all(&plain).whole().unwrap();
+    assert_eq!(detect_compression(&plain), Some(Compression::Plain));
+    let files = read_all(&plain).into_complete_files().unwrap();
     assert_eq!(files[1].content.as_deref(), Some(&b"second"[..]));
     let compressed = gzip(&plain);
-    assert_eq!(packing(&compressed), Some(Packing::Gzip));
+    assert_eq!(detect_compression(&compressed), Some(Compression::Gzip));
     assert_eq!(read_all(&compressed), read_all(&plain));
     let concatenated = [gzip(&plain[..700]), gzip(&plain[700..])].concat();
     assert_eq!(read_all(&concatenated), read_all(&plain));
-    assert_eq!(packing(b"quorum-state"), None);
+    assert_eq!(detect_compression(b"quorum-state"), None);
 }
 
 #[test]
@@ -93,7 +95,7 @@ fn data_after_the_end_marker_is_reported() {
     assert_eq!(files, ["a"]);
     assert_eq!(errors, ["data follows the end-of-archive marker"]);
     let padded = [archive, vec![0; 20_000]].concat();
-    assert!(read_all(&padded).whole().is_ok());
+    assert!(read_all(&padded).into_complete_files().is_ok());
 }
 
 #[test]
@@ -101,7 +103,9 @@ fn only_zeros_may_follow_the_last_gzip_member() {
     let compressed = gzip(&tar_of(&[("a", b"first")]));
     for (tail, is_complete) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
         assert_eq!(
-            read_all(&[&compressed, tail].concat()).whole().is_ok(),
+            read_all(&[&compressed, tail].concat())
+                .into_complete_files()
+                .is_ok(),
             is_complete
         );
     }
@@ -222,7 +226,7 @@ fn a_sparse_map_must_fit_its_data() {
         builder.append_pax_extensions(records).unwrap();
         append(&mut builder, "s", Regular, b"ab");
         read_all(&builder.into_inner().unwrap())
-            .whole()
+            .into_complete_files()
             .ok()?
             .remove(0)
             .content
@@ -245,12 +249,12 @@ fn a_sparse_map_must_fit_its_data() {
 fn partitions_do_not_count_against_the_unpacked_size() {
     let fits = |name: &str| {
         let archive = tar_of(&[(name, &vec![0; 100_000])]);
-        let input = stream(Packing::Plain, archive.as_slice());
+        let input = stream(Compression::Plain, archive.as_slice());
         run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
-            Want::Nothing
+            ReadPolicy::Nothing
         })
         .reading
-        .whole()
+        .into_complete_files()
         .is_ok()
     };
     assert!(

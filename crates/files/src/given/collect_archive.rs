@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
-use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents};
 use disk::{EntryKind, Via, path};
 use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
-use world::{FoundDirectory, WantIn};
+use world::{EntryFilter, ScannedDirectory};
 
 use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
 use super::host_copy::missing_directory;
@@ -93,9 +93,9 @@ impl CollectArchive {
         let is_collected = Self::is_collect_archive(file);
         let mut want = |_: &Candidate| {
             if is_collected {
-                Want::Whole
+                ReadPolicy::Whole
             } else {
-                Want::Nothing
+                ReadPolicy::Nothing
             }
         };
         let result = archive::open(Path::new(file), &mut Budget::default(), &mut want);
@@ -104,7 +104,7 @@ impl CollectArchive {
         })?;
         let (_, reading) =
             result.ok_or_else(|| corrupt("it does not begin like a .tar.gz".to_owned()))?;
-        let (files, not_read) = reading.parts();
+        let (files, not_read) = reading.into_parts();
         if let Some(damage) = not_read
             .iter()
             .find(|member| is_collected || member.path.is_empty())
@@ -148,7 +148,7 @@ impl CollectArchive {
     }
 
     /// The files that a server needs, and that could not be read.
-    pub(super) fn unread(&self) -> Vec<NotRead> {
+    pub(super) fn unread(&self) -> Vec<SkippedEntry> {
         self.manifest.unread()
     }
 
@@ -220,13 +220,13 @@ impl CollectArchive {
     }
 
     /// The wanted entries of a directory. A file whose content was left out is empty.
-    pub(super) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
+    pub(super) fn read(&self, dir: &str, want: &mut EntryFilter) -> ScannedDirectory {
         let entry = self
             .existing_dirs()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
         let reading = entry
             .map(|(directory, content)| content.read(directory, &mut |entry| want(dir, entry)));
-        FoundDirectory {
+        ScannedDirectory {
             dir: dir.to_owned(),
             place: dir.to_owned(),
             reading: reading.ok_or_else(|| missing_directory(dir)),
@@ -235,8 +235,12 @@ impl CollectArchive {
 }
 
 impl Content {
-    fn read(&self, directory: &Directory, want: &mut dyn FnMut(&Candidate) -> Want) -> Reading {
-        let mut reading = Reading::default();
+    fn read(
+        &self,
+        directory: &Directory,
+        want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    ) -> TreeContents {
+        let mut reading = TreeContents::default();
         let via = if directory.has_links {
             Via::Link
         } else {
@@ -246,9 +250,9 @@ impl Content {
         let folders = self.folders.iter().map(|folder| &folder.name);
         for path in folders.chain(&directory.metadata_logs) {
             match want(path, EntryKind::Directory) {
-                Want::Whole => reading.add_directory(path),
-                Want::File | Want::Openable => {
-                    reading.leave_out(path, "a directory, not a regular file");
+                ReadPolicy::Whole => reading.add_directory(path),
+                ReadPolicy::File | ReadPolicy::Openable => {
+                    reading.add_skipped(path, "a directory, not a regular file");
                 }
                 _ => {}
             }
@@ -270,15 +274,15 @@ impl Content {
             .iter()
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
-            if let Want::Whole | Want::File = want(&path, EntryKind::File { size }) {
+            if let ReadPolicy::Whole | ReadPolicy::File = want(&path, EntryKind::File { size }) {
                 reading.add(ReadFile {
                     content: Some(content),
-                    ..ReadFile::named(path, size)
+                    ..ReadFile::without_content(path, size)
                 });
             }
         }
         for (path, why) in &directory.unread {
-            reading.leave_out(path, why);
+            reading.add_skipped(path, why);
         }
         reading
     }

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use disk::path;
-use disk::tree::NotRead;
+use disk::tree::SkippedEntry;
 use raft_log::SegmentOffsets;
 use serde::{Deserialize, Serialize};
 
-use crate::segment_end::Unread;
+use crate::segment_end::UnreadReason;
 
 pub(super) const VERSION: u64 = 1;
 /// The first member, which holds the version as a decimal number.
@@ -46,9 +46,9 @@ pub(super) struct Manifest {
 
 impl Manifest {
     /// The unread files of all directories, with their paths on the host.
-    pub(super) fn unread(&self) -> Vec<NotRead> {
+    pub(super) fn unread(&self) -> Vec<SkippedEntry> {
         let unread = self.directories.iter().flat_map(|directory| {
-            directory.unread.iter().map(|(file, why)| NotRead {
+            directory.unread.iter().map(|(file, why)| SkippedEntry {
                 path: path::join(&directory.path, file),
                 why: why.clone(),
             })
@@ -121,11 +121,11 @@ pub(super) enum Log {
         #[serde(default)]
         samples: Vec<((i64, i32), u16)>,
     },
-    Unknown(Unread),
+    Unknown(UnreadReason),
 }
 
-impl From<Result<SegmentOffsets, Unread>> for Log {
-    fn from(summary: Result<SegmentOffsets, Unread>) -> Self {
+impl From<Result<SegmentOffsets, UnreadReason>> for Log {
+    fn from(summary: Result<SegmentOffsets, UnreadReason>) -> Self {
         summary.map_or_else(Log::Unknown, |summary| Log::Known {
             offsets: summary.offsets,
             gaps: summary.gaps,
@@ -139,7 +139,7 @@ impl From<Result<SegmentOffsets, Unread>> for Log {
     }
 }
 
-impl From<Log> for Result<SegmentOffsets, Unread> {
+impl From<Log> for Result<SegmentOffsets, UnreadReason> {
     fn from(log: Log) -> Self {
         match log {
             Log::Unknown(reason) => Err(reason),

@@ -9,7 +9,7 @@ use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::node_source::NodeSource;
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 
 type Node = (NodeSource, ServerConfig, Directories);
 
@@ -17,7 +17,7 @@ type Node = (NodeSource, ServerConfig, Directories);
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
     for at in 0..nodes.len() {
         let a = &nodes[at];
-        let mut unverified: Vec<NotChecked> =
+        let mut unverified: Vec<UncheckedInput> =
             unknown_bootstrap_host(a, nodes).into_iter().collect();
         unverified.extend(foreign_bind_addresses(a));
         for b in nodes.iter().filter(|b| b.1.node_id != a.1.node_id) {
@@ -48,7 +48,7 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
         && !source.not_checked.iter().any(|item| {
             matches!(
                 item,
-                NotChecked::CustomCommand { .. } | NotChecked::UnsetVariables { .. }
+                UncheckedInput::CustomCommand { .. } | UncheckedInput::UnsetVariables { .. }
             )
         })
 }
@@ -61,12 +61,12 @@ fn mark_unknown_hosts(source: &mut NodeSource) {
         .map(|service| service.project_hosts.clone())
         .unwrap_or_default();
     for item in &mut source.not_checked {
-        if let NotChecked::HostName { host, service } = item.clone()
+        if let UncheckedInput::HostName { host, service } = item.clone()
             && !host.contains(['.', ':', '$'])
             && !is_loopback(&host)
             && !project_hosts.contains(&host.to_lowercase())
         {
-            *item = NotChecked::UnknownHost { host, service };
+            *item = UncheckedInput::UnknownHost { host, service };
         }
     }
 }
@@ -135,7 +135,7 @@ fn controller_host<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
     let host = listener
         .host
         .as_deref()
-        .filter(|_| !listener.binds_everywhere());
+        .filter(|_| !listener.binds_all_interfaces());
     host.or(to.0.service()?.name.as_deref())
 }
 
@@ -200,13 +200,13 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
 }
 
 /// A connection that works only if something outside the Compose files makes it work.
-fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
+fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
     let (client, server) = (isolated_service(from)?, isolated_service(to)?);
     let service = server.name.clone()?;
     let is_unverified = |host: &&str| !server.is_reachable_from(client, host);
     if let Some(host) = controller_host(from, to).filter(is_unverified) {
         let host = host.to_owned();
-        return Some(NotChecked::HostName { host, service });
+        return Some(UncheckedInput::HostName { host, service });
     }
     let listener =
         to.1.advertised_broker_listener(&from.1.inter_broker_listener_name()?)?;
@@ -217,11 +217,11 @@ fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
         .filter(|host| !is_loopback(host))
         .unwrap_or(&service);
     let host = Some(host).filter(is_unverified)?.to_owned();
-    Some(NotChecked::BrokerHostName { host, service })
+    Some(UncheckedInput::BrokerHostName { host, service })
 }
 
 /// Reports the listener hosts that are not known addresses of the node's container, which may therefore fail to bind them.
-fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
+fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
     node.1.listeners.iter().filter_map(|listener| {
         let (container, host) = (isolated_service(node)?, listener.host.clone()?);
         let is_any = host
@@ -229,12 +229,12 @@ fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
             .is_ok_and(|address: IpAddr| address.is_unspecified());
         let service = container.name.clone()?;
         (!is_any && !is_loopback(&host) && !container.is_named(&host))
-            .then_some(NotChecked::BindAddress { host, service })
+            .then_some(UncheckedInput::BindAddress { host, service })
     })
 }
 
 /// Reports a broker without static voters if none of its bootstrap servers names a controller service.
-fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
+fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<UncheckedInput> {
     let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
     let client = isolated_service(from)
         .filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
@@ -252,5 +252,5 @@ fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
             .iter()
             .any(|server| service.is_reachable_from(client, &server.host))
     });
-    (!is_found).then_some(NotChecked::HostName { host, service })
+    (!is_found).then_some(UncheckedInput::HostName { host, service })
 }

@@ -4,10 +4,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use config::ServerConfig;
-use disk::tree::{Budget, NotRead, read_tree};
+use disk::tree::{Budget, SkippedEntry, read_tree};
 use disk::{ReadOnlyDisk, StdDisk, path};
 use terminal::Diagnosis;
-use world::{FoundDirectory, WantIn};
+use world::{EntryFilter, ScannedDirectory};
 
 use super::collect_archive::CollectArchive;
 use super::container::mounts::Mount;
@@ -134,7 +134,7 @@ impl Directories {
     }
 
     /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
-    pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<NotRead> {
+    pub(super) fn oversized_files(&self, budget: &mut Budget) -> Vec<SkippedEntry> {
         let files: Vec<(String, u64)> = match self {
             Self::Archive(archive, _) => archive.sizes(),
             Self::Copied(copy, dirs) => dirs.iter().flat_map(|dir| copy.log_files(dir)).collect(),
@@ -147,15 +147,19 @@ impl Directories {
             }
         };
         let excess = |(path, size)| {
-            Some(NotRead {
+            Some(SkippedEntry {
                 path,
-                why: budget.file(size).err()?.to_string(),
+                why: budget.charge_file(size).err()?.to_string(),
             })
         };
         files.into_iter().filter_map(excess).collect()
     }
 
-    pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
+    pub(super) fn read(
+        &self,
+        budget: &mut Budget,
+        want: &mut EntryFilter,
+    ) -> Vec<ScannedDirectory> {
         let dir_mounts = match self {
             Self::Archive(archive, paths) => {
                 return paths.iter().map(|dir| archive.read(dir, want)).collect();
@@ -174,7 +178,7 @@ impl Directories {
                 ),
                 _ => (dir, Err(missing_directory(dir))),
             };
-            FoundDirectory {
+            ScannedDirectory {
                 dir: dir.clone(),
                 place: host_path.clone(),
                 reading,

@@ -15,7 +15,7 @@ use super::container::mounts::Mount;
 use super::container::service::{Service, Startup};
 use super::entry_point_exit::{Cause, EntryPointExit};
 use super::node_source::{Container, NodeSource};
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 use super::storage;
 
 const ADVERTISED: &str = "KAFKA_ADVERTISED_LISTENERS";
@@ -41,7 +41,7 @@ pub(super) fn run(
         }
         source
             .not_checked
-            .extend((!parts.is_empty()).then_some(NotChecked::ComposeParts { parts }));
+            .extend((!parts.is_empty()).then_some(UncheckedInput::ComposeParts { parts }));
     }
     let cause = storage::format(source, config, disk, clock_ms).err()?;
     let image = source.entry_point().map(|container| container.image);

@@ -10,7 +10,7 @@ use super::container::image::Image;
 use super::container::service::{Service, Startup};
 use super::container::{compose, env_file};
 use super::node_source::{NodeSource, Participation};
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 use super::validation::zookeeper_mode_error;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log, text_file};
@@ -195,7 +195,7 @@ fn services(
     let parts: Vec<_> = unreadable.chain(zookeeper_services).collect();
     first
         .not_checked
-        .extend((!parts.is_empty()).then_some(NotChecked::ComposeParts { parts }));
+        .extend((!parts.is_empty()).then_some(UncheckedInput::ComposeParts { parts }));
     if !others.is_empty() && selected.is_none() {
         let others = others.join(", ");
         first.notes.push(format!(
@@ -221,14 +221,14 @@ pub(super) fn select(
         };
         match node.participation {
             _ if nodes.iter().any(is_same) => {}
-            Participation::NoContainer => stopped.push(NotChecked::NoContainer { service }),
+            Participation::NoContainer => stopped.push(UncheckedInput::NoContainer { service }),
             _ if is_requested(&node) => nodes.push(node),
             _ => brokers.push(service),
         }
     }
     if let Some(first) = nodes.first_mut() {
         first.not_checked.extend(
-            (!brokers.is_empty()).then_some(NotChecked::BrokerServices { services: brokers }),
+            (!brokers.is_empty()).then_some(UncheckedInput::BrokerServices { services: brokers }),
         );
         first.not_checked.extend(stopped);
     }

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use config::meta_properties;
-use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents, read_tree};
 use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 use terminal::Diagnosis;
-use world::{FoundDirectory, WantIn};
+use world::{EntryFilter, ScannedDirectory};
 
 use super::metadata_logs::{self, MetadataLogs};
 use crate::limits::MAX_CONFIG_BYTES;
@@ -41,7 +41,7 @@ enum CopyKind {
         directories: BTreeMap<String, DirKind>,
         /// The files of all metadata logs with their sizes, by relative path.
         log_files: Vec<(String, u64)>,
-        not_read: Vec<NotRead>,
+        not_read: Vec<SkippedEntry>,
     },
 }
 
@@ -80,8 +80,8 @@ impl HostCopy {
         let mut directories = BTreeMap::new();
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
         let mut record = |entry: &Candidate| {
-            let Some(path) = archive::inside(entry.path, &subdir) else {
-                return Want::Nothing;
+            let Some(path) = archive::strip_subdir(entry.path, &subdir) else {
+                return ReadPolicy::Nothing;
             };
             record_directories(&mut directories, path, entry.kind);
             if let Some(dir) = metadata_logs::directory_of(path) {
@@ -90,8 +90,8 @@ impl HostCopy {
             }
             let is_meta = entry.name() == meta_properties::FILE_NAME;
             match entry.kind {
-                EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => Want::File,
-                _ => Want::Nothing,
+                EntryKind::File { size } if is_meta && size <= MAX_CONFIG_BYTES => ReadPolicy::File,
+                _ => ReadPolicy::Nothing,
             }
         };
         // Listing uses a separate budget, so that the caller's budget remains available for file contents.
@@ -102,9 +102,9 @@ impl HostCopy {
                     .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
             );
         };
-        let (files, not_read) = listing.parts();
+        let (files, not_read) = listing.into_parts();
         for file in files {
-            if let Some(member) = archive::inside(&file.path, &subdir) {
+            if let Some(member) = archive::strip_subdir(&file.path, &subdir) {
                 let owner = file.content.as_ref().and_then(metadata_logs::owner);
                 logs.insert(path::parent(member).to_owned(), owner);
             }
@@ -157,7 +157,7 @@ impl HostCopy {
         let Some(first) = located_dirs.first() else {
             return Vec::new();
         };
-        let host_path = path::without_dots(&first.dir);
+        let host_path = path::normalize(&first.dir);
         let root = host_path.strip_suffix(&first.subpath).unwrap_or_default();
         let others = self.logs.iter().filter(|(subpath, owner)| {
             owner.is_none_or(|owner| owner == node)
@@ -195,7 +195,7 @@ impl HostCopy {
         (located_dirs.dir_kind != DirKind::Missing).then(|| root.join(&located_dirs.subpath))
     }
 
-    fn not_found_error(&self, dirs: &[String], links: &[NotRead]) -> Diagnosis {
+    fn not_found_error(&self, dirs: &[String], links: &[SkippedEntry]) -> Diagnosis {
         let not_read = match &self.kind {
             CopyKind::Directory => links,
             CopyKind::Archive { not_read, .. } => not_read.as_slice(),
@@ -205,7 +205,7 @@ impl HostCopy {
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
         }
-        let logs = self.logs.keys().map(|subpath| NotRead {
+        let logs = self.logs.keys().map(|subpath| SkippedEntry {
             path: path::join(&self.path, subpath),
             why: "it holds a metadata log or is formatted; if it is this node's log directory, name it with --data"
                 .to_owned(),
@@ -216,8 +216,8 @@ impl HostCopy {
                 "a directory that holds {}: the log directory, one above it, or a copy of the host's tree",
                 meta_properties::FILE_NAME
             ))
-            .found_each(not_read)
-            .found_each(&logs.collect::<Vec<_>>())
+            .with_unreadable(not_read)
+            .with_unreadable(&logs.collect::<Vec<_>>())
     }
 
     /// Returns `(Some(archive), path in the archive)` for an archived directory, or else `(None, local path)`.
@@ -230,7 +230,7 @@ impl HostCopy {
         }
     }
 
-    fn dir_kind(&self, subpath: &str, links: &mut Vec<NotRead>) -> DirKind {
+    fn dir_kind(&self, subpath: &str, links: &mut Vec<SkippedEntry>) -> DirKind {
         match &self.kind {
             CopyKind::Directory => dir_kind_on_disk(&self.path, subpath, links),
             CopyKind::Archive { directories, .. } => directories
@@ -245,8 +245,8 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        want: &mut WantIn,
-    ) -> Vec<FoundDirectory> {
+        want: &mut EntryFilter,
+    ) -> Vec<ScannedDirectory> {
         let readings = match &self.kind {
             CopyKind::Directory => self.read_directories(located_dirs, budget, want),
             CopyKind::Archive { file, subdir, .. } => {
@@ -258,7 +258,7 @@ impl HostCopy {
                 .trim_end_matches('/')
                 .to_owned();
             let missing = missing_directory(&place);
-            FoundDirectory {
+            ScannedDirectory {
                 dir: directory.dir.clone(),
                 place,
                 reading: match directory.dir_kind {
@@ -274,20 +274,20 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        want: &mut WantIn,
-    ) -> Vec<Result<Reading, DiskError>> {
+        want: &mut EntryFilter,
+    ) -> Vec<Result<TreeContents, DiskError>> {
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
         let read = |directory: &LocatedDir| {
             if directory.dir_kind == DirKind::Missing {
-                return Ok(Reading::default());
+                return Ok(TreeContents::default());
             }
             let place = path::join(&self.path, &directory.subpath);
             read_tree(&mut disk, &place, budget, &mut |entry| match (
                 want(&directory.dir, entry),
                 entry.via,
             ) {
-                (Want::Nothing, _) => Want::Nothing,
-                (_, Via::Link) => Want::Refused(SYMLINK_REFUSAL),
+                (ReadPolicy::Nothing, _) => ReadPolicy::Nothing,
+                (_, Via::Link) => ReadPolicy::Refused(SYMLINK_REFUSAL),
                 (policy, Via::Name) => policy,
             })
         };
@@ -308,21 +308,24 @@ fn read_archive(
     subdir: &str,
     located_dirs: &[LocatedDir],
     budget: &mut Budget,
-    want: &mut WantIn,
-) -> Vec<Result<Reading, DiskError>> {
+    want: &mut EntryFilter,
+) -> Vec<Result<TreeContents, DiskError>> {
     let mut policy = |path: &str, kind: EntryKind| {
-        containing_directory(path, subdir, located_dirs).map_or(Want::Nothing, |(at, path)| {
-            let via = Via::Name;
-            want(&located_dirs[at].dir, &Candidate { path, kind, via })
-        })
+        containing_directory(path, subdir, located_dirs).map_or(
+            ReadPolicy::Nothing,
+            |(at, path)| {
+                let via = Via::Name;
+                want(&located_dirs[at].dir, &Candidate { path, kind, via })
+            },
+        )
     };
     let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
-    let mut readings = vec![Reading::default(); located_dirs.len()];
+    let mut readings = vec![TreeContents::default(); located_dirs.len()];
     let reading = match read {
         Ok(read) => read.map(|(_, reading)| reading).unwrap_or_default(),
         Err(error) => {
-            let mut reading = Reading::default();
-            reading.leave_out("", error);
+            let mut reading = TreeContents::default();
+            reading.add_skipped("", error);
             reading
         }
     };
@@ -331,7 +334,7 @@ fn read_archive(
             readings[at].add_directory(path);
         }
     }
-    let (files, not_read) = reading.parts();
+    let (files, not_read) = reading.into_parts();
     for file in files {
         if let Some((at, path)) = containing_directory(&file.path, subdir, located_dirs) {
             let path = path.to_owned();
@@ -339,16 +342,16 @@ fn read_archive(
         }
     }
     for unread in not_read {
-        let Ok(path) = path::below(&unread.path) else {
+        let Ok(path) = path::sanitize_relative(&unread.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
-            readings[0].leave_out(unread.path, unread.why);
+            readings[0].add_skipped(unread.path, unread.why);
             continue;
         };
         let as_file = policy(&path, EntryKind::File { size: 0 });
-        if let (Want::Whole | Want::File, Some((at, path))) =
+        if let (ReadPolicy::Whole | ReadPolicy::File, Some((at, path))) =
             (as_file, containing_directory(&path, subdir, located_dirs))
         {
-            readings[at].leave_out(path, unread.why);
+            readings[at].add_skipped(path, unread.why);
         }
     }
     readings.into_iter().map(Ok).collect()
@@ -361,10 +364,10 @@ fn containing_directory<'a>(
     subdir: &str,
     located_dirs: &[LocatedDir],
 ) -> Option<(usize, &'a str)> {
-    let path = archive::inside(member, subdir)?;
+    let path = archive::strip_subdir(member, subdir)?;
     let candidates = located_dirs.iter().enumerate();
     let candidates = candidates
-        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.subpath)?)));
+        .filter_map(|(at, directory)| Some((at, archive::strip_subdir(path, &directory.subpath)?)));
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 
@@ -392,7 +395,7 @@ fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str,
 }
 
 /// The kind of a directory on this machine. Links on the path are not followed.
-fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<NotRead>) -> DirKind {
+fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<SkippedEntry>) -> DirKind {
     let mut path = PathBuf::from(root);
     for name in subpath.split('/').filter(|name| !name.is_empty()) {
         path.push(name);
@@ -400,7 +403,7 @@ fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<NotRead>) -> DirK
             return DirKind::Missing;
         };
         if entry.is_symlink() {
-            links.push(NotRead {
+            links.push(SkippedEntry {
                 path: path.display().to_string(),
                 why: SYMLINK_REFUSAL.to_owned(),
             });
@@ -419,7 +422,7 @@ fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<NotRead>) -> DirK
 
 /// The components of a path, beginning with the outermost directory.
 fn components(dir: &str) -> Vec<String> {
-    let path = path::without_dots(dir);
+    let path = path::normalize(dir);
     let names = path
         .split('/')
         .filter(|name| !name.is_empty() && *name != "..");

@@ -62,7 +62,7 @@ pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
 pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
     match kind {
         EntryKind::File { size }
-            if FileKind::of_name(path::file_name(&file)) != FileKind::Index =>
+            if FileKind::from_name(path::file_name(&file)) != FileKind::Index =>
         {
             Some((file, size))
         }

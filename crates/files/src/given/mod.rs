@@ -31,7 +31,7 @@ mod validation;
 use std::str::FromStr;
 
 use clap::Args;
-use disk::tree::{Budget, NotRead};
+use disk::tree::{Budget, SkippedEntry};
 use records::NodeId;
 use releases::Rules;
 use scenario::limits::MAX_NODES;
@@ -44,12 +44,16 @@ use self::directories::Directories;
 pub use self::entry_point_exit::EntryPointExit;
 use self::node_files::NodeFile;
 use self::node_source::{NodeSource, Participation};
-pub use self::not_checked::NotChecked;
+pub use self::not_checked::UncheckedInput;
 pub use self::setting::Setting;
-pub use self::subject::Subject;
+pub use self::subject::InputNode;
 #[doc(hidden)]
 pub use crate::compat::{Gathered, standing};
-use crate::system_draws::SystemDraws;
+use crate::system_draws::SystemEntropy;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{InputNode as Subject, Timestamp as Moment, UncheckedInput as NotChecked};
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Args)]
@@ -75,7 +79,7 @@ pub struct NodesArgs {
     pub cluster_id: Option<String>,
     /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z. Archives of collect bring their own [default: today]
     #[arg(long, value_name = "TIME")]
-    pub now: Option<Moment>,
+    pub now: Option<Timestamp>,
 }
 
 fn unformatted_id(text: &str) -> Result<i32, &'static str> {
@@ -121,16 +125,15 @@ impl FromStr for DataLocation {
 
 /// A calendar time in ms since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Timestamp"]
-pub struct Moment(pub i64);
+pub struct Timestamp(pub i64);
 
-impl FromStr for Moment {
+impl FromStr for Timestamp {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
         moment::parse(text)
-            .map(Moment)
-            .ok_or_else(|| format!("`{text}` is not {}", moment::FORM))
+            .map(Timestamp)
+            .ok_or_else(|| format!("`{text}` is not {}", moment::FORMAT_HINT))
     }
 }
 
@@ -142,7 +145,7 @@ impl NodesArgs {
     /// run gives the same result all day.
     pub fn clock_ms(&self) -> i64 {
         let today = || {
-            let now_ms = SystemDraws.now_ms();
+            let now_ms = SystemEntropy.now_ms();
             now_ms - now_ms.rem_euclid(DAY_MS)
         };
         self.now.map_or_else(today, |moment| moment.0)
@@ -154,7 +157,7 @@ impl NodesArgs {
         &self,
         releases: &[Rules],
         console: &mut Console,
-    ) -> Result<Vec<Subject>, CommandError> {
+    ) -> Result<Vec<InputNode>, CommandError> {
         self.read_with_archives(&[], releases, console)
     }
 
@@ -164,7 +167,7 @@ impl NodesArgs {
         archives: &[String],
         releases: &[Rules],
         console: &mut Console,
-    ) -> Result<Vec<Subject>, CommandError> {
+    ) -> Result<Vec<InputNode>, CommandError> {
         let (sources, mut known_ids) = self.sources(archives)?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
         let (mut nodes, mut size_budget) = (Vec::new(), Budget::default());
@@ -199,9 +202,9 @@ impl NodesArgs {
             .collect();
         let mut budget = Budget::default();
         let read = |(source, config, directories)| {
-            Subject::read(source, config, &directories, &mut budget, self.clock_ms())
+            InputNode::read(source, config, &directories, &mut budget, self.clock_ms())
         };
-        let mut subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
+        let mut subjects: Vec<InputNode> = nodes.into_iter().map(read).collect();
         let not_read = subjects
             .iter()
             .map(|subject| (subject.node(), subject.loaded.not_read.as_slice()));
@@ -319,7 +322,7 @@ fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Dire
 }
 
 /// Fails if any file could not be read. Treating such a file as missing would give a wrong result.
-fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
+fn check_fully_read(unread_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(), Diagnosis> {
     let (mut nodes, mut not_read) = (Vec::new(), Vec::new());
     for (node, entries) in unread_by_node {
         if !entries.is_empty() {
@@ -337,18 +340,18 @@ fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagn
     Err(Diagnosis::new(format!(
         "the directories of {which_nodes} could not be read completely, so nothing is rehearsed"
     ))
-    .found_each(&not_read)
+    .with_unreadable(&not_read)
     .advice("rehearse on a copy that can be read; docs/limits.md lists the limits"))
 }
 
 /// Rejects missing directories unless the node is listed in `--unformatted`, and rejects formatted nodes that are listed.
-fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<(), Diagnosis> {
+fn check_directories_exist(unformatted: &[i32], subjects: &[InputNode]) -> Result<(), Diagnosis> {
     for subject in subjects {
         let missing = &subject.loaded.missing;
         let (id, path) = (subject.id(), subject.config_path.as_str());
         let is_unformatted = unformatted.contains(&subject.node().0);
         if !missing.is_empty() && !is_unformatted && !subject.is_collected() {
-            let reasons = missing.iter().map(|dir| NotRead {
+            let reasons = missing.iter().map(|dir| SkippedEntry {
                 path: dir.clone(),
                 why: subject.missing_reason(dir),
             });
@@ -356,7 +359,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
                 "a directory of node {id} does not exist, so nothing is rehearsed"
             ))
             .at(path)
-            .found_each(&reasons.collect::<Vec<_>>())
+            .with_unreadable(&reasons.collect::<Vec<_>>())
             .advice(format!(
                 "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}; --new-cluster needs no directories"
             )));
@@ -375,7 +378,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
 }
 
 /// Rejects an unformatted node with an unknown command, because the result depends on whether that command formats it.
-fn check_formatted(subject: &Subject) -> Result<(), Diagnosis> {
+fn check_formatted(subject: &InputNode) -> Result<(), Diagnosis> {
     if subject.exit.is_some() || subject.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
     }

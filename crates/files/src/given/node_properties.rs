@@ -29,7 +29,7 @@ impl NodeProperties {
         result.notes.extend(
             byte_order_mark_problem(&properties).map(|problem| format!("{file}: {problem}")),
         );
-        for (line, key, value) in properties.numbered() {
+        for (line, key, value) in properties.iter_with_line_numbers() {
             result.set(key, value, Some(Setting::property(key, file, Some(line))));
         }
         Ok(result)

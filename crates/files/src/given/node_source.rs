@@ -13,9 +13,9 @@ use super::container::mounts::Mount;
 use super::container::service::{Service, Startup};
 use super::container::{bitnami, properties};
 use super::node_properties::NodeProperties;
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 use super::setting::Setting;
-use crate::config_file::read_named;
+use crate::config_file::read_referenced_file;
 use crate::misplaced_secret::{has_secret, masked_name};
 
 /// Properties that no release has validated yet, and where they came from.
@@ -30,7 +30,7 @@ pub(super) struct NodeSource {
     /// Whether JAAS passwords must be replaced by checksums, to be comparable with those of nodes from `collect` archives.
     pub(super) compares_with_archive: bool,
     pub(super) notes: Vec<String>,
-    pub(super) not_checked: Vec<NotChecked>,
+    pub(super) not_checked: Vec<UncheckedInput>,
     /// Why a config provider would fail if the node ran on this machine.
     pub(super) local_failure: Option<Diagnosis>,
     pub(super) participation: Participation,
@@ -93,7 +93,7 @@ impl NodeSource {
     pub(super) fn has_continuations(&self, file: &str) -> bool {
         match &self.archive {
             Some(archive) => archive.has_continuations(),
-            None => read_named(file)
+            None => read_referenced_file(file)
                 .unwrap_or_default()
                 .windows(2)
                 .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r'])),
@@ -155,26 +155,26 @@ impl NodeSource {
 
         let mut not_checked = Vec::new();
         if let Some(name) = service.name.clone().filter(|_| start != Startup::Image) {
-            not_checked.push(NotChecked::CustomCommand { service: name });
+            not_checked.push(UncheckedInput::CustomCommand { service: name });
         }
         if is_unknown {
             let image = service
                 .image
                 .clone()
                 .unwrap_or_else(|| format!("of {}", service.file));
-            not_checked.push(NotChecked::UnknownImage { image });
+            not_checked.push(UncheckedInput::UnknownImage { image });
         }
         let non_empty = |names: Vec<String>| (!names.is_empty()).then_some(names);
         not_checked.extend(
             non_empty(environment.unset.iter().cloned().collect())
-                .map(|names| NotChecked::UnsetVariables { names }),
+                .map(|names| UncheckedInput::UnsetVariables { names }),
         );
         not_checked.extend(
             non_empty(unused_variables(&service, image, &properties))
-                .map(|names| NotChecked::ImageVariables { names }),
+                .map(|names| UncheckedInput::ImageVariables { names }),
         );
         not_checked.extend(
-            non_empty(service.unread.clone()).map(|parts| NotChecked::ComposeParts { parts }),
+            non_empty(service.unread.clone()).map(|parts| UncheckedInput::ComposeParts { parts }),
         );
         Ok(NodeSource {
             file: service.file.clone(),
@@ -235,16 +235,16 @@ impl NodeSource {
     }
 
     /// Reports the log directories that may be lost when the container is replaced.
-    pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<NotChecked> {
+    pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<UncheckedInput> {
         let unchecked_part = |dir: &String| match (self.storage_of(dir), dir.clone()) {
-            (Mount::Container | Mount::Tmpfs, dir) => Some(NotChecked::NoVolume { dir }),
-            (Mount::Anonymous, dir) => Some(NotChecked::AnonymousVolume { dir }),
+            (Mount::Container | Mount::Tmpfs, dir) => Some(UncheckedInput::NoVolume { dir }),
+            (Mount::Anonymous, dir) => Some(UncheckedInput::AnonymousVolume { dir }),
             _ => None,
         };
         let in_memory = dirs
             .iter()
             .filter(|dir| self.storage_of(dir) == Mount::Tmpfs);
-        let in_memory = in_memory.map(|dir| NotChecked::ComposeParts {
+        let in_memory = in_memory.map(|dir| UncheckedInput::ComposeParts {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });
         // Of the images, only Apache's is known to start in the root directory.
@@ -257,7 +257,7 @@ impl NodeSource {
         let relative = dirs
             .iter()
             .filter(|dir| has_unknown_working_dir && !dir.starts_with('/'));
-        let relative = relative.map(|dir| NotChecked::ComposeParts {
+        let relative = relative.map(|dir| UncheckedInput::ComposeParts {
             parts: vec![format!("the `working_dir` to which {dir} is relative")],
         });
         let unverified = in_memory.chain(relative);

@@ -8,8 +8,7 @@ const MAX_NAMES: usize = 8;
 /// A part of the input that the result does not cover. Variants omit property values that may be secrets.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
-#[deprecated = "RENAME UncheckedInput"]
-pub enum NotChecked {
+pub enum UncheckedInput {
     /// Properties whose values come from a config provider that is not available here.
     ProviderValues { keys: Vec<String> },
     /// Variables that a file refers to and that have no value here.
@@ -52,57 +51,57 @@ pub enum NotChecked {
     UnknownHost { host: String, service: String },
 }
 
-impl NotChecked {
+impl UncheckedInput {
     /// A stable name for JSON.
     pub fn name(&self) -> &'static str {
         match self {
-            NotChecked::ProviderValues { .. } => "provider-values",
-            NotChecked::UnsetVariables { .. } => "unset-variables",
-            NotChecked::BrokerServices { .. } => "broker-services",
-            NotChecked::CustomCommand { .. } => "custom-command",
-            NotChecked::UnknownImage { .. } => "unknown-image",
-            NotChecked::ImageVariables { .. } => "image-variables",
-            NotChecked::ImageChecks { .. } => "image-checks",
-            NotChecked::ComposeParts { .. } => "compose-parts",
-            NotChecked::ClusterId { .. } => "container-cluster-id",
-            NotChecked::HostName { .. }
-            | NotChecked::UnknownHost { .. }
-            | NotChecked::BrokerHostName { .. } => "service-host-name",
-            NotChecked::BindAddress { .. } => "bind-address",
-            NotChecked::NoVolume { .. } => "directory-without-volume",
-            NotChecked::AnonymousVolume { .. } => "anonymous-volume",
-            NotChecked::NoContainer { .. } => "service-without-container",
-            NotChecked::QuorumFlag => "quorum-flag",
-            NotChecked::LogDirEntries { .. } => "log-directory-entries",
+            UncheckedInput::ProviderValues { .. } => "provider-values",
+            UncheckedInput::UnsetVariables { .. } => "unset-variables",
+            UncheckedInput::BrokerServices { .. } => "broker-services",
+            UncheckedInput::CustomCommand { .. } => "custom-command",
+            UncheckedInput::UnknownImage { .. } => "unknown-image",
+            UncheckedInput::ImageVariables { .. } => "image-variables",
+            UncheckedInput::ImageChecks { .. } => "image-checks",
+            UncheckedInput::ComposeParts { .. } => "compose-parts",
+            UncheckedInput::ClusterId { .. } => "container-cluster-id",
+            UncheckedInput::HostName { .. }
+            | UncheckedInput::UnknownHost { .. }
+            | UncheckedInput::BrokerHostName { .. } => "service-host-name",
+            UncheckedInput::BindAddress { .. } => "bind-address",
+            UncheckedInput::NoVolume { .. } => "directory-without-volume",
+            UncheckedInput::AnonymousVolume { .. } => "anonymous-volume",
+            UncheckedInput::NoContainer { .. } => "service-without-container",
+            UncheckedInput::QuorumFlag => "quorum-flag",
+            UncheckedInput::LogDirEntries { .. } => "log-directory-entries",
         }
     }
 
     /// Whether the result assumes that this part does not prevent a node from starting, being reached or finding its files.
     pub fn is_assumption(&self) -> bool {
         match self {
-            NotChecked::UnsetVariables { .. }
-            | NotChecked::CustomCommand { .. }
-            | NotChecked::UnknownImage { .. }
-            | NotChecked::ComposeParts { .. }
-            | NotChecked::ClusterId { .. }
-            | NotChecked::HostName { .. }
-            | NotChecked::BrokerHostName { .. }
-            | NotChecked::BindAddress { .. }
-            | NotChecked::AnonymousVolume { .. }
-            | NotChecked::NoContainer { .. }
-            | NotChecked::LogDirEntries { .. }
-            | NotChecked::QuorumFlag => true,
-            NotChecked::ProviderValues { .. }
-            | NotChecked::BrokerServices { .. }
-            | NotChecked::ImageVariables { .. }
-            | NotChecked::ImageChecks { .. }
-            | NotChecked::UnknownHost { .. }
-            | NotChecked::NoVolume { .. } => false,
+            UncheckedInput::UnsetVariables { .. }
+            | UncheckedInput::CustomCommand { .. }
+            | UncheckedInput::UnknownImage { .. }
+            | UncheckedInput::ComposeParts { .. }
+            | UncheckedInput::ClusterId { .. }
+            | UncheckedInput::HostName { .. }
+            | UncheckedInput::BrokerHostName { .. }
+            | UncheckedInput::BindAddress { .. }
+            | UncheckedInput::AnonymousVolume { .. }
+            | UncheckedInput::NoContainer { .. }
+            | UncheckedInput::LogDirEntries { .. }
+            | UncheckedInput::QuorumFlag => true,
+            UncheckedInput::ProviderValues { .. }
+            | UncheckedInput::BrokerServices { .. }
+            | UncheckedInput::ImageVariables { .. }
+            | UncheckedInput::ImageChecks { .. }
+            | UncheckedInput::UnknownHost { .. }
+            | UncheckedInput::NoVolume { .. } => false,
         }
     }
 }
 
-impl fmt::Display for NotChecked {
+impl fmt::Display for UncheckedInput {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |label: &str, names: &[String]| match names.split_at(names.len().min(MAX_NAMES))
         {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
-use releases::{may_be_secret, may_name};
+use releases::{may_be_secret, may_print_key};
 use scenario::{mask_urls, nearest_key};
 
 use crate::misplaced_secret::{has_secret, masked_name};
@@ -21,7 +21,7 @@ pub(super) fn redact(mut properties: BTreeMap<String, String>) -> BTreeMap<Strin
     let has_secret = has_secret(properties.keys().map(String::as_str));
     // An unknown key can be the second line of a password, unless it is a misspelt property.
     properties.retain(|key, _| {
-        masked_name(key) == *key && (may_name(key, has_secret) || nearest_key(key).is_some())
+        masked_name(key) == *key && (may_print_key(key, has_secret) || nearest_key(key).is_some())
             || releases::is_known_key(key)
     });
     for (key, value) in &mut properties {

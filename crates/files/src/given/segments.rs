@@ -7,25 +7,25 @@ use std::path::Path;
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
 use raft_log::{FileKind, SegmentOffsets};
-use world::FoundDirectory;
+use world::ScannedDirectory;
 
 use super::container::mounts::Mount;
 use super::directories::Directories;
 use crate::archive;
-use crate::segment_end::{self, SegmentEnd, Unread};
+use crate::segment_end::{self, SegmentEnd, UnreadReason};
 use crate::topic_data::is_partition_file_name;
 
 /// The summaries of a node's partition folders, by path.
 #[derive(Default)]
 pub(super) struct Summaries {
     pub(super) known: BTreeMap<String, SegmentOffsets>,
-    pub(super) unread: BTreeMap<String, Unread>,
+    pub(super) unread: BTreeMap<String, UnreadReason>,
 }
 
 impl Summaries {
     /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
     fn new(
-        folders: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
+        folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadReason>)>,
         has_segments: bool,
     ) -> Self {
         let mut summaries = Summaries::default();
@@ -54,7 +54,7 @@ pub(super) struct PartitionFiles {
     /// Whether the folder, its topic id or its leader epochs could not be read.
     pub(super) has_unread_file: bool,
     /// By base offset. The end offsets are filled in after the walk.
-    segments: BTreeMap<i64, Result<SegmentEnd, Unread>>,
+    segments: BTreeMap<i64, Result<SegmentEnd, UnreadReason>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_index_or_snapshot: bool,
     /// The offset of the last producer snapshot.
@@ -77,11 +77,11 @@ impl SegmentCollector {
     }
 
     /// Records the folders in which the walk could not read something.
-    pub(super) fn add_unread(&mut self, directory: &FoundDirectory) {
+    pub(super) fn add_unread(&mut self, directory: &ScannedDirectory) {
         let Ok(reading) = &directory.reading else {
             return;
         };
-        for unread in reading.clone().parts().1 {
+        for unread in reading.clone().into_parts().1 {
             let folder = unread.path.split('/').next().unwrap_or_default();
             if let Some(files) = self.folder(&directory.dir, folder) {
                 files.has_unread_file = true;
@@ -155,7 +155,7 @@ impl PartitionFiles {
             return self.misnamed.push(name.to_owned());
         }
         self.has_index_or_snapshot |= matches!(
-            FileKind::of_name(name),
+            FileKind::from_name(name),
             FileKind::Index | FileKind::Producers
         );
         if FileKind::is_misnamed(name) {
@@ -166,7 +166,7 @@ impl PartitionFiles {
             .map(|(offset, extension)| (offset.parse::<i64>(), extension))
         {
             Some((Ok(base @ 0..), "log")) => {
-                self.segments.insert(base, Err(Unread::Unreadable));
+                self.segments.insert(base, Err(UnreadReason::Unreadable));
             }
             Some((Ok(offset), "snapshot")) => {
                 self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset);
@@ -198,16 +198,16 @@ impl PartitionFiles {
     }
 
     /// `None` if the folder has no file of a partition.
-    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, Unread>> {
+    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadReason>> {
         (self.has_files || self.has_unread_file).then(|| self.offsets())
     }
 
-    fn offsets(&self) -> Result<SegmentOffsets, Unread> {
+    fn offsets(&self) -> Result<SegmentOffsets, UnreadReason> {
         if self.has_unread_file {
-            return Err(Unread::Unreadable);
+            return Err(UnreadReason::Unreadable);
         }
         if self.has_swap_file {
-            return Err(Unread::SwapFile);
+            return Err(UnreadReason::SwapFile);
         }
         let first = self.segments.keys().next().copied().unwrap_or(0);
         let last = self
@@ -215,7 +215,7 @@ impl PartitionFiles {
             .values()
             .try_fold(SegmentEnd::default(), |_, end| *end)?;
         if last.has_wrong_index {
-            return Err(Unread::WrongIndex);
+            return Err(UnreadReason::WrongIndex);
         }
         let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));

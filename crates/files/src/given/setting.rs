@@ -38,8 +38,7 @@ impl Setting {
     }
 
     /// The file, with the line number if there is one.
-    #[deprecated = "RENAME location"]
-    pub fn place(&self) -> String {
+    pub fn location(&self) -> String {
         match self.line {
             Some(line) => format!("{}:{line}", self.file),
             None => self.file.clone(),
@@ -53,6 +52,6 @@ impl fmt::Display for Setting {
         if let Some(service) = &self.service {
             write!(f, " of service {service}")?;
         }
-        write!(f, " in {}", self.place())
+        write!(f, " in {}", self.location())
     }
 }

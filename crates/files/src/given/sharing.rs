@@ -3,9 +3,9 @@
 use world::SimDisk;
 
 use super::node_files::files;
-use super::subject::Subject;
+use super::subject::InputNode;
 
-pub(super) fn share_files(subjects: &mut [Subject]) {
+pub(super) fn share_files(subjects: &mut [InputNode]) {
     SimDisk::share_files(subjects.iter_mut().map(|subject| &mut subject.loaded.disk));
     for subject in subjects {
         // Point the node's initial file list at the shared buffers too, so that the duplicates are freed.

@@ -13,7 +13,7 @@ use super::container::bitnami;
 use super::container::image::Image;
 use super::entry_point_exit::Cause;
 use super::node_source::NodeSource;
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 
 /// The id of a new cluster whose files do not specify one.
 const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
@@ -74,7 +74,9 @@ pub(super) fn format(
     let image = source.entry_point().map(|container| container.image);
     if image == Some(Image::Bitnami) {
         let image = Image::Bitnami.name();
-        source.not_checked.push(NotChecked::ImageChecks { image });
+        source
+            .not_checked
+            .push(UncheckedInput::ImageChecks { image });
         if matches!(
             variable(source, "KAFKA_SKIP_KRAFT_STORAGE_INIT"),
             Some("true" | "yes" | "1")
@@ -111,7 +113,7 @@ pub(super) fn format(
         .map_err(|error| format_error(&error))?;
     plan.write(disk, &mut random)
         .map_err(|error| format_error(&error))?;
-    disk.settle();
+    disk.sync_all();
     if source.initial_controllers.is_some() {
         let voters_note = if flag.is_empty() {
             ""
@@ -148,7 +150,7 @@ fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
         ),
         None if has_entry_point => (QuorumFlag::Standalone, ", with --standalone"),
         None => {
-            source.not_checked.push(NotChecked::QuorumFlag);
+            source.not_checked.push(UncheckedInput::QuorumFlag);
             (
                 QuorumFlag::NoInitialControllers,
                 ", with --no-initial-controllers",
@@ -206,7 +208,7 @@ fn cluster_id(
                 let stored = stored.clone();
                 source
                     .not_checked
-                    .push(NotChecked::ClusterId { variable, stored });
+                    .push(UncheckedInput::ClusterId { variable, stored });
             }
             Ok(Some(stored))
         }

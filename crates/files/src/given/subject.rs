@@ -19,21 +19,24 @@ use super::directories::Directories;
 use super::entry_point_exit::EntryPointExit;
 use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Participation};
-use super::not_checked::NotChecked;
+use super::not_checked::UncheckedInput;
 use super::segments::SegmentCollector;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
-use crate::segment_end::Unread;
+use crate::segment_end::UnreadReason;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::InputNode as Subject;
 
 /// A node with the configuration and files that the user gave.
-#[deprecated = "RENAME InputNode"]
-pub struct Subject {
+pub struct InputNode {
     pub config_path: String,
     pub loaded: LoadedNode,
     /// The offsets in the segments of each partition folder, by its path, as far as the input contains them.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
     /// Why `segments` lacks a folder whose segments were there.
-    pub unread_folders: BTreeMap<String, Unread>,
+    pub unread_folders: BTreeMap<String, UnreadReason>,
     /// Set if its directories come from an archive of `collect`.
     pub collection: Option<Collection>,
     /// The node's initial files, before any entry point or start script has run.
@@ -44,7 +47,7 @@ pub struct Subject {
     pub has_lock_file: bool,
     /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
     pub other_directories: Vec<String>,
-    pub not_checked: Vec<NotChecked>,
+    pub not_checked: Vec<UncheckedInput>,
     /// How the configuration was read.
     pub notes: Vec<String>,
     /// Set if the node's container exits before Kafka starts.
@@ -52,7 +55,7 @@ pub struct Subject {
     source: NodeSource,
 }
 
-impl Subject {
+impl InputNode {
     /// Reads the directories of a node within the limits of `budget`, and runs the entry point of its image on the copy.
     pub(super) fn read(
         mut source: NodeSource,
@@ -103,8 +106,8 @@ impl Subject {
         }
         let mut not_checked = source.ephemeral_directories(&dirs);
         not_checked.extend_from_slice(&source.not_checked);
-        not_checked.extend((!paths.is_empty()).then_some(NotChecked::LogDirEntries { paths }));
-        Subject {
+        not_checked.extend((!paths.is_empty()).then_some(UncheckedInput::LogDirEntries { paths }));
+        InputNode {
             config_path: source.file.clone(),
             loaded,
             segments: summaries.known,
@@ -126,7 +129,7 @@ impl Subject {
         self.source.setting(key)
     }
 
-    /// Whether a line ends with a backslash in the file of a [`Subject::setting`].
+    /// Whether a line ends with a backslash in the file of a [`InputNode::setting`].
     pub fn has_continuations(&self, setting: &Setting) -> bool {
         self.source.has_continuations(&setting.file)
     }

@@ -13,8 +13,8 @@ use terminal::diagnosis::MAX_LISTED;
 use super::conflicts::is_loopback;
 use super::container::mounts::Mount;
 use super::node_source::NodeSource;
-use super::not_checked::NotChecked;
-use crate::config_file::{RealSources, parse_for_any, read_named};
+use super::not_checked::UncheckedInput;
+use crate::config_file::{RealSources, parse_for_any, read_referenced_file};
 use crate::misplaced_secret::{check_joined_lines, masked_name};
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
@@ -43,7 +43,7 @@ const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.inter
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         match self.storage_of(path) {
-            Mount::Bind(file) if self.archive.is_none() => read_named(&file),
+            Mount::Bind(file) if self.archive.is_none() => read_referenced_file(&file),
             _ => None,
         }
     }
@@ -141,7 +141,9 @@ pub(super) fn validate(
     // `config::preflight` lists the references that remain in the configuration.
     keys.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
     if !keys.is_empty() {
-        source.not_checked.push(NotChecked::ProviderValues { keys });
+        source
+            .not_checked
+            .push(UncheckedInput::ProviderValues { keys });
     }
     source
         .not_checked
@@ -158,7 +160,7 @@ struct LocalSources {
 impl Sources for LocalSources {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         let is_local = Path::new(path).parent().is_some_and(Path::is_dir);
-        let content = read_named(path).or_else(|| (!is_local).then(Vec::new));
+        let content = read_referenced_file(path).or_else(|| (!is_local).then(Vec::new));
         self.lacks_file |= content.is_none();
         content
     }
@@ -202,7 +204,7 @@ fn replace_unknown_broker_hosts(values: &mut BTreeMap<String, String>) {
 }
 
 /// Reports a voter host that is not a name of the node's Compose service. The simulated network would accept any name.
-fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotChecked> {
+fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<UncheckedInput> {
     // A single voter is contacted only by its own broker.
     let is_single_voter = config.quorum_voters.len() == 1;
     let service = source
@@ -211,7 +213,7 @@ fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotC
     let host = config.quorum_voter(config.node_id)?.host.clone();
     let is_known = service.is_named(&host) || is_single_voter && is_loopback(&host);
     let service = service.name.clone()?;
-    (!is_known).then_some(NotChecked::HostName { host, service })
+    (!is_known).then_some(UncheckedInput::HostName { host, service })
 }
 
 /// Warnings about properties of clients, and about unknown ones that are similar to existing ones. Kafka and the rehearsal ignore
@@ -242,7 +244,7 @@ fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, Stri
     unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
         let name = masked_name(&setting.name);
         if CLIENT_PROPERTIES.split(' ').any(|known| known == key) {
-            return Some((setting.place(), format!("a server ignores `{name}`: {key} is a client property")));
+            return Some((setting.location(), format!("a server ignores `{name}`: {key} is a client property")));
         }
         let suggestion = nearest_key(key)?;
         let suggestion = match &source.container {
@@ -250,7 +252,7 @@ fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, Stri
             _ => suggestion,
         };
         let text = format!("Kafka ignores `{name}`, which is not a property of any release; did you mean `{suggestion}`?");
-        Some((setting.place(), text))
+        Some((setting.location(), text))
     })
 }
 
@@ -311,7 +313,7 @@ fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
 fn location(source: &NodeSource, key: &str) -> String {
     let setting = source.setting(key);
     if setting.is_property() {
-        setting.place()
+        setting.location()
     } else {
         setting.to_string()
     }

@@ -10,7 +10,7 @@ use records::OffsetAndEpoch;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::file_report::{BatchAt, Content, FileReport};
+use super::file_report::{Content, FileReport, PositionedBatch};
 
 // Positions of fields in a batch header.
 const LEADER_EPOCH_AT: u64 = 12;
@@ -18,7 +18,7 @@ const LAST_OFFSET_DELTA_AT: u64 = 23;
 
 /// All batches with a readable header, and all damage. A batch with a wrong checksum and the batches after it are
 /// included.
-fn scan(path: &str, content: &Bytes) -> (Vec<BatchAt>, Vec<Corrupt>) {
+fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
     let (mut batches, mut damage) = (Vec::new(), Vec::new());
     let mut position = 0;
     while position < content.len() as u64 {
@@ -35,7 +35,7 @@ fn scan(path: &str, content: &Bytes) -> (Vec<BatchAt>, Vec<Corrupt>) {
             }
         };
         let size = batch.size() as u64;
-        batches.push(BatchAt {
+        batches.push(PositionedBatch {
             position,
             batch,
             checksum_holds,
@@ -54,7 +54,7 @@ fn check_records(batch: &Batch) -> Result<(), RecordError> {
 }
 
 /// Records that cannot be read, although the checksum of their batch is correct.
-fn unreadable_records(path: &str, batches: &[BatchAt]) -> Vec<Corrupt> {
+fn unreadable_records(path: &str, batches: &[PositionedBatch]) -> Vec<Corrupt> {
     batches
         .iter()
         .filter(|entry| entry.checksum_holds)
@@ -89,7 +89,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     let mut next = base.unwrap_or(0);
     let mut epoch = -1;
     let mut has_offset_error = false;
-    for BatchAt {
+    for PositionedBatch {
         position, batch, ..
     } in &batches
     {
@@ -124,7 +124,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
 }
 
 /// Number of bytes before the first damage.
-fn valid_bytes(batches: &[BatchAt]) -> u64 {
+fn valid_bytes(batches: &[PositionedBatch]) -> u64 {
     let valid = batches.iter().take_while(|batch| batch.checksum_holds);
     valid
         .last()

@@ -6,17 +6,21 @@ use engine::describe::visible;
 use serde::Serialize;
 use serde_json::Value;
 use terminal::console::Tone;
-use terminal::diagnosis::listed;
+use terminal::diagnosis::list_unreadable;
 use terminal::{CommandError, Console};
 
-use super::document::{batch_at, content, damages, not_read};
-use super::file_report::{BatchAt, Content};
+use super::document::{batch_json, content, damage_json, skipped_entries_json};
+use super::file_report::{Content, PositionedBatch};
 use super::same_records::have_same_records;
 use super::source::SourceKind;
 use super::{FileReport, InspectReport};
 use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
 use crate::to_json::to_json;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::are_complete as is_whole;
 
 /// Maximum number of printed differences for each file.
 const MAX_PRINTED: usize = 40;
@@ -165,11 +169,11 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff
         for at in 0..a.len().max(b.len()) {
             let (a, b) = (a.get(at), b.get(at));
             if diff.more > 0 {
-                let bytes = |entry: Option<&BatchAt>| Some(entry?.batch.bytes().clone());
+                let bytes = |entry: Option<&PositionedBatch>| Some(entry?.batch.bytes().clone());
                 diff.more += usize::from(bytes(a) != bytes(b));
                 continue;
             }
-            let as_json = |secrets| [a, b].map(|batch| Some(batch_at(batch?, secrets)));
+            let as_json = |secrets| [a, b].map(|batch| Some(batch_json(batch?, secrets)));
             diff_json(&format!("batches[{at}]"), as_json, secrets, diff);
         }
     } else {
@@ -180,7 +184,7 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff
         let as_json = |secrets| [left, right].map(|file| Some(value(file, secrets)));
         diff_json("", as_json, secrets, diff);
     }
-    let as_json = |_| [left, right].map(|file| Some(damages(file)));
+    let as_json = |_| [left, right].map(|file| Some(damage_json(file)));
     diff_json("damage", as_json, secrets, diff);
 }
 
@@ -233,9 +237,8 @@ fn diff_values(at: &str, pair: Pair, printable: Pair, diff: &mut FileDiff) {
 }
 
 /// Whether both sides were read completely.
-#[deprecated = "RENAME are_complete"]
-pub fn is_whole(left: &InspectReport, right: &InspectReport) -> bool {
-    left.is_whole() && right.is_whole()
+pub fn are_complete(left: &InspectReport, right: &InspectReport) -> bool {
+    left.is_complete() && right.is_complete()
 }
 
 /// The comparison as JSON.
@@ -251,8 +254,12 @@ pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff])
     to_json(Document {
         left: &left.source.path,
         right: &right.source.path,
-        whole: is_whole(left, right),
-        not_read: [("left", not_read(left)), ("right", not_read(right))].into(),
+        whole: are_complete(left, right),
+        not_read: [
+            ("left", skipped_entries_json(left)),
+            ("right", skipped_entries_json(right)),
+        ]
+        .into(),
         files,
     })
 }
@@ -264,12 +271,12 @@ pub fn print(
     files: &[FileDiff],
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    if !is_whole(left, right) {
+    if !are_complete(left, right) {
         let head = "NOT READ COMPLETELY: do not draw conclusions from equal or missing files below";
         writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
     }
     for report in [left, right] {
-        for line in listed(&report.source.not_read) {
+        for line in list_unreadable(&report.source.not_read) {
             let line = visible(&format!("{}: {line}", report.source.path)).into_owned();
             writeln!(console.out, "  {}", console.paint(Tone::Bad, &line))?;
         }

@@ -4,19 +4,23 @@ use config::meta_properties::MetaProperties;
 use config::properties::Properties;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
 use raft_log::{Corrupt, Damage};
-use releases::may_name;
+use releases::may_print_key;
 use scenario::is_secret;
 use serde::Serialize;
 use serde::ser::{SerializeMap as _, Serializer};
 use serde_json::Value;
 
 use super::InspectReport;
-use super::file_report::{BatchAt, Content, FileReport};
+use super::file_report::{Content, FileReport, PositionedBatch};
 use super::source::SourceKind;
-use crate::archive::Packing;
-use crate::json::{self, Each, Secrets};
+use crate::archive::Compression;
+use crate::json::{self, MappedSeq, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret};
 use crate::to_json::to_json;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{batch_json as batch_at, damage_json as damages, skipped_entries_json as not_read};
 
 #[derive(Serialize)]
 struct NotReadJson<'a> {
@@ -94,19 +98,19 @@ impl Serialize for Document<'_> {
         let kind = match source.kind {
             SourceKind::Directory => "directory",
             SourceKind::File => "file",
-            SourceKind::Archive(Packing::Plain) => "tar",
-            SourceKind::Archive(Packing::Gzip) => "tar.gz",
-            SourceKind::Archive(Packing::Xz) => "tar.xz",
+            SourceKind::Archive(Compression::Plain) => "tar",
+            SourceKind::Archive(Compression::Gzip) => "tar.gz",
+            SourceKind::Archive(Compression::Xz) => "tar.xz",
         };
         map.serialize_entry("kind", kind)?;
-        map.serialize_entry("whole", &self.report.is_whole())?;
-        map.serialize_entry("not_read", &not_read(self.report))?;
+        map.serialize_entry("whole", &self.report.is_complete())?;
+        map.serialize_entry("not_read", &skipped_entries_json(self.report))?;
         map.serialize_entry("in_use", &source.in_use)?;
         if source.topic_folders > 0 {
             map.serialize_entry("topic_folders", &source.topic_folders)?;
         }
         let secrets = self.secrets;
-        let files = Each(self.report.files.as_slice(), |file| FileDocument {
+        let files = MappedSeq(self.report.files.as_slice(), |file| FileDocument {
             file,
             secrets,
         });
@@ -116,8 +120,7 @@ impl Serialize for Document<'_> {
 }
 
 /// The entries that were not read, with the reasons. The path is empty if the source itself ends too early.
-#[deprecated = "RENAME skipped_entries_json"]
-pub fn not_read(report: &InspectReport) -> Value {
+pub fn skipped_entries_json(report: &InspectReport) -> Value {
     let entries = report.source.not_read.iter();
     let entries = entries.map(|entry| NotReadJson {
         path: &entry.path,
@@ -140,7 +143,8 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("size", &file.size)?;
         match &file.content {
             Content::Batches(batches) => {
-                let batches = Each(batches.as_slice(), |entry| reported_batch(entry, *secrets));
+                let batches =
+                    MappedSeq(batches.as_slice(), |entry| reported_batch(entry, *secrets));
                 map.serialize_entry("batches", &batches)?;
             }
             other => {
@@ -149,15 +153,14 @@ impl Serialize for FileDocument<'_> {
                 }
             }
         }
-        map.serialize_entry("damage", &damages(file))?;
+        map.serialize_entry("damage", &damage_json(file))?;
         map.serialize_entry("notes", &file.notes)?;
         map.end()
     }
 }
 
 /// The damage of a file.
-#[deprecated = "RENAME damage_json"]
-pub fn damages(file: &FileReport) -> Value {
+pub fn damage_json(file: &FileReport) -> Value {
     file.damage.iter().map(damage).collect()
 }
 
@@ -173,7 +176,7 @@ fn damage(damage: &Corrupt) -> Value {
     })
 }
 
-/// The JSON key and value for a file's content. `None` if there is no content, or if it is batches, which [`batch_at`] converts.
+/// The JSON key and value for a file's content. `None` if there is no content, or if it is batches, which [`batch_json`] converts.
 pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Value)> {
     Some(match content {
         Content::None | Content::Batches(_) => return None,
@@ -203,8 +206,7 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
 }
 
 /// A batch of a file.
-#[deprecated = "RENAME batch_json"]
-pub fn batch_at(entry: &BatchAt, secrets: Secrets) -> Value {
+pub fn batch_json(entry: &PositionedBatch, secrets: Secrets) -> Value {
     to_json(BatchJson {
         position: entry.position,
         header: json::header(&entry.batch),
@@ -215,9 +217,9 @@ pub fn batch_at(entry: &BatchAt, secrets: Secrets) -> Value {
     })
 }
 
-/// Like [`batch_at`], with `checksum_valid` as an alias of the key `checksum_holds`. Diffs omit the alias.
-fn reported_batch(entry: &BatchAt, secrets: Secrets) -> Value {
-    let mut value = batch_at(entry, secrets);
+/// Like [`batch_json`], with `checksum_valid` as an alias of the key `checksum_holds`. Diffs omit the alias.
+fn reported_batch(entry: &PositionedBatch, secrets: Secrets) -> Value {
+    let mut value = batch_json(entry, secrets);
     value["checksum_valid"] = entry.checksum_holds.into();
     value
 }
@@ -257,7 +259,7 @@ fn properties(file: &Properties, secrets: Secrets) -> Value {
         if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
             return (key.to_owned(), value.into());
         }
-        let key = if may_name(key, has_secret) {
+        let key = if may_print_key(key, has_secret) {
             key.to_owned()
         } else {
             redacted_keys += 1;
@@ -279,7 +281,7 @@ mod tests {
         for checksum_holds in [true, false] {
             let mut builder = BatchBuilder::data(0, 1, 0);
             builder.append_value(b"value");
-            let entry = BatchAt {
+            let entry = PositionedBatch {
                 position: 0,
                 batch: builder.finish(),
                 checksum_holds,

@@ -9,10 +9,14 @@ use raft_log::partition_metadata::PartitionMetadata;
 use raft_log::quorum_state::QuorumStateFile;
 use raft_log::{Corrupt, FileKind};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::PositionedBatch as BatchAt;
+
 /// The readable content of a file.
 #[derive(Clone, Debug)]
 pub enum Content {
-    Batches(Vec<BatchAt>),
+    Batches(Vec<PositionedBatch>),
     QuorumState(QuorumStateFile),
     /// `leader-epoch-checkpoint`
     Epochs(Vec<EpochEntry>),
@@ -27,8 +31,7 @@ pub enum Content {
 
 /// A batch with its position.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME PositionedBatch"]
-pub struct BatchAt {
+pub struct PositionedBatch {
     /// Position of its first byte.
     pub position: u64,
     pub batch: Batch,

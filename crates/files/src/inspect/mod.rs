@@ -32,14 +32,12 @@ pub struct InspectReport {
 
 impl InspectReport {
     /// Whether the whole source was read.
-    #[deprecated = "RENAME is_complete"]
-    pub fn is_whole(&self) -> bool {
+    pub fn is_complete(&self) -> bool {
         self.source.not_read.is_empty()
     }
 
     /// Number of damaged files.
-    #[deprecated = "RENAME damaged_count"]
-    pub fn damaged(&self) -> usize {
+    pub fn damaged_count(&self) -> usize {
         let damaged = self.files.iter().filter(|file| !file.damage.is_empty());
         damaged.count()
     }
@@ -53,7 +51,7 @@ pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnos
     if are_all_unknown && !source.not_read.is_empty() {
         return Err(Diagnosis::new("none of it could be read")
             .at(path)
-            .found_each(&source.not_read));
+            .with_unreadable(&source.not_read));
     }
     if are_all_unknown {
         return Err(Diagnosis::new("nothing in it is a file of a Kafka controller")

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use bytes::Bytes;
 use disk::regular::{self, MAX_FILE_BYTES};
-use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree};
+use disk::tree::{Budget, Candidate, ReadFile, ReadPolicy, SkippedEntry, TreeContents, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::batch::first_unsupported;
@@ -14,7 +14,7 @@ use terminal::Diagnosis;
 
 use super::in_use::{Lock, lock_state};
 use super::topic_folders::TopicFolders;
-use crate::archive::{self, Packing};
+use crate::archive::{self, Compression};
 use crate::limits::MAX_INSPECTED_ENTRIES;
 use crate::server_log::{self, is_server_log};
 use crate::topic_data::is_partition_name;
@@ -23,7 +23,7 @@ use crate::topic_data::is_partition_name;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SourceKind {
     Directory,
-    Archive(Packing),
+    Archive(Compression),
     File,
 }
 
@@ -50,7 +50,7 @@ pub struct Source {
     /// The files, sorted by path.
     pub files: Vec<SourceFile>,
     /// Entries that were not read, or not completely. If there are any, a file that seems missing may exist.
-    pub not_read: Vec<NotRead>,
+    pub not_read: Vec<SkippedEntry>,
     /// Descriptions of the directories that a process uses or may use.
     pub in_use: Vec<String>,
     /// Number of folders with partitions of topics. Their files are not read.
@@ -78,7 +78,7 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
         else {
             return true;
         };
-        source.not_read.push(NotRead {
+        source.not_read.push(SkippedEntry {
             path: file.path.clone(),
             why: batch.to_string(),
         });
@@ -94,8 +94,10 @@ fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |entry| {
         entries += usize::from(!topics.skips(entry) && !is_partition_name(entry.name()));
         match (entry.kind, entry.via) {
-            (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => Want::Whole,
-            _ => Want::Nothing,
+            (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => {
+                ReadPolicy::Whole
+            }
+            _ => ReadPolicy::Nothing,
         }
     });
     if entries > MAX_INSPECTED_ENTRIES {
@@ -135,8 +137,8 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
 fn read_single_file(path: &str) -> io::Result<Source> {
     let content = regular::read(Path::new(path), MAX_FILE_BYTES)?;
     let name = path::file_name(path).to_owned();
-    let kind = match FileKind::of_name(&name) {
-        FileKind::Unknown => FileKind::of_content(&content),
+    let kind = match FileKind::from_name(&name) {
+        FileKind::Unknown => FileKind::from_content(&content),
         known => known,
     };
     let file = SourceFile {
@@ -148,7 +150,7 @@ fn read_single_file(path: &str) -> io::Result<Source> {
     };
     Ok(Source {
         files: vec![file],
-        ..new_source(path, SourceKind::File, Reading::default())
+        ..new_source(path, SourceKind::File, TreeContents::default())
     })
 }
 
@@ -166,8 +168,8 @@ fn read_directory(
     Ok(Source { in_use, ..source })
 }
 
-fn new_source(path: &str, kind: SourceKind, reading: Reading) -> Source {
-    let (files, not_read) = reading.parts();
+fn new_source(path: &str, kind: SourceKind, reading: TreeContents) -> Source {
+    let (files, not_read) = reading.into_parts();
     Source {
         path: path.to_owned(),
         kind,
@@ -184,7 +186,7 @@ fn is_segment_name(name: &str) -> bool {
 
 fn source_file(mut file: ReadFile) -> SourceFile {
     let name = path::file_name(&file.path);
-    let mut kind = FileKind::of_name(name);
+    let mut kind = FileKind::from_name(name);
     // In the metadata log's directory, Kafka would treat any `.log` file as a segment.
     let is_outside_log =
         !is_segment_name(name) && !path::parent(&file.path).ends_with(METADATA_LOG_DIR_NAME);
@@ -214,27 +216,27 @@ fn want(
     entry: &Candidate,
     topics: &mut TopicFolders,
     in_use: &mut Vec<String>,
-) -> Want {
+) -> ReadPolicy {
     if topics.skips(entry) {
-        return Want::Nothing;
+        return ReadPolicy::Nothing;
     }
     let name = entry.name();
-    match (entry.kind, FileKind::of_name(name)) {
+    match (entry.kind, FileKind::from_name(name)) {
         // A controller follows a link to its metadata log, and so does this function. Other links may lead anywhere.
         (EntryKind::Directory, FileKind::Unknown) => match entry.via {
             Via::Link if name != METADATA_LOG_DIR_NAME => {
-                Want::Refused("a symbolic link to a directory, which is not followed")
+                ReadPolicy::Refused("a symbolic link to a directory, which is not followed")
             }
-            Via::Link | Via::Name => Want::Whole,
+            Via::Link | Via::Name => ReadPolicy::Whole,
         },
-        (EntryKind::File { .. }, FileKind::Unknown) => Want::Name,
+        (EntryKind::File { .. }, FileKind::Unknown) => ReadPolicy::Name,
         (EntryKind::File { .. }, FileKind::Lock) => {
             if !root.is_empty() {
                 in_use.push(describe_lock(&path::join(root, path::parent(entry.path))));
             }
-            Want::Openable
+            ReadPolicy::Openable
         }
-        _ => Want::File,
+        _ => ReadPolicy::File,
     }
 }
 

@@ -6,21 +6,24 @@ use raft_log::FileKind;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde_json::Value;
 use terminal::console::Tone;
-use terminal::diagnosis::listed;
+use terminal::diagnosis::list_unreadable;
 use terminal::{CommandError, Console};
 
 use super::InspectReport;
 use super::document::content;
-use super::file_report::{BatchAt, Content, FileReport};
+use super::file_report::{Content, FileReport, PositionedBatch};
 use crate::json::{self, Secrets};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::Verbosity as Depth;
 
 /// Shorter runs of no-op batches are printed like other batches.
 const MIN_FOLDED: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Verbosity"]
-pub enum Depth {
+pub enum Verbosity {
     /// One line for the file, and its damage.
     Brief,
     Full,
@@ -29,14 +32,14 @@ pub enum Depth {
 /// Prints the report.
 pub fn print(
     report: &InspectReport,
-    depth: Depth,
+    depth: Verbosity,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    if !report.is_whole() {
+    if !report.is_complete() {
         let head = "NOT READ COMPLETELY: do not draw conclusions from missing records below";
         writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
-        for line in listed(&report.source.not_read) {
+        for line in list_unreadable(&report.source.not_read) {
             writeln!(
                 console.out,
                 "  {}",
@@ -61,7 +64,7 @@ pub fn print(
         1 => "1 file".to_owned(),
         count => format!("{count} files"),
     };
-    let (tone, verdict) = match (report.damaged(), report.source.not_read.len()) {
+    let (tone, verdict) = match (report.damaged_count(), report.source.not_read.len()) {
         (0, 0) => (Tone::Good, "no damage".to_owned()),
         (0, not_read) => (Tone::Bad, format!("and {not_read} not read")),
         (damaged, 0) => (Tone::Bad, format!("{damaged} damaged")),
@@ -74,7 +77,7 @@ pub fn print(
 
 fn print_file(
     file: &FileReport,
-    depth: Depth,
+    depth: Verbosity,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
@@ -86,7 +89,7 @@ fn print_file(
         file.size,
         summary(file)
     )?;
-    if depth == Depth::Full {
+    if depth == Verbosity::Full {
         match &file.content {
             Content::Batches(batches) => print_batches(batches, secrets, console)?,
             other => print_fields(other, secrets, console)?,
@@ -136,7 +139,7 @@ fn summary(file: &FileReport) -> String {
 
 /// An idle leader appends two no-op records per second, so each run of them gets one line.
 fn print_batches(
-    mut batches: &[BatchAt],
+    mut batches: &[PositionedBatch],
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
@@ -164,7 +167,7 @@ fn print_batches(
 }
 
 /// Number of leading batches that hold only no-op records, are intact, and follow each other in one epoch.
-fn no_op_run(batches: &[BatchAt]) -> usize {
+fn no_op_run(batches: &[PositionedBatch]) -> usize {
     let mut next = None;
     let is_no_op = |entry: &VersionedRecord| matches!(entry.record, MetadataRecord::NoOp(_));
     let run = batches.iter().take_while(|entry| {
@@ -181,7 +184,7 @@ fn no_op_run(batches: &[BatchAt]) -> usize {
 }
 
 fn print_batch(
-    entry: &BatchAt,
+    entry: &PositionedBatch,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {

@@ -26,14 +26,13 @@ pub enum EncodeError {
     Value {
         field: &'static str,
         found: String,
-        expected: Expected,
+        expected: ExpectedType,
     },
 }
 
 /// The type of a field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ExpectedType"]
-pub enum Expected {
+pub enum ExpectedType {
     WholeNumber,
     /// A number that fits into the width of the field.
     SmallerNumber,
@@ -47,17 +46,17 @@ pub enum Expected {
     List,
 }
 
-impl fmt::Display for Expected {
+impl fmt::Display for ExpectedType {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Expected::WholeNumber => "integer",
-            Expected::SmallerNumber => "integer of this width",
-            Expected::FloatingPointNumber => "floating point number",
-            Expected::TruthValue => "boolean",
-            Expected::Text => "string",
-            Expected::Base64 => "base64 string",
-            Expected::Id => "id",
-            Expected::List => "list",
+            ExpectedType::WholeNumber => "integer",
+            ExpectedType::SmallerNumber => "integer of this width",
+            ExpectedType::FloatingPointNumber => "floating point number",
+            ExpectedType::TruthValue => "boolean",
+            ExpectedType::Text => "string",
+            ExpectedType::Base64 => "base64 string",
+            ExpectedType::Id => "id",
+            ExpectedType::List => "list",
         })
     }
 }
@@ -142,16 +141,16 @@ fn write_value(
     let number = |min: i64, max: i64| {
         let number = value
             .as_i64()
-            .ok_or_else(|| mismatch(Expected::WholeNumber))?;
+            .ok_or_else(|| mismatch(ExpectedType::WholeNumber))?;
         let fits = (min..=max).contains(&number);
         fits.then_some(number)
-            .ok_or_else(|| mismatch(Expected::SmallerNumber))
+            .ok_or_else(|| mismatch(ExpectedType::SmallerNumber))
     };
     match kind {
         FieldKind::Bool => {
             let value = value
                 .as_bool()
-                .ok_or_else(|| mismatch(Expected::TruthValue))?;
+                .ok_or_else(|| mismatch(ExpectedType::TruthValue))?;
             out.push(u8::from(value));
         }
         FieldKind::Int8 => {
@@ -170,28 +169,30 @@ fn write_value(
         FieldKind::Int64 => out.extend(number(i64::MIN, i64::MAX)?.to_be_bytes()),
         FieldKind::Float64 => {
             let number = value.as_f64().filter(|_| value.is_f64());
-            let number = number.ok_or_else(|| mismatch(Expected::FloatingPointNumber))?;
+            let number = number.ok_or_else(|| mismatch(ExpectedType::FloatingPointNumber))?;
             out.extend(number.to_bits().to_be_bytes());
         }
         FieldKind::String => {
-            let text = value.as_str().ok_or_else(|| mismatch(Expected::Text))?;
+            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
             write_uvarint(out, text.len() as u32 + 1);
             out.extend(text.as_bytes());
         }
         FieldKind::Bytes => {
-            let text = value.as_str().ok_or_else(|| mismatch(Expected::Text))?;
+            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
             let bytes = BASE64_STANDARD.decode(text);
-            let bytes = bytes.map_err(|_| mismatch(Expected::Base64))?;
+            let bytes = bytes.map_err(|_| mismatch(ExpectedType::Base64))?;
             write_uvarint(out, bytes.len() as u32 + 1);
             out.extend(bytes);
         }
         FieldKind::Uuid => {
-            let text = value.as_str().ok_or_else(|| mismatch(Expected::Text))?;
-            let id: Uuid = text.parse().map_err(|_| mismatch(Expected::Id))?;
+            let text = value.as_str().ok_or_else(|| mismatch(ExpectedType::Text))?;
+            let id: Uuid = text.parse().map_err(|_| mismatch(ExpectedType::Id))?;
             out.extend(id.as_bytes());
         }
         FieldKind::Array(element) => {
-            let items = value.as_array().ok_or_else(|| mismatch(Expected::List))?;
+            let items = value
+                .as_array()
+                .ok_or_else(|| mismatch(ExpectedType::List))?;
             write_uvarint(out, items.len() as u32 + 1);
             for item in items {
                 write_value(field, element, item, version, out)?;

@@ -9,9 +9,15 @@ mod encode;
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-pub use encode::{EncodeError, Expected, message, record};
+pub use encode::{EncodeError, ExpectedType, message, record};
 use engine::playback::Files;
 use serde_json::Value;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    ExpectedType as Expected, external_records as given, resolve_placeholders as filled_in,
+};
 
 /// The record type that every controller writes itself.
 const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";
@@ -31,8 +37,8 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
             continue;
         }
         let mut bytes = Vec::new();
-        for template in given(batch) {
-            let resolved_json = filled_in(template, &document["volatile"]);
+        for template in external_records(batch) {
+            let resolved_json = resolve_placeholders(template, &document["volatile"]);
             let frame =
                 record(&resolved_json).map_err(|error| format!("offset {offset}: {error}"))?;
             let length = u32::try_from(frame.len()).map_err(|error| error.to_string())?;
@@ -50,8 +56,7 @@ pub fn batches(document: &Value, path: &str) -> Result<Files, String> {
 }
 
 /// The records of a batch that a controller does not write itself.
-#[deprecated = "RENAME external_records"]
-pub fn given(batch: &Value) -> impl Iterator<Item = &Value> {
+pub fn external_records(batch: &Value) -> impl Iterator<Item = &Value> {
     let records = batch["records"].as_array().into_iter().flatten();
     records.filter(|record| record["type"] != SELF_WRITTEN_TYPE)
 }
@@ -87,8 +92,7 @@ impl<'a> Selection<'a> {
 const FAR_FUTURE_MS: i64 = 4_102_444_800_000;
 
 /// Replaces the placeholders in a value by the ids and ports of the recording.
-#[deprecated = "RENAME resolve_placeholders"]
-pub fn filled_in(value: &Value, volatile: &Value) -> Value {
+pub fn resolve_placeholders(value: &Value, volatile: &Value) -> Value {
     match value {
         Value::String(text) if text == "<time>" => FAR_FUTURE_MS.into(),
         Value::String(text) => match &volatile["ports"][text] {

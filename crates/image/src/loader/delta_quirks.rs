@@ -63,14 +63,18 @@ impl DeltaQuirks {
             }
             MetadataRecord::Topic(topic) => _ = self.deleted_topics.remove(&topic.name),
             MetadataRecord::RemoveTopic(removal) => {
-                if let Some(topic) = image.topics.with_id(removal.topic_id) {
+                if let Some(topic) = image.topics.by_id(removal.topic_id) {
                     if !self.forgets_deleted_topics.is_present()
-                        && base.topics.with_id(topic.id()).is_none()
+                        && base.topics.by_id(topic.id()).is_none()
                     {
                         self.deleted_topics.insert(topic.name().to_owned());
                     }
                     if !self.clears_new_configs.is_present()
-                        && base.configs.of(TOPIC, topic.name()).next().is_none()
+                        && base
+                            .configs
+                            .for_resource(TOPIC, topic.name())
+                            .next()
+                            .is_none()
                     {
                         return image
                             .topics

@@ -446,7 +446,7 @@ impl Loader {
         self.publications.push_back(Publication {
             image: self.image.clone(),
             provenance: self.provenance,
-            delta: self.image.delta_from_nothing(),
+            delta: self.image.delta_from_empty(),
             manifest: Manifest::Snapshot,
         });
         Ok(())

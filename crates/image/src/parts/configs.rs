@@ -43,8 +43,11 @@ impl ConfigsImage {
     }
 
     /// All configs of a resource, by name.
-    #[deprecated = "RENAME for_resource"]
-    pub fn of(&self, resource_type: i8, resource_name: &str) -> impl Iterator<Item = (&str, &str)> {
+    pub fn for_resource(
+        &self,
+        resource_type: i8,
+        resource_name: &str,
+    ) -> impl Iterator<Item = (&str, &str)> {
         let configs = self.resources.get(&(resource_type, resource_name.into()));
         let configs = configs.into_iter().flatten();
         configs.map(|(name, value)| (&**name, &**value))
@@ -62,15 +65,13 @@ impl ConfigsImage {
     }
 
     /// The resources whose configs differ from those in another image.
-    #[deprecated = "RENAME changed_resources"]
-    pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
+    pub fn changed_resources<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
         crate::parts::changed_entries(&self.resources, &other.resources)
             .map(|(resource, _)| resource)
     }
 
     /// All resources except topics. The iterator skips topics without visiting them, since there can be very many.
-    #[deprecated = "RENAME non_topic_resources"]
-    pub fn other_resources(&self) -> impl Iterator<Item = &Resource> {
+    pub fn non_topic_resources(&self) -> impl Iterator<Item = &Resource> {
         let [topics, after_topics]: [Resource; 2] =
             [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
         self.resources

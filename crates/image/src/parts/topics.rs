@@ -66,14 +66,12 @@ fn topic_hash(name: &str, id: Uuid) -> u64 {
 
 impl TopicsImage {
     /// The topic with this name.
-    #[deprecated = "RENAME by_name"]
-    pub fn named(&self, name: &str) -> Option<&TopicImage> {
-        self.with_id(*self.by_name.get(name)?)
+    pub fn by_name(&self, name: &str) -> Option<&TopicImage> {
+        self.by_id(*self.by_name.get(name)?)
     }
 
     /// The topic with this id.
-    #[deprecated = "RENAME by_id"]
-    pub fn with_id(&self, id: Uuid) -> Option<&TopicImage> {
+    pub fn by_id(&self, id: Uuid) -> Option<&TopicImage> {
         self.by_id.get(&id).map(AsRef::as_ref)
     }
 
@@ -83,8 +81,7 @@ impl TopicsImage {
     }
 
     /// The names of the topics that differ from those of another image. Shared subtrees are skipped.
-    #[deprecated = "RENAME changed_names"]
-    pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
+    pub fn changed_names<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
         crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
     }
 

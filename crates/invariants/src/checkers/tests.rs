@@ -63,7 +63,7 @@ fn a_check_counts_only_after_it_has_compared_something() {
     let mut invariants = Invariants::strict();
     assert_eq!(invariants.remarks().checked, [].into());
     let log_start = |start| {
-        Observed::LogBegins(crate::observation::LogBegin {
+        Observed::LogBegins(crate::observation::LogStartState {
             start,
             latest: Some(records::OffsetAndEpoch::new(5, 1)),
         })
@@ -72,7 +72,7 @@ fn a_check_counts_only_after_it_has_compared_something() {
     assert_eq!(invariants.remarks().checked, [].into());
     let fingerprint = format!("{invariants:?}");
     observe(&mut invariants, 1, log_start(5));
-    invariants.awaited("LIVE-1");
+    invariants.record_liveness_check("LIVE-1");
     assert_eq!(invariants.remarks().checked, ["LIVE-1", "SNAP-2"].into());
     assert_eq!(format!("{invariants:?}"), fingerprint);
     // A new cluster resets the checkers, but keeps the set of checked ids.
@@ -87,15 +87,15 @@ fn a_check_counts_only_after_it_has_compared_something() {
 #[test]
 fn every_check_has_an_input_and_every_skip_lists_known_checks() {
     for (id, ..) in Invariants::catalogue() {
-        assert!(Invariants::input_of(id).is_some(), "{id}");
+        assert!(Invariants::required_input(id).is_some(), "{id}");
     }
-    assert_eq!(Invariants::input_of("OWN-1"), None);
+    assert_eq!(Invariants::required_input("OWN-1"), None);
     for skip in crate::Skip::ALL {
         assert!(skip.name().starts_with(skip.invariants()[0]), "{skip:?}");
         assert!(
             skip.invariants()
                 .iter()
-                .all(|id| Invariants::input_of(id).is_some()),
+                .all(|id| Invariants::required_input(id).is_some()),
             "{skip:?}"
         );
     }

@@ -70,10 +70,10 @@ impl<'a> Exchange<'a> {
         let [before, after] = images;
         let mut topics: BTreeSet<&str> = before
             .topics()
-            .changed(after.topics())
+            .changed_names(after.topics())
             .chain([requested_topic])
             .collect();
-        let changed_configs = before.configs().changed(after.configs());
+        let changed_configs = before.configs().changed_resources(after.configs());
         topics.extend(
             changed_configs
                 .filter(|(kind, _)| *kind == TOPIC)

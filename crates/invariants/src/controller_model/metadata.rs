@@ -230,19 +230,19 @@ impl Metadata {
             Some(names) => {
                 let others = image
                     .configs()
-                    .other_resources()
+                    .non_topic_resources()
                     .map(|(kind, name)| (*kind, &**name));
                 let resources = others.chain(names.iter().map(|name| (TOPIC, *name)));
                 let configs = resources.flat_map(|(kind, name)| {
                     image
                         .configs()
-                        .of(kind, name)
+                        .for_resource(kind, name)
                         .map(move |(key, value)| (kind, name, key, value))
                 });
                 (
                     names
                         .iter()
-                        .filter_map(|name| image.topics().named(name))
+                        .filter_map(|name| image.topics().by_name(name))
                         .collect(),
                     configs.collect(),
                 )

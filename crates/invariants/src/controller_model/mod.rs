@@ -53,8 +53,7 @@ pub enum Verdict {
 
 impl Sessions {
     /// Whether `request` can change the sessions. They are then unknown, unless its verdict is [`Verdict::Right`].
-    #[deprecated = "RENAME are_affected_by"]
-    pub fn depend_on(request: &ControllerRequest) -> bool {
+    pub fn are_affected_by(request: &ControllerRequest) -> bool {
         matches!(
             request,
             ControllerRequest::BrokerHeartbeat(_)
@@ -64,12 +63,11 @@ impl Sessions {
     }
 
     /// Compares an exchange with the model. `command` names the request in a breach.
-    #[deprecated = "RENAME check"]
-    pub fn judge(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
+    pub fn check(&mut self, exchange: Exchange<'_>, command: &str) -> Verdict {
         if exchange.config.release < OLDEST_RELEASE {
             return Verdict::NotModelled;
         }
-        let normalized_request = exchange.request.general_form();
+        let normalized_request = exchange.request.to_general_variant();
         let exchange = Exchange {
             request: normalized_request.as_ref().unwrap_or(exchange.request),
             ..exchange

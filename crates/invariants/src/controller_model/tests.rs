@@ -46,7 +46,7 @@ fn find_breach(
     });
     let before = state(brokers.collect());
     let (after, outcome) = (state(written), Ok(response));
-    match Sessions::default().judge(
+    match Sessions::default().check(
         Exchange::new(&config, request, &outcome, [&before, &after]),
         "request",
     ) {

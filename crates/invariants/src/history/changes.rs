@@ -6,7 +6,7 @@ use image::MetadataImage;
 use image::parts::configs::TOPIC;
 
 use crate::controller_model::State;
-use crate::observation::{AdminChange, Answer};
+use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Coverage};
 
 /// The model's state, and the newest image if the model lacks the beginning of the log.
@@ -68,17 +68,17 @@ impl Changes {
     pub(super) fn on_response(
         &mut self,
         number: u32,
-        outcome: Answer,
+        outcome: AdminOutcome,
         metadata: CommittedMetadata<'_>,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        coverage.mark_if(outcome != Answer::SaysNothing);
+        coverage.mark_if(outcome != AdminOutcome::SaysNothing);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_before..].contains(&change);
-        if outcome == Answer::Refused {
+        if outcome == AdminOutcome::Refused {
             self.refused.push((change.clone(), pending.commits_before));
             return if was_committed {
                 self.check_cause(&change)
@@ -86,7 +86,7 @@ impl Changes {
                 Ok(())
             };
         }
-        let is_valid = outcome == Answer::SaysNothing
+        let is_valid = outcome == AdminOutcome::SaysNothing
             || pending.was_in_effect
             || was_committed
             || is_in_effect(&change, metadata);

@@ -64,12 +64,12 @@ impl Effects {
             request: request.clone(),
             before: idle.state.clone(),
         });
-        if pending.is_none() && request.is_some_and(Sessions::depend_on) {
+        if pending.is_none() && request.is_some_and(Sessions::are_affected_by) {
             self.unchecked_requests.push(number);
         }
         let previous_request = std::mem::replace(&mut self.pending, pending);
         let previous_request =
-            previous_request.filter(|request| Sessions::depend_on(&request.request));
+            previous_request.filter(|request| Sessions::are_affected_by(&request.request));
         self.unchecked_requests
             .extend(previous_request.map(|request| request.number));
     }
@@ -89,7 +89,7 @@ impl Effects {
             > 0
             || pending
                 .as_ref()
-                .is_some_and(|request| Sessions::depend_on(&request.request));
+                .is_some_and(|request| Sessions::are_affected_by(&request.request));
         let verdict = pending
             .zip(reply)
             .map(|(pending, reply)| self.verdict(&pending, reply));
@@ -118,6 +118,6 @@ impl Effects {
         }
         let states = [&pending.before, &after.state];
         let exchange = Exchange::new(after.config, &pending.request, reply.outcome, states);
-        self.sessions.judge(exchange, reply.command)
+        self.sessions.check(exchange, reply.command)
     }
 }

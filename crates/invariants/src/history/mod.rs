@@ -167,7 +167,7 @@ impl History {
         else {
             return None;
         };
-        let topic = image.topics().with_id(record.topic_id)?;
+        let topic = image.topics().by_id(record.topic_id)?;
         Some(AdminChange::DeleteTopic(topic.name().to_owned()))
     }
 }

@@ -16,7 +16,7 @@ use crate::content::CommittedBatch;
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
-use crate::observation::{AdminChange, Answer};
+use crate::observation::{AdminChange, AdminOutcome};
 use crate::{Breach, Context, Coverage, Observed};
 
 const ELR: &str = "eligible.leader.replicas.version";
@@ -250,7 +250,7 @@ impl Responses {
         let is_valid = match response {
             Response::Missing => return Ok(()),
             Response::Code(code)
-                if Answer::of(*code) == Answer::SaysNothing
+                if AdminOutcome::from_code(*code) == AdminOutcome::SaysNothing
                     || self.may_precede_a_commit(&pending.request, *code) =>
             {
                 return Ok(());

@@ -4,7 +4,7 @@ use node::{ExitReason, Lifecycle};
 use raft::{Assertion, Role};
 
 use crate::inspection::{Damage, Exit, Inspection};
-use crate::{Breach, Checker, Context, ExitExcuse, Observed};
+use crate::{Breach, Checker, Context, ExitJustification, Observed};
 
 /// Tracks the coverage of EXIT-1. `Reports` records the exits, and reports those without a [`justification`] in a strict run.
 #[derive(Clone, Debug, Default)]
@@ -21,19 +21,19 @@ impl Checker for NoExit {
 }
 
 /// The fault that justifies an exit; `None` if the exit is unexpected.
-pub(crate) fn justification(exit: &Exit) -> Option<ExitExcuse> {
+pub(crate) fn justification(exit: &Exit) -> Option<ExitJustification> {
     match exit.reason {
         // A rolling restart can race with a feature upgrade.
         ExitReason::LevelTooNew | ExitReason::BrokerRegistration if exit.has_too_new_level => {
-            Some(ExitExcuse::UnsupportedLevel)
+            Some(ExitJustification::UnsupportedLevel)
         }
         ExitReason::BrokerRegistration if exit.damage.contains(&Damage::OtherCluster) => {
-            Some(ExitExcuse::OtherCluster)
+            Some(ExitJustification::OtherCluster)
         }
         _ if exit.damage.iter().any(|damage| can_cause(*damage, exit)) => {
-            Some(ExitExcuse::DiskFault)
+            Some(ExitJustification::DiskFault)
         }
-        ExitReason::BrokerRegistration if exit.had_outage => Some(ExitExcuse::Outage),
+        ExitReason::BrokerRegistration if exit.had_outage => Some(ExitJustification::Outage),
         _ => None,
     }
 }
@@ -134,11 +134,11 @@ mod tests {
         };
         assert_eq!(
             justify(ExitReason::DiskError, Damage::IoError),
-            Some(ExitExcuse::DiskFault)
+            Some(ExitJustification::DiskFault)
         );
         assert_eq!(
             justify(ExitReason::Replay, Damage::Content),
-            Some(ExitExcuse::DiskFault)
+            Some(ExitJustification::DiskFault)
         );
         for damage in [
             Damage::IoError,
@@ -168,7 +168,7 @@ mod tests {
         };
         assert_eq!(
             justify(ExitReason::LevelTooNew),
-            Some(ExitExcuse::UnsupportedLevel)
+            Some(ExitJustification::UnsupportedLevel)
         );
         assert_eq!(justify(ExitReason::LevelTooOld), None);
     }
@@ -194,7 +194,7 @@ mod tests {
         ];
         let mut invariants = Invariants::strict();
         for (at, (node, exit)) in (0..).zip(exits) {
-            invariants.exited(Time::from_millis(at), NodeId(node), exit);
+            invariants.on_exit(Time::from_millis(at), NodeId(node), exit);
         }
         let reported: Vec<_> = invariants
             .all_violations()

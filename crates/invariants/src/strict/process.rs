@@ -31,7 +31,11 @@ impl Checker for MemoryMatchesLog {
         let epoch_of = |offset| {
             Some((
                 offset,
-                cx.logs.of(cx.node)?.batch_at(offset)?.batch.leader_epoch(),
+                cx.logs
+                    .replica(cx.node)?
+                    .batch_at(offset)?
+                    .batch
+                    .leader_epoch(),
             ))
         };
         let mismatch = [start, end - 1]
@@ -59,7 +63,7 @@ impl Checker for NoBusyLoop {
                 cx.coverage.mark();
                 Ok(())
             }
-            Inspection::Pace(pace) if pace.is_busy_loop() => Err(Breach::BusyLoop {
+            Inspection::EventRate(pace) if pace.is_busy_loop() => Err(Breach::BusyLoop {
                 events: pace.events,
                 millis: pace.elapsed.as_millis(),
             }),

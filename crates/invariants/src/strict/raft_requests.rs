@@ -56,7 +56,7 @@ impl Checker for RequestsAreValidated {
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
         let last = cx
             .logs
-            .of(cx.node)
+            .replica(cx.node)
             .filter(|_| request.is_granted && !is_repeated)
             .and_then(|log| {
                 let epoch = log.batch_at(log.end_offset() - 1)?.batch.leader_epoch();

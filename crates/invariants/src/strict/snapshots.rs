@@ -107,7 +107,7 @@ impl Checker for SnapshotsContinue {
             return Ok(());
         };
         let writer = self.0.entry(cx.node).or_default();
-        let result = cx.logs.of(cx.node).map_or(Ok(()), |log| {
+        let result = cx.logs.replica(cx.node).map_or(Ok(()), |log| {
             writer.check_snapshotting(node, files, log, cx.coverage)
         });
         result.and(writer.check_cleaning(node, files))

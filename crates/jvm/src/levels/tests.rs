@@ -6,7 +6,7 @@ use determinism::{Rng, Time};
 use disk::{Disk as _, MemDisk};
 use image::{Delta, Dialect, MetadataImage};
 use invariants::inspection::Inspection;
-use invariants::observation::KnownUpTo;
+use invariants::observation::ObservedImage;
 use invariants::{
     ExpectedBootstrap, Invariants, Observation, Observed, ObservedActivation, Skip, SourceKind,
 };
@@ -134,7 +134,7 @@ fn only_unpublished_levels_come_from_the_jars() {
             .default_levels(MetadataVersion(35))
             .any(|level| level == ("new.version", 1))
     );
-    let name = scenario::Spanned::made("4.5-IV1".to_owned());
+    let name = scenario::Spanned::unspanned("4.5-IV1".to_owned());
     let level = scenario::feature_level(METADATA_VERSION, &name);
     assert_eq!(level.ok(), Some(35));
     assert_eq!(
@@ -163,7 +163,7 @@ fn a_new_type_keeps_its_bytes_and_its_offset() {
     let record = decode(NEW_TYPE).unwrap();
     assert_eq!(
         record
-            .carried()
+            .as_opaque()
             .map(|carried| (carried.type_name, carried.bytes)),
         Some(("NEW_RECORD", NEW_TYPE))
     );
@@ -295,7 +295,7 @@ fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_iner
             observe(
                 &mut invariants,
                 node,
-                Observed::Image(KnownUpTo {
+                Observed::Image(ObservedImage {
                     offset,
                     hash: image.hash(),
                     image,

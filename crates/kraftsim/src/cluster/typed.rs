@@ -8,9 +8,9 @@ use releases::Release;
 use simulator::invariants::Violation;
 use simulator::judge::{Judgement, Policy};
 use simulator::observer::ResponseCode;
-use simulator::scenario::run::{Given, Options, attempt};
+use simulator::scenario::run::{InputFiles, Options, attempt};
 use simulator::scenario::{Problem, parse};
-use simulator::search::Repeatable;
+use simulator::search::ScenarioInputs;
 
 use super::Cluster;
 
@@ -165,7 +165,7 @@ impl Cluster {
             && attempt(&scenario, &options, &mut |_| Err(String::new()))
                 .is_some_and(|(run, _)| run.world().hash() == world.hash())
         {
-            Repeatable::new(&scenario, &options, &Given::new())
+            ScenarioInputs::new(&scenario, &options, &InputFiles::new())
                 .attribute(&mut judgement, world.events());
         }
         judgement

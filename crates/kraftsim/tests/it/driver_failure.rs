@@ -6,8 +6,8 @@ use determinism::Time;
 use disk::Disk;
 use kraftsim::Release;
 use kraftsim::judge::{Judgement, Policy};
-use node::external::{Driver, DriverError, Format, Handle, Output, Runner, Start};
-use simulator::run::{Run, Setting};
+use node::external::{Driver, DriverError, FormatCommand, Handle, Output, Runner, StartCommand};
+use simulator::run::{ClusterSpec, Run};
 use simulator::scenario::run::{Options, run};
 use simulator::scenario::{Command, parse};
 
@@ -15,13 +15,17 @@ use simulator::scenario::{Command, parse};
 struct FailingDriver(OnceLock<DriverError>);
 
 impl Driver for FailingDriver {
-    fn format(&'static self, _: &Format<'_>, _: &mut dyn Disk) -> Result<Vec<Output>, DriverError> {
+    fn format(
+        &'static self,
+        _: &FormatCommand<'_>,
+        _: &mut dyn Disk,
+    ) -> Result<Vec<Output>, DriverError> {
         Err(DriverError("no tool".to_owned()))
     }
 
     fn start(
         &'static self,
-        _: &Start<'_>,
+        _: &StartCommand<'_>,
         _: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
         Err(DriverError("no process".to_owned()))
@@ -39,7 +43,7 @@ impl Driver for FailingDriver {
 fn release_with_failing_driver() -> Release {
     let runner = Runner(Box::leak(Box::<FailingDriver>::default()));
     Release::V4_4_0
-        .of_jars(1)
+        .with_jars(1)
         .bound_to(Box::leak(Box::new(runner)))
 }
 
@@ -60,7 +64,7 @@ fn a_driver_failure_is_not_an_expected_refusal() {
 
 #[test]
 fn a_run_neither_advances_nor_passes_after_a_driver_failure() {
-    let mut setting = Setting::default();
+    let mut setting = ClusterSpec::default();
     setting.controllers = vec![kraftsim::NodeId(1)];
     setting.force_release(release_with_failing_driver());
     let mut run = Run::new(setting).unwrap();

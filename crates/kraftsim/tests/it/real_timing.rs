@@ -34,7 +34,7 @@ fn only_schedule_dependent_differences_are_ignored() {
         }
         outcome.mismatches = mismatches(&scenario, &outcome.printed);
         assert!(!outcome.mismatches.is_empty(), "{from}");
-        outcome.excuse_timing(&scenario, &mut no_files);
+        outcome.remove_timing_mismatches(&scenario, &mut no_files);
         assert_eq!(outcome.mismatches.is_empty(), is_ignored, "{to}");
     }
 }
@@ -71,7 +71,7 @@ fn a_difference_caused_by_a_bug_fix_is_reported() {
         let mut outcome = run(&scenario, &options, &mut no_files).unwrap();
         assert!(outcome.expectations_hold(), "{name}");
         outcome.mismatches = mismatches(&scenario, &outcome.printed);
-        outcome.excuse_timing(&scenario, &mut no_files);
+        outcome.remove_timing_mismatches(&scenario, &mut no_files);
         assert!(!outcome.mismatches.is_empty(), "{name}");
     }
 }

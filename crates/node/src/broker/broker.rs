@@ -108,8 +108,7 @@ impl Broker {
     ///
     /// Without `rules`, the broker keeps its registered features and, if it is in service, its incarnation. Otherwise it restarts
     /// after a clean shutdown. `ids` are the new incarnation id, and the log directory id to use if none is registered.
-    #[deprecated = "RENAME from_registration"]
-    pub fn of_registration(
+    pub fn from_registration(
         record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
         (host, features): (Arc<NodeConfig>, &'static FeatureTable),
@@ -217,8 +216,7 @@ impl Broker {
     }
 
     /// Handles a response; `None` means a lost connection. Lifecycle requests have even numbers, and replica requests odd numbers.
-    #[deprecated = "RENAME on_response"]
-    pub fn answered(
+    pub fn on_response(
         &mut self,
         now: Time,
         number: u32,

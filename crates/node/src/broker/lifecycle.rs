@@ -33,8 +33,7 @@ pub enum BrokerState {
 
 impl BrokerState {
     /// A phrase that completes "the broker …".
-    #[deprecated = "RENAME description"]
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             BrokerState::Starting => "starts",
             BrokerState::Recovery => "has caught up",

@@ -161,7 +161,7 @@ impl LogDirs {
     fn has_replica(&self, image: &MetadataImage, (topic, number): Partition) -> bool {
         let partition = image
             .topics()
-            .with_id(topic)
+            .by_id(topic)
             .and_then(|topic| topic.partition(number));
         partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
     }

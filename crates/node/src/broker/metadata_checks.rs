@@ -18,7 +18,7 @@ pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Resul
         let Some(kind) = config.map(|config| config.kind) else {
             continue;
         };
-        if is_valid_config(kind, value) || image.topics().named(topic).is_none() {
+        if is_valid_config(kind, value) || image.topics().by_name(topic).is_none() {
             continue;
         }
         let why = match (kind, value.trim().parse::<i64>()) {
@@ -49,8 +49,8 @@ pub(super) fn ignored_broker_configs(
     let broker_id = id.to_string();
     let dynamic = image
         .configs()
-        .of(BROKER, "")
-        .chain(image.configs().of(BROKER, &broker_id));
+        .for_resource(BROKER, "")
+        .chain(image.configs().for_resource(BROKER, &broker_id));
     let ignored = dynamic.filter_map(|(name, value)| {
         let mut lines = config.lines.clone();
         lines.insert(name.to_owned(), value.to_owned());

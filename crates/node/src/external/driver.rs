@@ -20,13 +20,13 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
     /// Runs `kafka-storage format`. If the tool fails, the outputs contain an [`Output::Fault`].
     fn format(
         &'static self,
-        format: &Format<'_>,
+        format: &FormatCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError>;
     /// Starts a process. If startup fails, the outputs have a fault and no state.
     fn start(
         &'static self,
-        start: &Start<'_>,
+        start: &StartCommand<'_>,
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError>;
     /// Records a failure of the driver itself, which invalidates all its later results.
@@ -46,8 +46,7 @@ pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
     /// The driver that runs this release's jars; `None` if none is bound.
-    #[deprecated = "RENAME for_release"]
-    pub fn of(release: Release) -> Option<&'static dyn Driver> {
+    pub fn for_release(release: Release) -> Option<&'static dyn Driver> {
         Some(release.runner()?.downcast_ref::<Runner>()?.0)
     }
 }
@@ -59,8 +58,7 @@ pub struct DriverError(pub String);
 
 /// The clocks and the randomness of one command.
 #[derive(Clone, Copy, Debug)]
-#[deprecated = "RENAME CommandContext"]
-pub struct Moment {
+pub struct CommandContext {
     pub now: Time,
     pub wall_ms: i64,
     /// The seed for ids and jitter.
@@ -69,9 +67,8 @@ pub struct Moment {
 
 /// A call of the storage tool.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME FormatCommand"]
-pub struct Format<'a> {
-    pub moment: Moment,
+pub struct FormatCommand<'a> {
+    pub moment: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
     pub directories: Vec<String>,
@@ -83,9 +80,8 @@ pub struct Format<'a> {
 
 /// The start of a process.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME StartCommand"]
-pub struct Start<'a> {
-    pub moment: Moment,
+pub struct StartCommand<'a> {
+    pub moment: CommandContext,
     pub properties: &'a BTreeMap<String, String>,
     /// The directories that the properties name.
     pub directories: Vec<String>,
@@ -100,7 +96,7 @@ pub struct Start<'a> {
 /// One event of a thread.
 #[derive(Clone, Debug)]
 pub struct Step {
-    pub moment: Moment,
+    pub moment: CommandContext,
     pub thread: Thread,
     pub input: Option<Input>,
 }
@@ -139,8 +135,7 @@ pub enum Output {
     Registration(Bytes),
     Callback(Listener, Callback),
     /// Raft has dequeued the request with this token.
-    #[deprecated = "RENAME RequestDequeued"]
-    Taken(u64),
+    RequestDequeued(u64),
     Voters(Vec<VoterNode>),
     /// The leader epoch cache: each epoch with its start offset.
     Epochs(Vec<(i32, i64)>),
@@ -148,7 +143,7 @@ pub enum Output {
     Image(Metadata),
     /// The controller's last stable offset, and the metadata at that offset; `None` if the metadata is unchanged.
     Stable(i64, Option<Metadata>),
-    Activated(Activated),
+    Activated(ActivationReport),
     Fault(Fault),
     State(State),
     /// The simulated disk has injected a crash.
@@ -169,8 +164,7 @@ pub struct Metadata {
 
 /// The records that a controller appended when it became active.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME ActivationReport"]
-pub struct Activated {
+pub struct ActivationReport {
     pub epoch: i32,
     /// Whether raft has replaced the bootstrap records with which the process started.
     pub uses_zero_checkpoint: bool,
@@ -186,8 +180,7 @@ pub struct Fault {
     /// The simple class name of the root cause.
     pub exception: Option<&'static str>,
     /// The class and the method of Kafka that threw the exception.
-    #[deprecated = "RENAME method"]
-    pub place: &'static str,
+    pub method: &'static str,
     pub message: String,
 }
 
@@ -221,8 +214,7 @@ pub struct State {
     pub idle_polls: i64,
     pub waiting_fetches: i64,
     /// The last offset in the loader's image.
-    #[deprecated = "RENAME loaded_offset"]
-    pub loaded: i64,
+    pub loaded_offset: i64,
     pub is_catching_up: bool,
     pub loader_leader: LeaderAndEpoch,
     pub is_registered: bool,

@@ -10,7 +10,7 @@ mod stable;
 mod traffic;
 
 pub use driver::{
-    Activated, Driver, DriverError, Fault, Format, Handle, Input, Metadata, Moment, Output, Runner,
-    Severity, Start, State, Step,
+    ActivationReport, CommandContext, Driver, DriverError, Fault, FormatCommand, Handle, Input,
+    Metadata, Output, Runner, Severity, StartCommand, State, Step,
 };
-pub use process::{ExternalNode, Refusal};
+pub use process::{ExternalNode, StartFailure};

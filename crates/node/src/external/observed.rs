@@ -5,7 +5,7 @@ use config::ServerConfig;
 use determinism::Time;
 use disk::{Disk, path};
 use image::{Delta, Dialect, MetadataImage};
-use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
+use quorum_controller::{Activation, Atomicity, BootstrapSource, LogContent};
 use raft::VoterSet;
 use records::OffsetAndEpoch;
 use records::build::Schemas;
@@ -13,8 +13,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::DefaultSource;
 
-use super::driver::{Activated, DriverError, Fault, Metadata, Severity, State};
-use crate::{Callback, Ended, ExitReason, Listener, Thread};
+use super::driver::{ActivationReport, DriverError, Fault, Metadata, Severity, State};
+use crate::{Callback, ExitReason, Listener, Termination, Thread};
 
 /// The methods of Kafka that refuse a feature level.
 const LEVEL_CHECKS: [&str; 3] = [
@@ -70,7 +70,7 @@ impl ReportedState {
     pub(super) fn record_activation(
         &mut self,
         at: Time,
-        report: &Activated,
+        report: &ActivationReport,
         rules: &Rules,
     ) -> Result<(), DriverError> {
         let records = decode_records(&report.records)?;
@@ -110,9 +110,9 @@ impl ReportedState {
             },
             records,
             shape: if has_transaction {
-                Shape::MayBeSplit
+                Atomicity::MayBeSplit
             } else {
-                Shape::Atomic
+                Atomicity::Atomic
             },
             aborted_transaction: report.open_transaction.filter(|_| has_abort),
             metadata_version: name,
@@ -122,7 +122,11 @@ impl ReportedState {
     }
 
     /// Returns an error if the fault terminates the process.
-    pub(super) fn record_fault(&mut self, thread: Thread, fault: &Fault) -> Result<(), Ended> {
+    pub(super) fn record_fault(
+        &mut self,
+        thread: Thread,
+        fault: &Fault,
+    ) -> Result<(), Termination> {
         let exit = termination_for(thread, fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
@@ -142,7 +146,7 @@ impl Fault {
     /// The exception and the method that threw it. The message is omitted, because its ids differ between runs.
     pub(super) fn summary(&self) -> String {
         let exception = self.exception.unwrap_or("a fault");
-        match self.place {
+        match self.method {
             "" => exception.to_owned(),
             method => format!("{exception} in {method}"),
         }
@@ -166,16 +170,19 @@ pub(super) fn decode_image(
 }
 
 /// The termination and exit reason that a fault causes; `None` if the fault is only logged.
-pub(super) fn termination_for(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReason)> {
+pub(super) fn termination_for(thread: Thread, fault: &Fault) -> Option<(Termination, ExitReason)> {
     let reason = match fault.severity {
         Severity::Logged => return None,
         Severity::Endless => {
             let reason = fault.message.clone();
-            return Some((Ended::Hangs { thread, reason }, ExitReason::EndlessLoop));
+            return Some((
+                Termination::Hangs { thread, reason },
+                ExitReason::EndlessLoop,
+            ));
         }
         Severity::Fatal if fault.exception == Some("IOException") => ExitReason::DiskError,
         Severity::Fatal
-            if LEVEL_CHECKS.contains(&fault.place)
+            if LEVEL_CHECKS.contains(&fault.method)
                 && matches!(
                     fault.exception,
                     Some("RuntimeException" | "IllegalArgumentException")
@@ -184,12 +191,12 @@ pub(super) fn termination_for(thread: Thread, fault: &Fault) -> Option<(Ended, E
             ExitReason::LevelTooNew
         }
         // Kafka's `ApiException`s have no stack trace.
-        Severity::Fatal if fault.place.is_empty() => {
+        Severity::Fatal if fault.method.is_empty() => {
             ExitReason::Thrown(fault.exception.unwrap_or_default())
         }
-        Severity::Fatal => ExitReason::Thrown(fault.place),
+        Severity::Fatal => ExitReason::Thrown(fault.method),
     };
-    let termination = Ended::Fault {
+    let termination = Termination::Fault {
         thread,
         reason: fault.summary(),
     };

@@ -12,14 +12,17 @@ use raft::WallClock;
 use raft::message::Errors;
 use releases::Rules;
 
-use super::driver::{Driver, DriverError, Handle, Input, Moment, Output, Runner, Start, Step};
+use super::driver::{
+    CommandContext, Driver, DriverError, Handle, Input, Output, Runner, StartCommand, Step,
+};
 use super::observed::{ReportedState, decode_image, termination_for};
 use super::stable::StableState;
 use super::traffic::MessageBridge;
 use crate::config::endpoint_of;
 use crate::{
-    Callback, Destination, Ended, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
-    Process, RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Thread,
+    Callback, Destination, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
+    Process, RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Termination,
+    Thread,
 };
 
 /// A controller that a [`Driver`] executes. The steps of a clone would interfere with those of the original, so only one of them
@@ -44,17 +47,16 @@ pub struct ExternalNode {
 
 /// Why an external process did not start.
 #[derive(Clone, Debug)]
-#[deprecated = "RENAME StartFailure"]
-pub struct Refusal {
+pub struct StartFailure {
     pub error: StartError,
     pub reason: ExitReason,
     /// The simple class name of the root cause.
     pub exception: Option<&'static str>,
 }
 
-impl Refusal {
+impl StartFailure {
     fn driver_failed(error: &DriverError) -> Box<Self> {
-        Box::new(Refusal {
+        Box::new(StartFailure {
             error: StartRefusal::Config(error.to_string()).into(),
             reason: ExitReason::Configuration,
             exception: None,
@@ -69,13 +71,17 @@ impl ExternalNode {
     }
 
     /// Starts a process that runs real Kafka jars.
-    pub fn start(start: NodeStart, now: Time, disk: &mut dyn Disk) -> Result<Self, Box<Refusal>> {
-        let Some(driver) = Runner::of(start.rules.release) else {
+    pub fn start(
+        start: NodeStart,
+        now: Time,
+        disk: &mut dyn Disk,
+    ) -> Result<Self, Box<StartFailure>> {
+        let Some(driver) = Runner::for_release(start.rules.release) else {
             let message = format!("no jars are given for {}", start.rules.release);
-            return Err(Refusal::driver_failed(&DriverError(message)));
+            return Err(StartFailure::driver_failed(&DriverError(message)));
         };
         Self::start_with(driver, start, now, disk).unwrap_or_else(|error| {
-            let start_failure = Refusal::driver_failed(&error);
+            let start_failure = StartFailure::driver_failed(&error);
             driver.fail(error);
             Err(start_failure)
         })
@@ -86,14 +92,14 @@ impl ExternalNode {
         start: NodeStart,
         now: Time,
         disk: &mut dyn Disk,
-    ) -> Result<Result<Self, Box<Refusal>>, DriverError> {
+    ) -> Result<Result<Self, Box<StartFailure>>, DriverError> {
         let (config, rules) = (start.config, start.rules);
         let (server, mut seeds) = (config.server(), start.chance.process.fork("external"));
         let listeners =
             server.effective_advertised_controller_listeners(rules.config.unadvertised_controller);
         let newest_version = |api: Api| Some((api.code(), version_between(api, &rules, &rules)?));
-        let command = Start {
-            moment: Moment {
+        let command = StartCommand {
+            moment: CommandContext {
                 now,
                 wall_ms: start.wall_clock.millis(now),
                 seed: seeds.next_u64(),
@@ -140,7 +146,7 @@ impl ExternalNode {
         thread: Thread,
         now: Time,
         disk: &mut dyn Disk,
-    ) -> Result<Result<(), Ended>, DriverError> {
+    ) -> Result<Result<(), Termination>, DriverError> {
         if thread == Thread::Registration {
             let leader = self.observed.state.leader.leader;
             let leader = leader.filter(|id| self.observed.voters.voter(*id).is_some());
@@ -154,7 +160,7 @@ impl ExternalNode {
         let is_snapshot_response = input
             .as_ref()
             .is_some_and(|input| self.traffic.is_snapshot_response(input));
-        let moment = Moment {
+        let moment = CommandContext {
             now,
             wall_ms: self.clock.millis(now),
             seed: self.seeds.next_u64(),
@@ -188,7 +194,7 @@ impl ExternalNode {
         now: Time,
         thread: Thread,
         outputs: Vec<Output>,
-    ) -> Result<Result<(), Ended>, DriverError> {
+    ) -> Result<Result<(), Termination>, DriverError> {
         let mut outcome = Ok(());
         for output in outputs {
             match output {
@@ -197,7 +203,7 @@ impl ExternalNode {
                 }
                 Output::Response { token, frame } => self.traffic.on_response(token, &frame)?,
                 Output::Registration(frame) => self.traffic.send_registration(now, &frame)?,
-                Output::Taken(token) => self.traffic.on_request_dequeued(token),
+                Output::RequestDequeued(token) => self.traffic.on_request_dequeued(token),
                 Output::Callback(listener, callback) => {
                     if let (Listener::Controller, Callback::LoadSnapshot(id)) = (listener, callback)
                     {
@@ -222,7 +228,7 @@ impl ExternalNode {
                     outcome = outcome.and(self.observed.record_fault(thread, &fault));
                 }
                 Output::State(state) => self.observed.state = state,
-                Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
+                Output::Crashed => outcome = Err(Termination::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,
             }
         }
@@ -239,9 +245,9 @@ impl ExternalNode {
 }
 
 /// Extracts the cause of a failed start from the driver's outputs.
-fn start_failure(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
+fn start_failure(outputs: &[Output]) -> Result<Box<StartFailure>, DriverError> {
     let mut faults = outputs.iter().filter_map(|output| match output {
-        Output::Crashed => Some(Refusal {
+        Output::Crashed => Some(StartFailure {
             error: StartError::Crashed,
             reason: ExitReason::DiskError,
             exception: None,
@@ -249,11 +255,11 @@ fn start_failure(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
         Output::Fault(fault) => {
             let (termination, reason) = termination_for(Thread::Raft, fault)?;
             let error = match termination {
-                Ended::Hangs { reason, .. } => StartError::Hangs(reason),
+                Termination::Hangs { reason, .. } => StartError::Hangs(reason),
                 _ => StartRefusal::Config(format!("{}: {}", fault.summary(), fault.message)).into(),
             };
             let exception = fault.exception;
-            Some(Refusal {
+            Some(StartFailure {
                 error,
                 reason,
                 exception,
@@ -303,7 +309,7 @@ impl Process for ExternalNode {
         now: Time,
         disk: &mut impl Disk,
         _: &mut impl RaftObserver,
-    ) -> Result<(), Ended> {
+    ) -> Result<(), Termination> {
         self.observed.callbacks.clear();
         self.traffic.begin_step();
         self.step(thread, now, disk).unwrap_or_else(|error| {
@@ -312,7 +318,7 @@ impl Process for ExternalNode {
                 .exit
                 .get_or_insert((ExitReason::Configuration, None));
             self.driver.fail(error);
-            Err(Ended::Fault { thread, reason })
+            Err(Termination::Fault { thread, reason })
         })
     }
 

@@ -85,8 +85,8 @@ fn decode_request(frame: &Bytes) -> Result<(RequestHeader, Payload), DriverError
             "its {api} request has an unknown tagged field"
         )));
     }
-    let payload =
-        transit::typed(frame.header.correlation_id, frame.message).map_err(codec_error)?;
+    let payload = transit::from_wire_message(frame.header.correlation_id, frame.message)
+        .map_err(codec_error)?;
     Ok((frame.header, payload))
 }
 
@@ -134,7 +134,8 @@ impl MessageBridge {
             }
             Payload::RegistrationReply { number, outcome } => {
                 let is_final = self.registration.on_response(now, *number, Some(outcome));
-                let Some((_, message)) = transit::untyped(&payload).filter(|_| is_final) else {
+                let Some((_, message)) = transit::to_wire_message(&payload).filter(|_| is_final)
+                else {
                     return Ok(None);
                 };
                 let frame = transit::response_frame(self.registration_version, 0, message);
@@ -217,7 +218,7 @@ impl MessageBridge {
                 ControllerRequest::UpdateFeatures(update.clone())
             }
             other => {
-                let message = transit::untyped(other)
+                let message = transit::to_wire_message(other)
                     .map_or(Message::Request(Request::ApiVersions), |(_, message)| {
                         message
                     });
@@ -231,19 +232,19 @@ impl MessageBridge {
                 controller_request.name()
             ))
         };
-        let api = ControllerApi::of(&controller_request)
+        let api = ControllerApi::for_request(&controller_request)
             .ok_or_else(no_rpc)?
             .into();
         Ok(newest(api).and_then(|version| {
-            let mut message =
-                ControllerMessage::of_request(&controller_request, version).or_else(|| {
+            let mut message = ControllerMessage::from_request(&controller_request, version)
+                .or_else(|| {
                     let ControllerRequest::BrokerHeartbeat(mut heartbeat) = controller_request
                     else {
                         return None;
                     };
                     // Retry without the field that older request versions lack. Those releases do not support cordoning.
                     heartbeat.cordoned_log_dirs = None;
-                    ControllerMessage::of_request(
+                    ControllerMessage::from_request(
                         &ControllerRequest::BrokerHeartbeat(heartbeat),
                         version,
                     )
@@ -344,7 +345,7 @@ impl MessageBridge {
                 pending.api.name()
             )));
         }
-        let reply = transit::reply(&pending.request, pending.api, pending.version, frame)
+        let reply = transit::decode_reply(&pending.request, pending.api, pending.version, frame)
             .map_err(codec_error)?;
         if let (Payload::RaftResponse { response, .. }, Some(mut handled)) =
             (&reply, self.summarize(&pending.request))

@@ -116,8 +116,7 @@ impl ApiVersionsResponseForm {
     /// Adds the supported levels of features. Clients that use versions before 4 treat a minimum level of 0 as an error, so such
     /// features are left out for them (KAFKA-17492, `4.4:clients/…/ApiVersionsResponse.java`).
     #[must_use]
-    #[deprecated = "RENAME with_supported_features"]
-    pub fn supporting<'a>(
+    pub fn with_supported_features<'a>(
         self,
         features: impl IntoIterator<Item = (&'a str, RangeInclusive<i16>)>,
         version: i16,
@@ -139,8 +138,7 @@ impl ApiVersionsResponseForm {
 
     /// Adds the finalized levels that are not 0, with their epoch.
     #[must_use]
-    #[deprecated = "RENAME with_finalized_features"]
-    pub fn finalized(
+    pub fn with_finalized_features(
         self,
         epoch: Option<i64>,
         levels: impl IntoIterator<Item = (String, i16)>,
@@ -184,7 +182,7 @@ impl Rpc for ApiVersionsResponse {
         let features = self
             .kraft_version
             .map(|range| (KRAFT_VERSION, range.min..=range.max));
-        ApiVersionsResponseForm::new(self.error_code, []).supporting(features, version)
+        ApiVersionsResponseForm::new(self.error_code, []).with_supported_features(features, version)
     }
 
     fn from_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, ContentError> {

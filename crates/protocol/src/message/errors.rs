@@ -218,8 +218,7 @@ errors! {
 
 impl Errors {
     /// Looks up a code by its Kafka name, such as `NOT_CONTROLLER`.
-    #[deprecated = "RENAME from_name"]
-    pub fn named(name: &str) -> Option<Errors> {
+    pub fn from_name(name: &str) -> Option<Errors> {
         Errors::ALL.iter().copied().find(|code| code.name() == name)
     }
 }

@@ -57,8 +57,7 @@ impl VoterChangeResponse {
     }
 
     /// A response with an explanation.
-    #[deprecated = "RENAME with_message"]
-    pub fn because(error_code: Errors, message: String) -> Self {
+    pub fn with_message(error_code: Errors, message: String) -> Self {
         VoterChangeResponse {
             error_code,
             error_message: Some(message),

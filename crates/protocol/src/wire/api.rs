@@ -61,8 +61,7 @@ impl Api {
     }
 
     /// Looks up an API by its key.
-    #[deprecated = "RENAME from_code"]
-    pub fn of_code(code: i16) -> Option<Api> {
+    pub fn from_code(code: i16) -> Option<Api> {
         Api::all().find(|api| api.code() == code)
     }
 
@@ -98,7 +97,7 @@ impl Api {
 
     /// The encoding of a version.
     pub(super) fn layout(self, version: i16) -> Layout {
-        Layout::of(version, self.first_flexible_version())
+        Layout::for_version(version, self.first_flexible_version())
     }
 }
 

@@ -155,7 +155,7 @@ fn attach_unknown_fields<F: Described>(
     let mut attached_paths: Vec<String> = Vec::new();
     let mut tag_error = None;
     let mut attach = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
-        let within = path.within();
+        let within = path.relative_to_root();
         let Some((_, unknown_fields)) = unknown.iter().find(|(location, _)| *location == within)
         else {
             return;
@@ -231,7 +231,7 @@ impl TypeOperation for Decode<'_> {
         let mut unknown = UnknownTaggedFields::none();
         let mut take = |path: &Path<'_>, _, fields: &mut TaggedFields| {
             if !fields.is_empty() {
-                unknown.insert(path.within(), std::mem::take(fields));
+                unknown.insert(path.relative_to_root(), std::mem::take(fields));
             }
         };
         form.each_struct(
@@ -287,12 +287,11 @@ pub fn schema(kind: Kind) -> &'static StructSchema {
 
 /// Encodes a message in `version`, without a header.
 pub fn encode(message: &Message, version: i16) -> Result<Bytes, EncodeError> {
-    encode_keeping(message, version, &UnknownTaggedFields::none())
+    encode_with_unknown_tags(message, version, &UnknownTaggedFields::none())
 }
 
 /// Like [`encode`], but also writes tagged fields that the schema does not know.
-#[deprecated = "RENAME encode_with_unknown_tags"]
-pub fn encode_keeping(
+pub fn encode_with_unknown_tags(
     message: &Message,
     version: i16,
     unknown: &UnknownTaggedFields,
@@ -302,7 +301,7 @@ pub fn encode_keeping(
     Ok(out.into())
 }
 
-/// Like [`encode_keeping`], but appends to existing bytes.
+/// Like [`encode_with_unknown_tags`], but appends to existing bytes.
 pub(super) fn encode_onto(
     message: &Message,
     version: i16,
@@ -325,12 +324,11 @@ pub(super) fn encode_onto(
 
 /// Decodes a message without a header. All bytes must belong to the message.
 pub fn decode(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
-    decode_keeping(kind, version, bytes).map(|(message, _)| message)
+    decode_with_unknown_tags(kind, version, bytes).map(|(message, _)| message)
 }
 
 /// Like [`decode`], but also returns the tagged fields that the schema does not know.
-#[deprecated = "RENAME decode_with_unknown_tags"]
-pub fn decode_keeping(
+pub fn decode_with_unknown_tags(
     kind: Kind,
     version: i16,
     bytes: &Bytes,
@@ -338,7 +336,7 @@ pub fn decode_keeping(
     decode_from(kind, version, bytes, 0)
 }
 
-/// Like [`decode_keeping`], for a message that begins at `position`.
+/// Like [`decode_with_unknown_tags`], for a message that begins at `position`.
 pub(super) fn decode_from(
     kind: Kind,
     version: i16,
@@ -364,7 +362,6 @@ pub fn visit(
 
 /// Passes the fields that a message has in a version to a visitor. The result is the same as for [`visit`] with the
 /// encoded message.
-#[deprecated = "RENAME visit_message"]
-pub fn show(message: &Message, version: i16, visitor: &mut dyn Visitor) {
+pub fn visit_message(message: &Message, version: i16, visitor: &mut dyn Visitor) {
     with_message(message, VisitMessage(message.kind(), version, visitor));
 }

@@ -270,7 +270,7 @@ fn header_field<T: Wire>(
 fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeError> {
     let position = input.position();
     let code = header_field("requestApiKey", input)?;
-    let api = Api::of_code(code).ok_or(DecodeError::NoSuchApi {
+    let api = Api::from_code(code).ok_or(DecodeError::NoSuchApi {
         position,
         found: code,
     })?;

@@ -14,7 +14,7 @@
 //! and ignored when read.
 //!
 //! Reading order: [`Api`], [`Kind`], [`Message`]; [`version_for`]; [`encode`], [`decode`] and their `_with_unknown_tags`
-//! variants; [`frame`] (headers and sizes); [`visit`] and [`show`] (named fields); [`as_sent`] (how a server changes
+//! variants; [`frame`] (headers and sizes); [`visit`] and [`visit_message`] (named fields); [`as_sent`] (how a server changes
 //! a response before sending it). Internal: `codec` (the type for each API and side).
 //!
 //! ```
@@ -58,7 +58,10 @@ mod unknown;
 mod version;
 
 pub use api::{Api, Kind, Side};
-pub use codec::{decode, decode_keeping, encode, encode_keeping, schema, show, visit};
+pub use codec::{
+    decode, decode_with_unknown_tags, encode, encode_with_unknown_tags, schema, visit,
+    visit_message,
+};
 pub use error::{DecodeError, EncodeError};
 pub use message::Message;
 pub use sent::as_sent;

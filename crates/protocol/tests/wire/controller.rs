@@ -167,13 +167,13 @@ fn a_round_trip_preserves_the_request_variant() {
     let rules = Release::V4_4_0.rules();
     let shorthands = requests()
         .into_iter()
-        .filter(|request| request.general_form().is_some());
+        .filter(|request| request.to_general_variant().is_some());
     for request in shorthands
         .chain([alter_configs(&[ConfigOperation::Set])])
         .map(Box::new)
     {
         let payload = protocol::payload::Payload::Controller { number: 1, request };
-        let decoded = protocol::transit::through_bytes(payload.clone(), &rules, &rules);
+        let decoded = protocol::transit::round_trip(payload.clone(), &rules, &rules);
         assert_eq!(decoded, Ok(payload));
     }
 }
@@ -181,7 +181,10 @@ fn a_round_trip_preserves_the_request_variant() {
 #[test]
 fn requests_round_trip_and_match_kafka_protocol() {
     let requests = [requests(), additional_requests()].concat();
-    let apis: Vec<_> = requests.iter().filter_map(ControllerApi::of).collect();
+    let apis: Vec<_> = requests
+        .iter()
+        .filter_map(ControllerApi::for_request)
+        .collect();
     assert_eq!(apis.len(), requests.len());
     assert!(ControllerApi::ALL.iter().all(|api| apis.contains(api)));
     for (request, api) in requests.into_iter().zip(apis) {
@@ -192,7 +195,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
         };
         let newest = versions(Line::V4_4).max().unwrap();
         for version in 0..=newest {
-            let Some(form) = ControllerMessage::of_request(&request, version) else {
+            let Some(form) = ControllerMessage::from_request(&request, version) else {
                 assert!(version < newest, "{api:?}");
                 continue;
             };
@@ -200,7 +203,7 @@ fn requests_round_trip_and_match_kafka_protocol() {
             let decoded = wire::decode(Api::from(api).request(), version, &bytes);
             assert_eq!(decoded, Ok(Message::Controller(form.clone())));
             if version == newest {
-                let general = request.general_form().unwrap_or(request.clone());
+                let general = request.to_general_variant().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
             }
             if let Some(reencode) = reference_codec(Api::from(api).request())

@@ -279,7 +279,7 @@ fn changes_of_voters() {
     assert_request("a voter", Request::UpdateRaftVoter(update));
     let message =
         "The voter id for ReplicaKey(id=4) is already part of the set of voters [1, 2, 3, 4] …";
-    let refused = VoterChangeResponse::because(Errors::DUPLICATE_VOTER, message.to_owned());
+    let refused = VoterChangeResponse::with_message(Errors::DUPLICATE_VOTER, message.to_owned());
     let name = "refused in words";
     assert_response(name, Response::AddRaftVoter(refused.clone()));
     assert_response(name, Response::RemoveRaftVoter(refused));

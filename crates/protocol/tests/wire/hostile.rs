@@ -163,7 +163,7 @@ fn random_frames_do_not_panic() {
         let head = [code.to_be_bytes(), version.to_be_bytes()].concat();
         let bytes = Bytes::from([head, rest].concat());
         let _ = Frame::<RequestHeader>::decode(&bytes);
-        if let Some(api) = protocol::wire::Api::of_code(code) {
+        if let Some(api) = protocol::wire::Api::from_code(code) {
             let _ = Frame::<ResponseHeader>::decode(api, version, &bytes);
         }
     });

@@ -83,8 +83,9 @@ fn recorded_bytes_round_trip() {
     let mut count = 0;
     for (sample, bytes) in encoded_samples() {
         let label = sample.label();
-        let (message, unknown) = wire::decode_keeping(sample.kind, sample.version, &bytes)
-            .unwrap_or_else(|error| panic!("{label}: {error}"));
+        let (message, unknown) =
+            wire::decode_with_unknown_tags(sample.kind, sample.version, &bytes)
+                .unwrap_or_else(|error| panic!("{label}: {error}"));
         assert_eq!(message.kind(), sample.kind, "{label}");
         assert_eq!(
             unknown.is_empty(),
@@ -92,7 +93,7 @@ fn recorded_bytes_round_trip() {
                 || sample.kind.api.name() == "Fetch" && sample.version < 12,
             "{label}"
         );
-        let reencoded = wire::encode_keeping(&message, sample.version, &unknown)
+        let reencoded = wire::encode_with_unknown_tags(&message, sample.version, &unknown)
             .unwrap_or_else(|error| panic!("{label}: {error}"));
         assert_eq!(&reencoded[..], &bytes[..], "{label}");
         count += 1;
@@ -137,7 +138,7 @@ fn headers_are_the_same_bytes() {
         };
         let (api, version, label) = (sample.kind.api, sample.version, sample.label());
         let (message, unknown_tagged_fields) =
-            wire::decode_keeping(sample.kind, version, bytes).unwrap();
+            wire::decode_with_unknown_tags(sample.kind, version, bytes).unwrap();
         let size = (header.len() + bytes.len()) as i32;
         let expected_frame = [&size.to_be_bytes()[..], header, bytes].concat();
         let payload = Bytes::copy_from_slice(&expected_frame[4..]);

@@ -9,7 +9,7 @@ use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::*;
 use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
 use protocol::payload::{FinalizedFeatures, Payload};
-use protocol::transit::{WireFault, reply, response_frame, untyped};
+use protocol::transit::{WireFault, decode_reply, response_frame, to_wire_message};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::SIZE_BYTES;
 use protocol::wire::{self, Api, Message, Side};
@@ -40,7 +40,7 @@ pub(crate) fn round_trip(
     let request = Box::new(request.clone());
     let frame = frame(version, Message::Controller(response));
     let request = Payload::Controller { number, request };
-    match reply(&request, api, version, &frame)? {
+    match decode_reply(&request, api, version, &frame)? {
         Payload::ControllerReply { number: 5, outcome } => Ok(outcome),
         other => panic!("{other:?}"),
     }
@@ -52,7 +52,7 @@ pub(crate) fn assert_round_trip(
     version: i16,
     response: ControllerResponse,
 ) {
-    let message = ControllerMessage::of_request(request, version).unwrap();
+    let message = ControllerMessage::from_request(request, version).unwrap();
     let decoded = round_trip(request, version, message.response(&response).unwrap());
     assert_eq!(decoded, Ok(Ok(response)));
 }
@@ -66,13 +66,13 @@ pub(crate) fn api_error<T>(error: ErrorCode) -> Result<T, ApiError> {
 pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
     let mut cases = Vec::new();
     for request in [requests(), additional_requests()].concat() {
-        let api = ControllerApi::of(&request).unwrap();
+        let api = ControllerApi::for_request(&request).unwrap();
         let newest = *controller_api_versions(Line::V4_4, api as i16)
             .unwrap()
             .end();
         for version in 0..=newest {
             let request = for_version(request.clone(), version);
-            let form = ControllerMessage::of_request(&request, version);
+            let form = ControllerMessage::from_request(&request, version);
             cases.push((request, version, form.unwrap()));
         }
     }
@@ -278,7 +278,7 @@ fn topics_are_in_the_order_of_the_request() {
         ControllerResponse::TopicsCreated(items.to_vec())
     };
     let check = |request: ControllerRequest, sent, expected| {
-        let form = ControllerMessage::of_request(&request, 6).unwrap();
+        let form = ControllerMessage::from_request(&request, 6).unwrap();
         assert_eq!(
             round_trip(&request, 6, form.response(&sent).unwrap()),
             Ok(Ok(expected))
@@ -329,7 +329,7 @@ fn a_feature_update_has_its_own_reply() {
         let request = Payload::UpdateFeatures { number, update };
         let outcome = Ok(result);
         assert_eq!(
-            reply(&request, form.kind().api, version, &frame),
+            decode_reply(&request, form.kind().api, version, &frame),
             Ok(Payload::UpdateFeaturesReply { number, outcome })
         );
     }
@@ -356,9 +356,9 @@ fn a_registration_keeps_its_outcome() {
         Err(ApiError::new(ErrorCode::UnsupportedVersion, "too old").into()),
     ] {
         let sent = Payload::RegistrationReply { number, outcome };
-        let frame = frame(0, untyped(&sent).unwrap().1);
+        let frame = frame(0, to_wire_message(&sent).unwrap().1);
         assert_eq!(
-            reply(&request, Api::ControllerRegistration, 0, &frame),
+            decode_reply(&request, Api::ControllerRegistration, 0, &frame),
             Ok(sent)
         );
     }
@@ -369,10 +369,10 @@ pub(crate) fn decode_features(
     version: i16,
 ) -> Result<Payload, WireFault> {
     let mut bytes = 99_i32.to_be_bytes().to_vec();
-    form.write_fields(Layout::of(version, 3), &mut bytes)
+    form.write_fields(Layout::for_version(version, 3), &mut bytes)
         .unwrap();
     let request = Payload::AskForFeatures { number: 2 };
-    reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
+    decode_reply(&request, ApiKey::ApiVersions.into(), version, &bytes.into())
 }
 
 #[test]
@@ -393,7 +393,7 @@ fn finalized_features_omit_kraft_version() {
                 },
             };
             assert_eq!(
-                decode_features(&form.finalized(epoch, levels), version),
+                decode_features(&form.with_finalized_features(epoch, levels), version),
                 Ok(Payload::Features {
                     number: 2,
                     features
@@ -414,7 +414,7 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
             continue;
         };
         let requested = strategies::message(kind.api.request()).new_tree(&mut runner);
-        let (decoded, unknown) = wire::decode_keeping(kind, version, bytes).unwrap();
+        let (decoded, unknown) = wire::decode_with_unknown_tags(kind, version, bytes).unwrap();
         let (Message::Request(request), Message::Response(response)) =
             (requested.unwrap().current(), decoded)
         else {
@@ -431,7 +431,7 @@ fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
             response,
         };
         assert_eq!(
-            reply(&request, kind.api, version, &frame).ok(),
+            decode_reply(&request, kind.api, version, &frame).ok(),
             unknown.is_empty().then_some(expected),
             "{}",
             sample.label()

@@ -6,7 +6,7 @@ use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::*;
 use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors, Request, Response};
 use protocol::payload::{Payload, error_code};
-use protocol::transit::{WireFault, reply};
+use protocol::transit::{WireFault, decode_reply};
 use protocol::wire::controller_rpc::*;
 use protocol::wire::frame::{Frame, ResponseHeader, SIZE_BYTES};
 use protocol::wire::{Api, Message};
@@ -20,7 +20,7 @@ use crate::replies::{
 /// The first request of an API, in the newest version.
 fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
     let all = cases().into_iter();
-    let matching = all.filter(|(request, ..)| ControllerApi::of(request) == Some(api));
+    let matching = all.filter(|(request, ..)| ControllerApi::for_request(request) == Some(api));
     matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
@@ -261,7 +261,7 @@ fn features_with_an_error_or_a_range_are_a_fault() {
     let form = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
     assert_fault(decode_features(&form, 4), "INVALID_REQUEST");
     let form = ApiVersionsResponseForm::new(Errors::NONE, []);
-    let mut form = form.finalized(Some(1), [("a".to_owned(), 2)]);
+    let mut form = form.with_finalized_features(Some(1), [("a".to_owned(), 2)]);
     form.finalized_features[0].min_version_level = 1;
     assert_fault(decode_features(&form, 4), "one level");
 }
@@ -288,10 +288,10 @@ fn unknown_tagged_fields_are_a_fault() {
         }
         let frame = frame.encode(version).unwrap().slice(SIZE_BYTES..);
         let text = format!("{struct_path}.taggedFields: expected a known tag, found 9");
-        assert_fault(reply(&request, api, version, &frame), &text);
+        assert_fault(decode_reply(&request, api, version, &frame), &text);
     }
     for length in 0..bytes.len() {
-        assert!(reply(&request, api, version, &bytes.slice(..length)).is_err());
+        assert!(decode_reply(&request, api, version, &bytes.slice(..length)).is_err());
     }
 }
 
@@ -317,7 +317,7 @@ fn the_response_of_another_api_is_a_fault() {
         Payload::AskForFeatures { number: 1 },
     ] {
         assert_fault(
-            reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),
+            decode_reply(&request, Api::Raft(ApiKey::Vote), 0, &vote),
             request.kind(),
         );
     }

@@ -1,6 +1,6 @@
 use protocol::message::{FetchRequest, Request, VoteRequest};
 use protocol::payload::Payload;
-use protocol::transit::through_bytes;
+use protocol::transit::round_trip;
 use records::Uuid;
 use releases::Release;
 
@@ -28,8 +28,8 @@ fn fetch(high_watermark: i64) -> Payload {
 #[test]
 fn ignorable_fields_are_dropped() {
     let (old, new) = (Release::V4_0_2.rules(), Release::V4_4_0.rules());
-    assert_eq!(through_bytes(fetch(4), &new, &new), Ok(fetch(4)));
-    assert_eq!(through_bytes(fetch(4), &new, &old), Ok(fetch(i64::MAX)));
+    assert_eq!(round_trip(fetch(4), &new, &new), Ok(fetch(4)));
+    assert_eq!(round_trip(fetch(4), &new, &old), Ok(fetch(i64::MAX)));
 }
 
 #[test]
@@ -46,5 +46,5 @@ fn an_unrepresentable_request_passes_unchanged() {
         last_offset: 17,
         pre_vote: true,
     }));
-    assert_eq!(through_bytes(pre_vote.clone(), &new, &old), Ok(pre_vote));
+    assert_eq!(round_trip(pre_vote.clone(), &new, &old), Ok(pre_vote));
 }

@@ -26,7 +26,8 @@ fn vote() -> (Message, i16) {
 fn unknown_fields_keep_their_paths() {
     let mut struct_count = 0;
     for (sample, bytes) in recorded::encoded_samples() {
-        let (_, unknown) = wire::decode_keeping(sample.kind, sample.version, &bytes).unwrap();
+        let (_, unknown) =
+            wire::decode_with_unknown_tags(sample.kind, sample.version, &bytes).unwrap();
         // The n-th struct of a sample gets the tags 100 + n and 16384 + n.
         let mut tags = Vec::new();
         for (_, fields) in unknown.iter() {
@@ -48,9 +49,9 @@ fn an_unknown_field_in_a_nested_struct_round_trips() {
     let (message, version) = vote();
     let mut unknown = UnknownTaggedFields::none();
     unknown.push("topics[0].partitions[0]", 7, Bytes::from_static(b"seven"));
-    let bytes = wire::encode_keeping(&message, version, &unknown).unwrap();
+    let bytes = wire::encode_with_unknown_tags(&message, version, &unknown).unwrap();
     assert_eq!(
-        wire::decode_keeping(message.kind(), version, &bytes),
+        wire::decode_with_unknown_tags(message.kind(), version, &bytes),
         Ok((message, unknown))
     );
 }
@@ -82,7 +83,7 @@ fn misplaced_tags_are_rejected() {
         for (struct_path, tag) in fields {
             unknown.push(struct_path, *tag, Bytes::new());
         }
-        match wire::encode_keeping(message, version, &unknown) {
+        match wire::encode_with_unknown_tags(message, version, &unknown) {
             Err(EncodeError::UnknownTag { reason, .. }) => reason,
             other => panic!("{other:?}"),
         }

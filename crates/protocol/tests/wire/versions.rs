@@ -103,7 +103,7 @@ fn apis_have_their_numbers() {
         ]
     );
     for api in Api::all() {
-        assert_eq!(Api::of_code(api.code()), Some(api));
+        assert_eq!(Api::from_code(api.code()), Some(api));
     }
-    assert_eq!(Api::of_code(0), None);
+    assert_eq!(Api::from_code(0), None);
 }

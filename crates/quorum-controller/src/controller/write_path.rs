@@ -18,7 +18,7 @@ use crate::request::{
     AclBinding, BrokerHeartbeat, BrokerRegistration, ControllerRequest, ControllerResponse,
     CreateTopics, RequestError, RequestId,
 };
-use crate::result::{ControllerResult, RequestResult, Shape, WriteFailure};
+use crate::result::{Atomicity, ControllerResult, RequestResult, WriteFailure};
 use crate::zk_migration::PRE_MIGRATION;
 use crate::{
     acl_control, alter_partition, broker_control, cluster_control, config_control, election,
@@ -317,7 +317,7 @@ impl Controller {
     ) -> Result<i64, WriteError> {
         let records = &result.records;
         let limit = self.config.max_records_per_batch;
-        if result.shape == Shape::Atomic {
+        if result.shape == Atomicity::Atomic {
             if records.len() > limit {
                 let text = format!(
                     "{} records belong into one append, the limit is {limit}",

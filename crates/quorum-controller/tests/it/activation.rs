@@ -2,7 +2,7 @@
 
 use listener::Event;
 use quorum_controller::{
-    ActivationRefusal, ControllerConfig, LogContent, Shape, ZkMigrationConfig,
+    ActivationRefusal, Atomicity, ControllerConfig, LogContent, ZkMigrationConfig,
 };
 use records::metadata::{
     MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord, ZkMigrationStateRecord,
@@ -41,7 +41,7 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
     let activation = &env.controller.activations()[0];
     assert_eq!(
         (activation.log, activation.shape),
-        (LogContent::Empty, Shape::MayBeSplit)
+        (LogContent::Empty, Atomicity::MayBeSplit)
     );
     assert_eq!(activation.source.as_ref().unwrap().kind(), "legacy-file");
     assert_eq!(activation.bootstrap_records, 1);
@@ -52,7 +52,7 @@ fn an_old_metadata_version_gets_one_atomic_batch() {
     for release in [Release::V3_9_2, Release::V4_0_2, Release::V4_4_0] {
         let env = activate(release, vec![version(12)]);
         assert_eq!(env.raft.record_names(), ["FeatureLevelRecord"], "{release}");
-        assert_eq!(env.controller.activations()[0].shape, Shape::Atomic);
+        assert_eq!(env.controller.activations()[0].shape, Atomicity::Atomic);
         assert!(env.message().ends_with(", in one atomic batch"));
     }
 }

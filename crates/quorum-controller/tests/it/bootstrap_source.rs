@@ -189,7 +189,7 @@ fn records_without_a_version_are_refused() {
 fn without_a_file_there_is_a_default() {
     let default_source = |release: Release, configured: Option<&str>| {
         let bootstrap = BootstrapMetadata::at_start(&release.rules(), None, configured).unwrap();
-        (bootstrap.source().described(), bootstrap.source().kind())
+        (bootstrap.source().description(), bootstrap.source().kind())
     };
     let configured = "the configured metadata.version 3.9-IV0".to_owned();
     assert_eq!(

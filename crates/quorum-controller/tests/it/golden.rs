@@ -7,7 +7,7 @@ use std::path::Path;
 
 use image::feature_record;
 use quorum_controller::{
-    BootstrapMetadata, BootstrapSource, Controller, ControllerConfig, LogContent, Shape,
+    Atomicity, BootstrapMetadata, BootstrapSource, Controller, ControllerConfig, LogContent,
 };
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Release;
@@ -144,7 +144,11 @@ fn activations_match_recordings_of_real_kafka() {
             let transaction = log_message.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
-            assert_eq!(activation.shape == Shape::MayBeSplit, transaction, "{name}");
+            assert_eq!(
+                activation.shape == Atomicity::MayBeSplit,
+                transaction,
+                "{name}"
+            );
             let version = between(log_message, "at metadata.version ", " from").unwrap();
             assert_eq!(activation.metadata_version, version, "{name}");
             assert_eq!(

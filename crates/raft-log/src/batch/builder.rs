@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use records::EncodeError;
 use records::control::ControlRecord;
-use records::metadata::{USUAL_SIZE, VersionedRecord};
+use records::metadata::{RECORD_BUFFER_CAPACITY, VersionedRecord};
 
 use super::{
     ATTRIBUTES_AT, BATCH_OVERHEAD, Batch, CONTROL_BIT, COUNT_AT, CRC_AT, LAST_OFFSET_DELTA_AT,
@@ -92,7 +92,7 @@ impl BatchBuilder {
 
     /// Appends a metadata record, and returns its offset.
     pub fn append_data(&mut self, record: &VersionedRecord) -> Result<i64, EncodeError> {
-        let mut value = Vec::with_capacity(USUAL_SIZE);
+        let mut value = Vec::with_capacity(RECORD_BUFFER_CAPACITY);
         record.encode(&mut value)?;
         Ok(self.append(None, Some(&value)))
     }

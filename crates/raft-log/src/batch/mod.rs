@@ -232,7 +232,7 @@ impl Batch {
         let decode = || decode(self).map(Arc::new);
         // The cache key starts at the record count: without compression, no earlier header field affects decoding.
         match self.compression() {
-            0 => cache.get_or(&self.bytes[COUNT_AT..], decode),
+            0 => cache.get_or_try_compute(&self.bytes[COUNT_AT..], decode),
             _ => decode(),
         }
     }

@@ -153,8 +153,7 @@ impl BatchRange {
     }
 
     /// The indexes of these batches in [`Self::whole_file`].
-    #[deprecated = "RENAME indexes_in_file"]
-    pub fn in_file(&self) -> Range<usize> {
+    pub fn indexes_in_file(&self) -> Range<usize> {
         self.batches.clone()
     }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 
 use super::{BATCH_OVERHEAD, Batch, CorruptBatch, LENGTH_AT, LOG_OVERHEAD, MAGIC_AT};
-use crate::{Damage, Flaw};
+use crate::{CorruptionKind, Damage};
 
 /// The minimum length of a batch that Kafka's readers accept for any magic (`LegacyRecord.RECORD_OVERHEAD_V0`).
 const MIN_LENGTH: usize = 14;
@@ -131,7 +131,7 @@ impl Iterator for BatchReader {
             return None;
         }
         let next = self.next_batch().map_err(|error| match error.damage {
-            Damage::Invalid => error.with_flaw(Flaw::Batch),
+            Damage::Invalid => error.with_flaw(CorruptionKind::Batch),
             Damage::Torn => error,
         });
         match &next {

@@ -32,7 +32,7 @@ impl RawSnapshotWriter {
         id: OffsetAndEpoch,
         random: u64,
     ) -> Result<RawSnapshotWriter, DiskError> {
-        disk.create_dir_all(&path::without_dots(dir))?;
+        disk.create_dir_all(&path::normalize(dir))?;
         let part_path = path::join(dir, &partial_file_name(id, random));
         disk.create(&part_path)?;
         Ok(RawSnapshotWriter {

@@ -8,7 +8,7 @@ use records::OffsetAndEpoch;
 use records::control::{ControlRecord, SnapshotHeaderRecord};
 
 use crate::batch::{Batch, BatchReader, Checksum, read_batches_with};
-use crate::{Corrupt, Damage, Flaw};
+use crate::{Corrupt, CorruptionKind, Damage};
 
 /// Number of bytes of a batch up to its magic byte. They contain the length of the batch.
 const HEADER_SIZE_UP_TO_MAGIC: u64 = 17;
@@ -166,7 +166,7 @@ impl CheckpointBatches {
         const EXPECTED: &str = "a control batch that begins with a SnapshotHeader";
         let missing_header = |found| {
             Corrupt::invalid(&self.name, position, EXPECTED, found)
-                .with_flaw(Flaw::NoSnapshotHeader)
+                .with_flaw(CorruptionKind::NoSnapshotHeader)
         };
         if !batch.is_control() {
             return Err(missing_header("a data batch"));

@@ -3,7 +3,7 @@
 use records::control::{
     ControlRecord, KRaftVersionRecord, SnapshotFooterRecord, SnapshotHeaderRecord, VotersRecord,
 };
-use records::metadata::{USUAL_SIZE, VersionedRecord};
+use records::metadata::{RECORD_BUFFER_CAPACITY, VersionedRecord};
 use records::{EncodeError, OffsetAndEpoch};
 
 use crate::batch::{BATCH_OVERHEAD, Batch, BatchBuilder, MAX_BATCH_SIZE_BYTES};
@@ -164,7 +164,7 @@ impl CheckpointWriter {
         if self.current.is_none() {
             self.begin_batch(now_ms);
         }
-        let mut encoded = Vec::with_capacity(records.len() * USUAL_SIZE);
+        let mut encoded = Vec::with_capacity(records.len() * RECORD_BUFFER_CAPACITY);
         let mut values = Vec::with_capacity(records.len());
         for record in records {
             let start = encoded.len();

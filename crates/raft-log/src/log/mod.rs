@@ -42,7 +42,7 @@ pub use snapshots::IsNeeded;
 pub use truncate::Truncated;
 
 pub use crate::file::Step;
-use crate::file::{Leftover, replace_with_optional_sync};
+use crate::file::{TempFileCleanup, replace_with_optional_sync};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
 pub use crate::safety_steps::SafetySteps;
 
@@ -122,8 +122,7 @@ impl MetadataLog {
     }
 
     /// Shifts the deletion deadlines after a jump of the wall clock, so that the remaining delays stay the same.
-    #[deprecated = "RENAME shift_deletion_deadlines"]
-    pub fn move_deletions(&mut self, by_ms: i64) {
+    pub fn shift_deletion_deadlines(&mut self, by_ms: i64) {
         self.deletions.shift_deadlines(by_ms);
     }
 
@@ -170,7 +169,7 @@ impl MetadataLog {
         let content = leader_epochs::to_bytes(self.epochs.entries());
         let file = self.path(leader_epochs::FILE_NAME);
         let sync = self.config.steps.sync_epochs;
-        replace_with_optional_sync(disk, &file, &content, Leftover::Stays, sync)
+        replace_with_optional_sync(disk, &file, &content, TempFileCleanup::Keep, sync)
     }
 
     /// Renames the files of a segment now, and removes them later.

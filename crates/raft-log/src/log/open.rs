@@ -14,7 +14,7 @@ use super::segment::{
 use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step, producer_snapshot};
 use crate::batch::{MAGIC_AT, read_batches, read_segment};
 use crate::checkpoint::{SnapshotState, parse_name};
-use crate::file::{Leftover, replace};
+use crate::file::{TempFileCleanup, replace};
 use crate::leader_epochs::{self, Changed, LeaderEpochs};
 use crate::partition_metadata::{self, PartitionMetadata};
 use crate::{Corrupt, Damage};
@@ -240,7 +240,12 @@ impl MetadataLog {
         let file = self.path(partition_metadata::FILE_NAME);
         let metadata = PartitionMetadata::METADATA_LOG;
         if disk.size(&file)?.is_none() {
-            return Ok(replace(disk, &file, &metadata.to_bytes(), Leftover::Stays)?);
+            return Ok(replace(
+                disk,
+                &file,
+                &metadata.to_bytes(),
+                TempFileCleanup::Keep,
+            )?);
         }
         let expected = metadata.topic_id;
         let found = PartitionMetadata::parse(&file, &disk.read(&file)?)?.topic_id;

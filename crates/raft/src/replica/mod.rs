@@ -40,7 +40,7 @@ use disk::Disk;
 use listener::LeaderAndEpoch;
 use raft_log::log::MetadataLog;
 use records::{NodeId, ReplicaKey};
-pub use shared::Waiting;
+pub use shared::WaitState;
 pub(crate) use shared::{Cx, Shared};
 pub use snapshot::CreateSnapshotError;
 
@@ -88,8 +88,7 @@ impl Replica {
     }
 
     /// The response to `API_VERSIONS`. A real server answers this request without the raft thread.
-    #[deprecated = "RENAME api_versions_response"]
-    pub fn answer_api_versions(&self) -> ApiVersionsResponse {
+    pub fn api_versions_response(&self) -> ApiVersionsResponse {
         self.shared.api_versions_response()
     }
 
@@ -181,12 +180,12 @@ impl Replica {
         let safeguards = &self.shared.rules.safeguards;
         if jump_ms < 0 && safeguards.raft_time_is_monotonic.is_present() {
             // Raft adopts the new drift, but continues from its own current time.
-            config.clock = clock.moved_by(jump_ms.saturating_neg());
+            config.clock = clock.shifted_by(jump_ms.saturating_neg());
             return;
         }
         config.clock = clock;
         self.shared.waiting_fetches.shift_deadlines(jump_ms);
-        self.shared.log.move_deletions(jump_ms);
+        self.shared.log.shift_deletion_deadlines(jump_ms);
     }
 
     /// Whether [`Replica::poll`] must still be called. It is false after a shutdown.
@@ -244,7 +243,7 @@ impl Replica {
     }
 
     /// The poll timeout and the wakeup flag of the raft thread.
-    pub fn waiting(&self) -> Waiting {
+    pub fn waiting(&self) -> WaitState {
         self.shared.schedule.waiting
     }
 }

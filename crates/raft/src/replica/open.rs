@@ -8,7 +8,7 @@ use records::build::Schemas;
 use releases::raft::SingleVoterStart;
 use releases::{Rules, Safeguard, mutant};
 
-use super::shared::{Cx, PollSchedule, Shared, Waiting};
+use super::shared::{Cx, PollSchedule, Shared, WaitState};
 use super::{Replica, mutants};
 use crate::buffer_pool::BufferPool;
 use crate::message::Node;
@@ -104,7 +104,7 @@ impl Replica {
             fetched_snapshot: None,
             part_file_count: 0,
             schedule: PollSchedule {
-                waiting: Waiting {
+                waiting: WaitState {
                     woken: false,
                     timeout_ms: None,
                 },

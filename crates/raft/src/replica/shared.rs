@@ -51,7 +51,7 @@ pub(crate) struct Shared {
 /// The data for computing the time of the next poll.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PollSchedule {
-    pub(super) waiting: Waiting,
+    pub(super) waiting: WaitState,
     /// Time of the last poll.
     pub(super) since: Time,
     /// The time at which the next poll has work, if nothing happens before.
@@ -68,8 +68,7 @@ impl PollSchedule {
 
 /// The wait state of Kafka's raft thread between two polls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME WaitState"]
-pub struct Waiting {
+pub struct WaitState {
     /// An event has happened that the next poll should handle immediately.
     pub woken: bool,
     /// How long the last poll would have waited for a message, in ms. `i64::MAX` means forever, and `None` that the

@@ -36,7 +36,10 @@ impl Replica {
             let actual = cluster_id.unwrap_or_default();
             let local = &self.shared.config.cluster_id;
             let message = format!("cluster id {actual} was given, this cluster's is {local}");
-            return Err(Refusal::because(Errors::INCONSISTENT_CLUSTER_ID, message));
+            return Err(Refusal::with_message(
+                Errors::INCONSISTENT_CLUSTER_ID,
+                message,
+            ));
         }
         let epoch = self.role.epoch();
         self.leader_for_epoch(epoch).map_err(Refusal::failed)
@@ -79,7 +82,7 @@ impl Leader {
         action: &str,
     ) -> Result<VoterSet, Refusal> {
         let timed_out =
-            |message: &str| Refusal::because(Errors::REQUEST_TIMED_OUT, message.to_owned());
+            |message: &str| Refusal::with_message(Errors::REQUEST_TIMED_OUT, message.to_owned());
         self.expire_voter_changes(shared, now_ms);
         let allows_overlap = mutant!(shared.rules, TwoVoterChanges);
         if (self.add_voter.is_some() || self.remove_voter.is_some()) && !allows_overlap {
@@ -94,7 +97,7 @@ impl Leader {
         if !is_reconfig_supported(kraft_version) {
             let message =
                 format!("{action} a voter needs kraft.version 1, and it is {kraft_version}");
-            return Err(Refusal::because(Errors::UNSUPPORTED_VERSION, message));
+            return Err(Refusal::with_message(Errors::UNSUPPORTED_VERSION, message));
         }
         match shared.partition.last_voter_set_entry() {
             Some((offset, voters)) if offset < high_watermark || allows_overlap => {
@@ -112,7 +115,7 @@ impl Leader {
         context: &RequestContext,
         request: AddRaftVoterRequest,
     ) -> Result<(), Refusal> {
-        let invalid = |message: String| Refusal::because(Errors::INVALID_REQUEST, message);
+        let invalid = |message: String| Refusal::with_message(Errors::INVALID_REQUEST, message);
         let voter_key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || voter_key.directory_id.is_none() {
             return Err(invalid(
@@ -128,7 +131,7 @@ impl Leader {
         let voters = self.voters_for_change(shared, cx.now_ms, "adding")?;
         if voters.voter(voter_key.id).is_some() {
             let message = format!("{voter_key} has the id of one of the voters {voters}");
-            return Err(Refusal::because(Errors::DUPLICATE_VOTER, message));
+            return Err(Refusal::with_message(Errors::DUPLICATE_VOTER, message));
         }
         let to = Node {
             id: voter_key.id.0,
@@ -137,7 +140,7 @@ impl Leader {
         let result = shared.maybe_send_request(cx.now_ms, &to, |_| Ok(Request::ApiVersions))?;
         if !result.request_sent {
             let message = format!("{voter_key} cannot be asked for its versions now");
-            return Err(Refusal::because(Errors::REQUEST_TIMED_OUT, message));
+            return Err(Refusal::with_message(Errors::REQUEST_TIMED_OUT, message));
         }
         self.add_voter = Some(AddVoter {
             voter_key,
@@ -169,7 +172,10 @@ impl Leader {
         let (key, error) = (addition.voter_key, response.error_code);
         if error != Errors::NONE {
             let message = format!("{key} answered API_VERSIONS with {error}");
-            self.finish_add_voter(shared, Refusal::because(Errors::REQUEST_TIMED_OUT, message));
+            self.finish_add_voter(
+                shared,
+                Refusal::with_message(Errors::REQUEST_TIMED_OUT, message),
+            );
             return Ok(ResponseOutcome::Failed);
         }
         let Some(range) = response
@@ -177,12 +183,18 @@ impl Leader {
             .filter(|range| range.contains(kraft_version))
         else {
             let message = format!("{key} does not support kraft.version {kraft_version}");
-            self.finish_add_voter(shared, Refusal::because(Errors::INVALID_REQUEST, message));
+            self.finish_add_voter(
+                shared,
+                Refusal::with_message(Errors::INVALID_REQUEST, message),
+            );
             return Ok(ResponseOutcome::Handled);
         };
         if !self.is_replica_caught_up(key, cx.now_ms) {
             let message = format!("{key} is not caught up");
-            self.finish_add_voter(shared, Refusal::because(Errors::REQUEST_TIMED_OUT, message));
+            self.finish_add_voter(
+                shared,
+                Refusal::with_message(Errors::REQUEST_TIMED_OUT, message),
+            );
             return Ok(ResponseOutcome::Handled);
         }
         let node = VoterNode {
@@ -217,12 +229,12 @@ impl Leader {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || key.directory_id.is_none() {
             let message = "the request names no voter with its directory".to_owned();
-            return Err(Refusal::because(Errors::INVALID_REQUEST, message));
+            return Err(Refusal::with_message(Errors::INVALID_REQUEST, message));
         }
         let voters = self.voters_for_change(shared, cx.now_ms, "removing")?;
         let Some(remaining) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
-            return Err(Refusal::because(Errors::VOTER_NOT_FOUND, message));
+            return Err(Refusal::with_message(Errors::VOTER_NOT_FOUND, message));
         };
         let timeout_ms = i64::from(shared.config.request_timeout_ms);
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &remaining);

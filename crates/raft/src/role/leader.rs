@@ -172,7 +172,7 @@ impl Leader {
     fn add_observer(&mut self, state: ReplicaState) {
         self.observers.push(state);
         self.peak_observers = self.peak_observers.max(self.observers.len());
-        let table = HashTable::new().holding(self.peak_observers);
+        let table = HashTable::new().grown_to_fit(self.peak_observers);
         table.sort(&mut self.observers, |state| state.key.hash_code());
     }
 

@@ -34,8 +34,7 @@ impl VersionedRecord {
 
     /// The unknown record that this no-op record wraps; `None` for any other record.
     #[doc(hidden)]
-    #[deprecated = "RENAME as_opaque"]
-    pub fn carried(&self) -> Option<OpaqueRecord<'_>> {
+    pub fn as_opaque(&self) -> Option<OpaqueRecord<'_>> {
         let MetadataRecord::NoOp(record) = &self.record else {
             return None;
         };

@@ -35,8 +35,7 @@ impl Line {
     }
 
     /// Whether this line is `first` or a later one.
-    #[deprecated = "RENAME is_at_least"]
-    pub const fn is_since(self, first: Line) -> bool {
+    pub const fn is_at_least(self, first: Line) -> bool {
         self as u8 >= first as u8
     }
 }

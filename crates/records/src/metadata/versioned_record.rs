@@ -8,8 +8,7 @@ use crate::{DecodeError, EncodeError};
 /// The frame version that every release since 3.0 writes before a record.
 const FRAME_VERSION: u32 = 1;
 /// An initial buffer capacity, in bytes, that fits nearly all records.
-#[deprecated = "RENAME RECORD_BUFFER_CAPACITY"]
-pub const USUAL_SIZE: usize = 384;
+pub const RECORD_BUFFER_CAPACITY: usize = 384;
 
 /// The fields of one kind of metadata record.
 pub trait RecordBody: Described {
@@ -65,7 +64,7 @@ impl VersionedRecord {
 
     /// Number of bytes that [`encode`](Self::encode) appends.
     pub fn encoded_len(&self) -> Result<usize, EncodeError> {
-        let mut out = Vec::with_capacity(USUAL_SIZE);
+        let mut out = Vec::with_capacity(RECORD_BUFFER_CAPACITY);
         self.encode(&mut out)?;
         Ok(out.len())
     }
@@ -80,8 +79,7 @@ impl VersionedRecord {
 
     /// Like `decode`, but strings may be longer than 32767 bytes. Such a record can be held in memory but not
     /// written.
-    #[deprecated = "RENAME decode_without_string_limit"]
-    pub fn decode_unwritable(bytes: &[u8]) -> Result<Self, DecodeError> {
+    pub fn decode_without_string_limit(bytes: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_with(Reader::without_string_limit(bytes))
     }
 

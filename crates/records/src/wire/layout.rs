@@ -32,8 +32,7 @@ impl Layout {
     }
 
     /// The layout of a message that is flexible from version `first_flexible` on.
-    #[deprecated = "RENAME for_version"]
-    pub const fn of(version: i16, first_flexible: i16) -> Self {
+    pub const fn for_version(version: i16, first_flexible: i16) -> Self {
         Layout {
             version,
             encoding: if version < first_flexible {
@@ -58,8 +57,7 @@ pub enum Path<'a> {
 
 impl Path<'_> {
     /// The path inside the message, such as `topics[0].partitions[0]`; empty for the message itself.
-    #[deprecated = "RENAME relative_to_root"]
-    pub fn within(&self) -> String {
+    pub fn relative_to_root(&self) -> String {
         let full = self.to_string();
         match full.split_once('.') {
             Some((_, relative)) => relative.to_owned(),

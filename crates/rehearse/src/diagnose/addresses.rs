@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use config::{Listener, ProcessRole};
 use engine::describe::nodes;
-use node::{NodeConfig, NodeView, Reach};
+use node::{AddressMatch, NodeConfig, NodeView};
 use raft::Address;
 use records::NodeId;
 use world::Machine;
@@ -80,7 +80,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
 
 /// How well an address matches the configuration of its voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum AddressMatch {
+enum AddressCheck {
     Verified,
     /// The address works only through name resolution or port forwarding that the given files do not show.
     Assumed,
@@ -88,30 +88,30 @@ enum AddressMatch {
     Wrong,
 }
 
-fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
+fn address_match(config: &NodeConfig, address: &Address) -> AddressCheck {
     let mut listeners = config.server().controller_listeners();
     let listener = listeners.find(|listener| listener.port == i32::from(address.port));
     let listener = match listener {
         // An advertised port needs port forwarding. The simulation itself shows the effect of any other wrong port.
-        None if config.reached_at(address) != Reach::No => return AddressMatch::Assumed,
+        None if config.match_address(address) != AddressMatch::No => return AddressCheck::Assumed,
         Some(listener) if !has_address(config, address) => listener,
-        _ => return AddressMatch::Verified,
+        _ => return AddressCheck::Verified,
     };
     let bound = listener
         .host
         .as_deref()
-        .filter(|_| !listener.binds_everywhere())
+        .filter(|_| !listener.binds_all_interfaces())
         .and_then(ip);
     match (bound, ip(&address.host)) {
         (Some(local), Some(target)) if local.is_loopback() && target.is_loopback() => {
-            AddressMatch::Wrong
+            AddressCheck::Wrong
         }
-        (Some(local), target) if local.is_loopback() || target.is_some() => AddressMatch::Assumed,
-        (None, Some(target)) if target.is_loopback() && listener.binds_everywhere() => {
-            AddressMatch::Verified
+        (Some(local), target) if local.is_loopback() || target.is_some() => AddressCheck::Assumed,
+        (None, Some(target)) if target.is_loopback() && listener.binds_all_interfaces() => {
+            AddressCheck::Verified
         }
-        _ if config.reached_at(address) == Reach::Exact => AddressMatch::Verified,
-        _ => AddressMatch::Assumed,
+        _ if config.match_address(address) == AddressMatch::Exact => AddressCheck::Verified,
+        _ => AddressCheck::Assumed,
     }
 }
 
@@ -123,7 +123,7 @@ fn is_unreachable(local: &NodeConfig, address: &Address, voters: usize) -> bool 
         .iter()
         .any(|listener| listener.port == i32::from(address.port));
     local.server().has_role(ProcessRole::Controller)
-        && local.reached_at(address) == Reach::No
+        && local.match_address(address) == AddressMatch::No
         && (voters > 1 || is_taken)
 }
 
@@ -152,18 +152,18 @@ pub(super) fn before_start<'a>(
     {
         let voters = config(facts.node).map_or(Vec::new(), |config| voters_at_start(facts, config));
         let match_of = |(id, address): &(NodeId, Address)| {
-            config(*id).map_or(AddressMatch::Verified, |config| {
+            config(*id).map_or(AddressCheck::Verified, |config| {
                 address_match(config, address)
             })
         };
         let verified = voters
             .iter()
-            .filter(|voter| match_of(voter) == AddressMatch::Verified)
+            .filter(|voter| match_of(voter) == AddressCheck::Verified)
             .count();
         let lacks_verified_majority = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
-            let is_wrong = match_of(voter) == AddressMatch::Wrong
+            let is_wrong = match_of(voter) == AddressCheck::Wrong
                 && (lacks_verified_majority || facts.kraft_version == 0);
             // An unreachable voter can go unnoticed in a run until it wins an election.
             let is_unreachable = facts.kraft_version == 0
@@ -172,7 +172,7 @@ pub(super) fn before_start<'a>(
             let is_wrong = is_wrong || is_unreachable;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
-            } else if match_of(voter) != AddressMatch::Verified && quorum.facts.len() > 1 {
+            } else if match_of(voter) != AddressCheck::Verified && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
                 decides_leader |= lacks_verified_majority;
             }
@@ -199,8 +199,8 @@ fn is_misplaced(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
     let local = quorum.world.machine(voter.0).map(Machine::config);
     other_owner(quorum, voter).is_some()
         || local.is_some_and(|local| {
-            local.reached_at(&voter.1) == Reach::No
-                || address_match(local, &voter.1) == AddressMatch::Wrong
+            local.match_address(&voter.1) == AddressMatch::No
+                || address_match(local, &voter.1) == AddressCheck::Wrong
         })
 }
 
@@ -310,7 +310,9 @@ pub(super) fn controllers_advertising_hostname(quorum: &Quorum<'_>) -> Vec<NodeI
         rule == releases::config::UnadvertisedController::AtMachineName
             && quorum.facts.len() > 1
             && local.is_some_and(|local| !ip(&local.host).is_some_and(|host| host.is_loopback()))
-            && listeners.first().is_some_and(Listener::binds_everywhere)
+            && listeners
+                .first()
+                .is_some_and(Listener::binds_all_interfaces)
     };
     quorum
         .world

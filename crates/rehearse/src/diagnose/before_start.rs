@@ -10,7 +10,7 @@ use world::Machine;
 
 use super::cause::Cause;
 use super::directories::{misplaced_log_procedures, resync};
-use super::facts::Place;
+use super::facts::FileLocation;
 use super::finding::{Finding, RecoveryProcedure};
 use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
@@ -53,7 +53,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
                 machine.metadata_dir()
             );
             let finding = Finding::for_node(Cause::LogElsewhere, log.node, &fact)
-                .with_evidence(Some(Place::whole_file(log.folder())));
+                .with_evidence(Some(FileLocation::whole_file(log.folder())));
             findings.push(
                 finding
                     .with_procedures(misplaced_log_procedures(&quorum, machine, &log.dir))
@@ -117,7 +117,7 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
     let fact = format!("has partition folders in {first}, which is not in log.dirs");
     let is_formatted = |dir: &&str| {
         node.disk
-            .look(&path::join(dir, meta_properties::FILE_NAME))
+            .peek(&path::join(dir, meta_properties::FILE_NAME))
             .is_some()
     };
     let kept = server
@@ -153,7 +153,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         .iter()
         .filter(|damage| damage.kind == DamageKind::Corrupt);
     let findings = damage.map(|damage| {
-        let kind = FileKind::of_name(path::file_name(&damage.file));
+        let kind = FileKind::from_name(path::file_name(&damage.file));
         let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
         let why = "the node starts from its other files";
         let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
@@ -169,7 +169,7 @@ fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &StoredLog) -> V
         });
         Finding::new(Cause::DamagedFile, damage.to_string())
             .with_key(Some(log.node), "")
-            .with_evidence(Some(Place::whole_file(damage.file.clone())))
+            .with_evidence(Some(FileLocation::whole_file(damage.file.clone())))
             .with_procedures(renamed)
             .with_procedures(move_aside)
             .with_procedures(replaced.into_iter().flatten())

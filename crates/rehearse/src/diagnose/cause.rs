@@ -71,8 +71,7 @@ impl Cause {
     }
 
     /// A general description of the problem.
-    #[deprecated = "RENAME description"]
-    pub fn meaning(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         TEXTS[self as usize].1
     }
 }

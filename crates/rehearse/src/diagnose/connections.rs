@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use config::preflight::{self, Cause as Rejection};
 use config::{HostAndPort, Listener, ProcessRole, ServerConfig};
-use node::{NodeConfig, Reach};
+use node::{AddressMatch, NodeConfig};
 use raft::Address;
 use records::NodeId;
 
@@ -154,7 +154,8 @@ pub(super) fn unreachable_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding>
     };
     let is_reached = |endpoint: &HostAndPort| {
         controllers().any(|config| {
-            config.reached_at(&Address::new(endpoint.host.as_str(), endpoint.port)) != Reach::No
+            config.match_address(&Address::new(endpoint.host.as_str(), endpoint.port))
+                != AddressMatch::No
         })
     };
     let servers = all.iter().map(|config| config.server()).filter(|server| {
@@ -181,7 +182,8 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
     };
     let collide = |local: &Listener, other: &Listener| {
         let same = ip(local).filter(|local| Some(*local) == ip(other) && !local.is_unspecified());
-        let overlap = same.is_some() || local.binds_everywhere() || other.binds_everywhere();
+        let overlap =
+            same.is_some() || local.binds_all_interfaces() || other.binds_all_interfaces();
         local.port == other.port
             && local.port != 0
             && (is_local(from) && is_local(to) && overlap

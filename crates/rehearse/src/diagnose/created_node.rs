@@ -1,7 +1,7 @@
 use config::ServerConfig;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
-use node::{Advertised, NodeConfig};
+use node::{AdvertisedRouting, NodeConfig};
 use records::{NodeId, Uuid};
 use world::SimDisk;
 
@@ -39,9 +39,9 @@ impl CreatedNode {
             &path::join(&server.metadata_log_dir, meta_properties::FILE_NAME),
             meta.to_bytes(""),
         );
-        disk.settle();
+        disk.sync_all();
         Some(PlannedNode {
-            config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
+            config: NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped),
             disk,
             release: template.release,
         })

@@ -23,7 +23,7 @@ use crate::inventory::Inventory;
 use crate::messages::UnknownReason;
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
-use crate::text::sequence;
+use crate::text::join_ids;
 
 /// The highest offset of a formatted voters record, in the zero checkpoint and in the log that the first leader writes.
 const LAST_FORMATTED_OFFSET: i64 = 2;
@@ -210,9 +210,9 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     };
     let description = format!(
         "node {id} was formatted with {flag}, so its voters are {{{}}}, but those of {} are {{{}}}: both quorums can elect a leader{bug}",
-        sequence(&voters),
+        join_ids(&voters),
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
-        sequence(&peer_voters)
+        join_ids(&peer_voters)
     );
     let finding = Finding::new(Cause::OtherVoters, description).with_key(Some(id), "");
     Some(

@@ -11,7 +11,7 @@ use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
-use scenario::action::{Format, FormatVoters, Formatted};
+use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use world::Machine;
 
 use super::finding::RecoveryProcedure;
@@ -157,13 +157,13 @@ pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     };
     let voters = (!quorum.is_static(id)).then_some(FormatVoters::NoInitialControllers);
     Format {
-        formatted: Some(Formatted::IgnoreFormatted),
+        formatted: Some(ReformatPolicy::IgnoreFormatted),
         cluster_id: meta_property(machine, "cluster.id")
             .or_else(|| quorum.cluster_id().map(str::to_owned)),
         metadata_version: level
             .filter(can_format)
             .map(|level| level_name(METADATA_VERSION, level)),
-        ..Format::plain([id], Some(release), voters)
+        ..Format::new([id], Some(release), voters)
     }
 }
 
@@ -183,7 +183,7 @@ pub(super) fn remove_log_dirs(machine: &Machine, dirs: &[String]) -> Option<Reco
 /// The procedures for configured directories without `meta.properties`.
 pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
-    let is_new = |dir: &String| machine.disk().look(&path::join(dir, META)).is_none();
+    let is_new = |dir: &String| machine.disk().peek(&path::join(dir, META)).is_none();
     let mut new = server.all_directories();
     new.retain(is_new);
     if new.is_empty() {
@@ -327,7 +327,7 @@ pub(super) fn remove_foreign_folders(machine: &Machine) -> Option<RecoveryProced
                 &path::join(dir, name),
                 raft_log::partition_metadata::FILE_NAME,
             );
-            disk.look(&topic_id).is_none() || known.iter().any(|original| name.contains(original))
+            disk.peek(&topic_id).is_none() || known.iter().any(|original| name.contains(original))
         };
         for name in foreign.iter().filter(is_expendable) {
             folders.push(path::join(dir, name));

@@ -9,14 +9,14 @@ use raft_log::leader_epochs::{self, EpochEntry, LeaderEpochs};
 use world::Machine;
 
 use super::cause::Cause;
-use super::facts::{NodeFacts, Place};
+use super::facts::{FileLocation, NodeFacts};
 use super::finding::Finding;
 use crate::plan::Edit;
 
 pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     let (disk, node) = (machine.disk(), facts.node);
     let file = path::join(machine.partition_dir(), leader_epochs::FILE_NAME);
-    let entries = leader_epochs::parse(&file, &disk.look(&file)?).ok()?;
+    let entries = leader_epochs::parse(&file, &disk.peek(&file)?).ok()?;
     let snapshots = disk
         .files_in(machine.partition_dir())
         .filter_map(|file| parse_name(file.name).ok()?)
@@ -27,7 +27,7 @@ pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     let fact = format!(
         "has a {name} that does not give epoch {epoch} for offset {offset} of its metadata log, so replicas can diverge unnoticed"
     );
-    let evidence = Place::whole_file(file.clone());
+    let evidence = FileLocation::whole_file(file.clone());
     let title = format!("move {file} of node {node} aside");
     let finding = Finding::for_node(Cause::DamagedFile, node, &fact).with_evidence(Some(evidence));
     Some(finding.with_edits(title, [Edit::Remove { node, file }]))

@@ -2,18 +2,18 @@
 
 use config::ProcessRole;
 use disk::path;
-use node::{DirectoryRefusal, Ended, ExitReason, StartRefusal};
+use node::{DirectoryRefusal, ExitReason, StartRefusal, Termination};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::{FileKind, legacy};
 use records::feature::METADATA_VERSION;
-use world::{Down, Machine};
+use world::{DownReason, Machine};
 
 use super::cause::Cause;
 use super::directories::{
     LOG_DIRS, format_procedures, mismatched_node_id, reformat, remove_foreign_folders,
     remove_log_dirs, restore_node_ids, resync, start_last,
 };
-use super::facts::{NodeFacts, Place};
+use super::facts::{FileLocation, NodeFacts};
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, directory_id, meta_property};
 use super::shared_procedures::{
@@ -25,8 +25,8 @@ use crate::plan::Edit;
 /// Explains why a machine's process is down, unless it was stopped on purpose.
 pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {
     let down = machine
-        .down()
-        .filter(|down| down.by_itself() || down.hangs())?;
+        .down_reason()
+        .filter(|down| down.is_error_exit() || down.hangs())?;
     let facts = &quorum.facts[&machine.id()];
     let (id, release) = (machine.id(), machine.rules().release);
     let verb = if down.hangs() { "hangs" } else { "exits" };
@@ -42,14 +42,14 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     if let Some(
         ExitReason::BrokerRegistration | ExitReason::PartitionFolders | ExitReason::TopicConfig,
     ) = machine.exit_reason()
-        && let Down::Ended(Ended::Fault { reason, .. }) = down
+        && let DownReason::Ended(Termination::Fault { reason, .. }) = down
     {
         return Some(
             exit_finding(Cause::BrokerExits, reason)
                 .with_procedures(remove_foreign_folders(machine)),
         );
     }
-    if let Down::Refused(StartRefusal::Directories(refusal)) = down
+    if let DownReason::Refused(StartRefusal::Directories(refusal)) = down
         && let Some(finding) = directory_finding(quorum, machine, refusal, &exit_finding)
     {
         return Some(finding);
@@ -85,7 +85,7 @@ fn directory_finding(
     refusal: &DirectoryRefusal,
     exit_finding: &dyn Fn(Cause, &str) -> Finding,
 ) -> Option<Finding> {
-    let (id, error) = (machine.id(), machine.down()?.to_string());
+    let (id, error) = (machine.id(), machine.down_reason()?.to_string());
     let remove = |dir: &String| remove_log_dirs(machine, std::slice::from_ref(dir));
     Some(match refusal {
         // `before_start` has the procedures: it also finds logs that Kafka does not notice.
@@ -159,9 +159,9 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
 
 enum Reason<'a> {
     /// The error message of the process names this file.
-    Damage(&'a Place, String),
+    Damage(&'a FileLocation, String),
     /// A level that the release does not support, and why not.
-    Level(&'a Place, i16, String),
+    Level(&'a FileLocation, i16, String),
     /// The log is empty, and the other nodes already have a leader.
     TooEarly,
     /// The log has metadata records but no `metadata.version`.
@@ -173,13 +173,13 @@ fn reason<'a>(
     quorum: &Quorum<'_>,
     machine: &Machine,
     facts: &'a NodeFacts,
-    down: &Down,
+    down: &DownReason,
 ) -> Reason<'a> {
     // A fatal fault carries only its text, so the damaged file is recognized by its name.
     let error = down.to_string();
-    let is_in_error = |location: &Place| error.contains(path::file_name(&location.file));
-    let is_checkpoint = |location: &Place| location.file.ends_with(".checkpoint");
-    let damage = |is_selected: &dyn Fn(&Place) -> bool| {
+    let is_in_error = |location: &FileLocation| error.contains(path::file_name(&location.file));
+    let is_checkpoint = |location: &FileLocation| location.file.ends_with(".checkpoint");
+    let damage = |is_selected: &dyn Fn(&FileLocation) -> bool| {
         let mut damage = facts.damage.iter();
         let found = damage.find(|(location, _)| is_selected(location));
         found.map(|(location, why)| Reason::Damage(location, why.clone()))
@@ -189,9 +189,10 @@ fn reason<'a>(
         let why = unsupported(METADATA_VERSION, *level, machine.rules())?;
         Some(Reason::Level(location, *level, why))
     });
-    let is_new = facts.batches.is_empty() && matches!(down, Down::Ended(_));
+    let is_new = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
     let too_early = is_new && quorum.has_leader();
-    let lacks_version = facts.log.0 == 0 && facts.holds_metadata && facts.finalized().is_none();
+    let lacks_version =
+        facts.log.0 == 0 && facts.holds_metadata && facts.finalized_metadata_version().is_none();
     damage(&is_in_error)
         .or(unsupported_level)
         .or(too_early.then_some(Reason::TooEarly))
@@ -205,7 +206,7 @@ fn recovery_procedures(
     quorum: &Quorum<'_>,
     machine: &Machine,
     facts: &NodeFacts,
-    down: &Down,
+    down: &DownReason,
 ) -> Vec<RecoveryProcedure> {
     let (id, release) = (machine.id(), machine.rules().release);
     let mut procedures = Vec::new();
@@ -216,20 +217,20 @@ fn recovery_procedures(
     for (location, _) in &facts.damage {
         procedures.extend(remove_damaged_file(facts, location));
     }
-    if matches!(down, Down::Refused(StartRefusal::Directories(_))) {
+    if matches!(down, DownReason::Refused(StartRefusal::Directories(_))) {
         procedures.extend(format_procedures(quorum, machine));
         procedures.extend(rewrite_meta_properties(quorum, machine));
     }
     let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
-    if machine.disk().look(&file).is_some() {
-        let why = if facts.finalized().is_some() {
+    if machine.disk().peek(&file).is_some() {
+        let why = if facts.finalized_metadata_version().is_some() {
             "the log has a metadata.version of its own"
         } else {
             "a controller then begins with the metadata.version of its release"
         };
         procedures.push(move_away(id, &file, why));
     }
-    if facts.holds_metadata && facts.finalized().is_none() {
+    if facts.holds_metadata && facts.finalized_metadata_version().is_none() {
         procedures.extend(missing_version_procedures(quorum, release));
     }
     if quorum.facts.len() > 1 {
@@ -268,9 +269,9 @@ fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<Rec
 }
 
 /// A procedure that moves a damaged file away, if the node can start without it.
-fn remove_damaged_file(facts: &NodeFacts, location: &Place) -> Option<RecoveryProcedure> {
+fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<RecoveryProcedure> {
     let name = path::file_name(&location.file);
-    let why = match FileKind::of_name(name) {
+    let why = match FileKind::from_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",
         FileKind::Checkpoint if !is_checkpoint(name) => "no controller wrote it",
         FileKind::Checkpoint if facts.log.0 == 0 => "the log holds the same from its beginning",

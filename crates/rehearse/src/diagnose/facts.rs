@@ -29,7 +29,7 @@ pub struct NodeFacts {
     /// The last level in the log, or else in the newest snapshot.
     pub kraft_version: i16,
     /// The last voters record and its location, or `None` if there is none.
-    pub voters: Option<(Place, Vec<Voter>)>,
+    pub voters: Option<(FileLocation, Vec<Voter>)>,
     /// The ids in `controller.quorum.voters`.
     pub configured_voters: Vec<NodeId>,
     /// The voters in the last leader change record.
@@ -41,18 +41,17 @@ pub struct NodeFacts {
     /// The candidate and the epoch of the node's last vote.
     pub vote: Option<(ReplicaKey, i32)>,
     /// Each location that sets metadata.version, in order of precedence: the log, snapshots, `bootstrap.checkpoint`.
-    pub metadata_versions: Vec<(Place, i16)>,
+    pub metadata_versions: Vec<(FileLocation, i16)>,
     /// Whether the log holds metadata records.
     pub holds_metadata: bool,
     /// Files that a controller cannot use, with the reason.
-    pub damage: Vec<(Place, String)>,
+    pub damage: Vec<(FileLocation, String)>,
     pub(super) batches: LogBatches,
 }
 
 /// A location on a disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[deprecated = "RENAME FileLocation"]
-pub struct Place {
+pub struct FileLocation {
     pub file: String,
     pub at: Position,
 }
@@ -66,14 +65,14 @@ pub enum Position {
     Offset(i64),
 }
 
-impl Place {
+impl FileLocation {
     pub(super) fn whole_file(file: String) -> Self {
         let at = Position::Whole;
-        Place { file, at }
+        FileLocation { file, at }
     }
 }
 
-impl std::fmt::Display for Place {
+impl std::fmt::Display for FileLocation {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&self.file)?;
         match self.at {
@@ -121,27 +120,26 @@ impl NodeFacts {
         // The location that was written last takes precedence, and `bootstrap.checkpoint` has the lowest precedence.
         facts.metadata_versions.reverse();
         let bootstrap = path::join(&metadata_dir, legacy::FILE_NAME);
-        if let Some(bytes) = disk.look(&bootstrap) {
+        if let Some(bytes) = disk.peek(&bootstrap) {
             facts.read_checkpoint(disk, &bootstrap, &bytes);
         }
         facts.metadata_dir = metadata_dir;
         facts
     }
 
-    pub(super) fn meta_properties(&self) -> Place {
-        Place::whole_file(path::join(&self.metadata_dir, meta_properties::FILE_NAME))
+    pub(super) fn meta_properties(&self) -> FileLocation {
+        FileLocation::whole_file(path::join(&self.metadata_dir, meta_properties::FILE_NAME))
     }
 
     /// The directory of the metadata log.
-    pub(super) fn log_location(&self) -> Place {
-        Place::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
+    pub(super) fn log_location(&self) -> FileLocation {
+        FileLocation::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
     /// The level that is in effect in the log and its snapshots. A zero checkpoint counts only for an empty log.
-    #[deprecated = "RENAME finalized_metadata_version"]
-    pub fn finalized(&self) -> Option<&(Place, i16)> {
+    pub fn finalized_metadata_version(&self) -> Option<&(FileLocation, i16)> {
         let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
-        let is_effective = |location: &Place| {
+        let is_effective = |location: &FileLocation| {
             let is_zero = location.file.ends_with(&zero_checkpoint);
             !is_legacy(location) && (!is_zero || !self.holds_metadata)
         };
@@ -156,11 +154,11 @@ impl NodeFacts {
 
     fn add_damage(&mut self, file: &str, at: Position, why: impl Into<String>) {
         let file = file.to_owned();
-        self.damage.push((Place { file, at }, why.into()));
+        self.damage.push((FileLocation { file, at }, why.into()));
     }
 
     fn read_meta_properties(&mut self, disk: &SimDisk, file: &str) {
-        let Some(bytes) = disk.look(file) else {
+        let Some(bytes) = disk.peek(file) else {
             return self.add_damage(file, Position::Whole, "no such file");
         };
         match MetaProperties::parse(file, &bytes) {
@@ -179,7 +177,7 @@ impl NodeFacts {
     }
 
     fn read_quorum_state(&mut self, disk: &SimDisk, file: &str) {
-        let Some(bytes) = disk.look(file) else {
+        let Some(bytes) = disk.peek(file) else {
             return;
         };
         match QuorumStateFile::parse(file, &bytes) {
@@ -270,7 +268,7 @@ impl NodeFacts {
     }
 
     fn apply(&mut self, file: &str, changes: &QuorumChanges) {
-        let location = |offset: i64| Place {
+        let location = |offset: i64| FileLocation {
             file: file.to_owned(),
             at: Position::Offset(offset),
         };
@@ -294,7 +292,7 @@ impl NodeFacts {
 }
 
 /// Whether a location is in `bootstrap.checkpoint`, which is used only for an empty log.
-pub(super) fn is_legacy(location: &Place) -> bool {
+pub(super) fn is_legacy(location: &FileLocation) -> bool {
     path::file_name(&location.file) == legacy::FILE_NAME
 }
 

@@ -7,7 +7,7 @@ use releases::Release;
 
 use super::cause::Cause;
 use super::created_node::CreatedNode;
-use super::facts::Place;
+use super::facts::FileLocation;
 use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 
 /// Why a node does not run, or has no leader.
@@ -25,7 +25,7 @@ pub struct Finding {
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
     /// The location of the evidence.
-    pub evidence: Option<Place>,
+    pub evidence: Option<FileLocation>,
     /// Candidate recovery procedures, the least harmful first. They are not verified: run [`RecoveryProcedure::applied_to`] to test one.
     pub ways_out: Vec<RecoveryProcedure>,
 }
@@ -68,7 +68,7 @@ impl Finding {
 
     /// The finding in a few words.
     pub(crate) fn headline(&self) -> &str {
-        self.headline.as_deref().unwrap_or(self.cause.meaning())
+        self.headline.as_deref().unwrap_or(self.cause.description())
     }
 
     /// Whether `--assume` with this name dismisses the finding.
@@ -86,7 +86,7 @@ impl Finding {
         (self.cause, self.key, &self.evidence) == (other.cause, other.key, &other.evidence)
     }
 
-    pub(super) fn with_evidence(mut self, place: Option<Place>) -> Self {
+    pub(super) fn with_evidence(mut self, place: Option<FileLocation>) -> Self {
         self.evidence = place;
         self
     }

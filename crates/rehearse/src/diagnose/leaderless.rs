@@ -9,7 +9,7 @@ use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
-use scenario::action::Change;
+use scenario::action::UpgradeType;
 use world::{Machine, World};
 
 use super::addresses::{set_static_voters, unreachable_voters, voter_addresses};
@@ -165,7 +165,7 @@ fn upgrade_to_dynamic_quorum(
     let raise = Step::UpdateFeature {
         feature: KRAFT_VERSION.to_owned(),
         level: 1,
-        change: Change::Upgrade,
+        change: UpgradeType::Upgrade,
     };
     let configs = quorum.world.machines();
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));

@@ -65,7 +65,7 @@ pub(super) fn recreate_voters(
     );
     if node.config().server().all_directories().len() > 1 {
         procedure.edits.push(Edit::Format(Format {
-            nodes: Nodes::some(absent.iter().copied()),
+            nodes: Nodes::from_ids(absent.iter().copied()),
             ..format_action(quorum, quorum.world.machine(node.id())?)
         }));
     }

@@ -38,7 +38,7 @@ pub use created_node::CreatedNode;
 pub(crate) use cross_check::CrossCheck;
 pub(crate) use directories::is_blank;
 pub use directories::new_directory_id;
-pub use facts::{NodeFacts, Place, Position};
+pub use facts::{FileLocation, NodeFacts, Position};
 pub use finding::{Finding, RecoveryProcedure, deduplicate};
 pub(crate) use logs::brokers_without_log;
 pub use logs::{differing_logs, majority_end};

@@ -123,8 +123,7 @@ impl RecoveryProcedure {
     }
 
     /// The nodes that the procedure changes, by the ids that they have afterwards.
-    #[deprecated = "RENAME affected_nodes"]
-    pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
+    pub fn affected_nodes(&self, plan: &Plan) -> BTreeSet<NodeId> {
         let plan = self.applied_to(plan);
         let all = plan.node_ids();
         let edited = self.edits.iter().flat_map(Edit::nodes);

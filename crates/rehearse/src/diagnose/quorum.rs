@@ -99,7 +99,7 @@ impl<'a> Quorum<'a> {
 /// A property of the `meta.properties` in a directory, even if Kafka refuses the file.
 pub(super) fn meta_property_in(machine: &Machine, dir: &str, key: &str) -> Option<String> {
     let file = path::join(dir, meta_properties::FILE_NAME);
-    let properties = Properties::parse(&file, &machine.disk().look(&file)?).ok()?;
+    let properties = Properties::parse(&file, &machine.disk().peek(&file)?).ok()?;
     properties.get(key).map(str::to_owned)
 }
 
@@ -118,7 +118,7 @@ pub(super) fn meta_property(machine: &Machine, key: &str) -> Option<String> {
 pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
     machine.config().server().log_dirs.iter().find_map(|dir| {
         let file = path::join(dir, legacy::FILE_NAME);
-        let content = LegacyFile::parse(&file, &machine.disk().look(&file)?).ok()?;
+        let content = LegacyFile::parse(&file, &machine.disk().peek(&file)?).ok()?;
         content
             .records()
             .find_map(|versioned| Some(versioned.record.metadata_version()?.0))

@@ -7,7 +7,7 @@ use disk::path;
 use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::action::Change;
+use scenario::action::UpgradeType;
 
 use super::facts::{NodeFacts, is_legacy};
 use super::finding::{RecoveryProcedure, restart_with};
@@ -106,7 +106,7 @@ fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let raise = Step::UpdateFeature {
         feature: METADATA_VERSION.to_owned(),
         level: to,
-        change: Change::Upgrade,
+        change: UpgradeType::Upgrade,
     };
     let procedure = RecoveryProcedure::new(title, edits)
         .starting_on(older)

@@ -19,7 +19,7 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
     };
     let leader = world.machines().find(leads_without_version)?;
     let facts = NodeFacts::of(leader);
-    if !facts.holds_metadata || facts.finalized().is_some() {
+    if !facts.holds_metadata || facts.finalized_metadata_version().is_some() {
         return None;
     }
     let description = format!(

@@ -229,7 +229,7 @@ pub(crate) fn losses(
         };
         // Within a run, the invariants check that each snapshot has the committed records below it.
         let Some(first) = logs
-            .of(reference)
+            .replica(reference)
             .and_then(|log| batches.first_missing_in(log))
         else {
             continue;

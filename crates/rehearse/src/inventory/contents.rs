@@ -328,10 +328,10 @@ impl<'a> Lookup<'a> {
     fn value(&self, entity: &Entity, expected: &Expectation) -> Option<i64> {
         let (image, features) = (self.image, self.image.features());
         match (entity, expected) {
-            (Entity::Topic { id, .. }, _) => image.topics().with_id(*id).map(|_| 0),
+            (Entity::Topic { id, .. }, _) => image.topics().by_id(*id).map(|_| 0),
             // A missing topic is reported once, not again for its partitions.
             (Entity::Partitions { id, .. }, Expectation::AtLeast(last)) => {
-                let topic = image.topics().with_id(*id);
+                let topic = image.topics().by_id(*id);
                 topic
                     .is_none_or(|topic| topic.partition(*last as i32).is_some())
                     .then_some(*last)

@@ -39,7 +39,7 @@ pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
                 Some(path::join(dir, &entry.name)).filter(|folder| !dirs.contains(folder))?;
             let file = path::join(&folder, partition_metadata::FILE_NAME);
             let metadata = disk
-                .look(&file)
+                .peek(&file)
                 .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
             Some(Folder {
                 node: node.id(),
@@ -122,8 +122,8 @@ impl Folder {
         world: &World,
     ) -> bool {
         let topic = match self.topic_id {
-            Some(id) => image.topics().with_id(id),
-            None => image.topics().named(&self.topic),
+            Some(id) => image.topics().by_id(id),
+            None => image.topics().by_name(&self.topic),
         };
         let Some(partition) = topic.and_then(|topic| topic.partition(self.partition)) else {
             return false;

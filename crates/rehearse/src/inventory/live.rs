@@ -115,7 +115,7 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
     // The logs can begin at different offsets, so each keeps its own entries. A damaged file stays as it is.
     let file = path::join(&log.folder(), leader_epochs::FILE_NAME);
     let entries = disk
-        .look(&file)
+        .peek(&file)
         .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
     let last = log.position().0;
     let is_current =
@@ -129,13 +129,13 @@ fn extend_log(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &Store
         disk.put(&file, leader_epochs::to_bytes(&entries));
     }
     follow_election(disk, log, from, ahead);
-    disk.settle();
+    disk.sync_all();
 }
 
 /// Copies a newer `quorum-state`. A node that won an election after it was copied would otherwise exit when its peers name it as leader.
 fn follow_election(disk: &mut SimDisk, log: &StoredLog, from: &SimDisk, ahead: &StoredLog) {
     let file = |log: &StoredLog| path::join(&log.folder(), quorum_state::FILE_NAME);
-    let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.look(file)?).ok();
+    let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.peek(file)?).ok();
     let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
     if let Some((local, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
         && progress(&local) < progress(&newer)

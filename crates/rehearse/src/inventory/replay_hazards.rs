@@ -272,7 +272,7 @@ impl<'a> Replay<'a> {
                 *kind == TOPIC && expected.configs().get(TOPIC, topic, key).is_none()
             })
             .map(|(_, topic, key, _)| (topic.to_owned(), key.to_owned()))
-            .partition(|(topic, _)| actual.topics().named(topic).is_some());
+            .partition(|(topic, _)| actual.topics().by_name(topic).is_some());
         let lost = expected
             .scram()
             .iter()

@@ -9,7 +9,7 @@ use config::meta_properties;
 use config::properties::Properties;
 use disk::path;
 use invariants::is_no_op;
-use invariants::logs::identity;
+use invariants::logs::batch_hash;
 use node::NodeConfig;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
@@ -83,7 +83,7 @@ pub(super) fn files_by_offset(
 /// The original name of a renamed segment such as `00000000000000000000.log.bak`. Suffixes that Kafka itself adds are ignored.
 pub(crate) fn original_segment(name: &str) -> Option<&str> {
     let offset = name.split_once(".log")?.0;
-    let is_renamed = FileKind::of_name(name) == FileKind::Unknown
+    let is_renamed = FileKind::from_name(name) == FileKind::Unknown
         && offset.parse::<u64>().is_ok()
         && ![".deleted", ".swap", ".cleaned"]
             .iter()
@@ -102,7 +102,7 @@ impl StoredLog {
         }
         let meta = path::join(dir, meta_properties::FILE_NAME);
         let meta = disk
-            .look(&meta)
+            .peek(&meta)
             .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
         let mut source = StoredLog {
             node: config.node_id(),
@@ -238,7 +238,7 @@ impl StoredLog {
                 let continues = following.map(Batch::base_offset) == Some(batch.next_offset());
                 if offset < next || !continues {
                     let is_repeated =
-                        self.batches.get(&offset).map(identity) == Some(identity(&batch));
+                        self.batches.get(&offset).map(batch_hash) == Some(batch_hash(&batch));
                     self.end = self.end.max(next.saturating_add(i64::from(!is_repeated)));
                     after_gap = true;
                     continue;
@@ -307,7 +307,7 @@ impl StoredLog {
 
     fn read_snapshots(&mut self, disk: &SimDisk, folder: &str) {
         let file = path::join(&self.dir, legacy::FILE_NAME);
-        if let Some(bytes) = disk.look(&file) {
+        if let Some(bytes) = disk.peek(&file) {
             let snapshot = self.snapshot(file, &bytes);
             self.bootstrap.push(snapshot);
         }
@@ -367,7 +367,7 @@ impl StoredLog {
         let producers = files_by_offset(disk, folder, ".snapshot").pop();
         let file = path::join(folder, leader_epochs::FILE_NAME);
         let epochs = disk
-            .look(&file)
+            .peek(&file)
             .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
         // A leader writes the entry of its epoch before the first batch, so a crash can leave an entry at the end of the log. For an
         // empty log, that is indistinguishable from a truncated segment.
@@ -378,7 +378,7 @@ impl StoredLog {
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
         let state_file = path::join(folder, quorum_state::FILE_NAME);
-        let leader = disk.look(&state_file).and_then(|bytes| {
+        let leader = disk.peek(&state_file).and_then(|bytes| {
             let state = QuorumStateFile::parse(&state_file, &bytes).ok()?;
             self.is_configured
                 .then_some((state.leader_id?, state.leader_epoch))

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use disk::{Disk, EntryKind, path};
-use raft_log::offset_checkpoint::{self, CLEANED, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS};
+use raft_log::offset_checkpoint::{
+    self, CLEANER_OFFSETS, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS,
+};
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
@@ -132,7 +134,7 @@ impl Directory<'_> {
         parse: fn(&str, &bytes::Bytes) -> Result<T, Corrupt>,
     ) -> Option<T> {
         let file = path::join(self.dir, name);
-        let result = parse(&file, &self.node.disk.look(&file)?);
+        let result = parse(&file, &self.node.disk.peek(&file)?);
         let id = self.node.id();
         result
             .map_err(|damage| self.anomalies.damaged.push((id, file, damage)))
@@ -141,7 +143,7 @@ impl Directory<'_> {
 
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
         let file = path::join(&path::join(self.dir, folder), partition_metadata::FILE_NAME);
-        let metadata = PartitionMetadata::parse("", &self.node.disk.look(&file)?).ok()?;
+        let metadata = PartitionMetadata::parse("", &self.node.disk.peek(&file)?).ok()?;
         Some(metadata.topic_id)
     }
 
@@ -176,7 +178,7 @@ impl Directory<'_> {
             } else {
                 // No broker loads it, so damage in it stops nothing.
                 let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
-                let bytes = self.node.disk.look(&file);
+                let bytes = self.node.disk.peek(&file);
                 let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
                 partition
                     .strays
@@ -237,7 +239,7 @@ impl Directory<'_> {
             segments = Ok(empty);
         }
         let (partition_name, server) = (partition.name(), self.node.server());
-        let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANED]
+        let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANER_OFFSETS]
             .map(|file| self.checkpoints[file].get(&partition_name).copied());
         let end = segments.as_ref().ok().map(|segments| segments.offsets.end);
         let is_outdated = self.recreated.contains(&partition_name) && high_watermark > end;

@@ -407,7 +407,7 @@ fn displaced(
 fn other_owner(node: &PlannedNode) -> Option<NodeId> {
     let dir = node.server().log_dirs.first()?;
     let file = path::join(dir, meta_properties::FILE_NAME);
-    let owner = MetaProperties::parse(&file, &node.disk.look(&file)?)
+    let owner = MetaProperties::parse(&file, &node.disk.peek(&file)?)
         .ok()?
         .node_id?;
     (owner != node.id()).then_some(owner)
@@ -418,7 +418,7 @@ pub(crate) fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Ve
     let known = registered.get(&node.id()).map_or(&[][..], Vec::as_slice);
     node.server().log_dirs.iter().all(|dir| {
         let file = path::join(dir, meta_properties::FILE_NAME);
-        let Some(bytes) = node.disk.look(&file) else {
+        let Some(bytes) = node.disk.peek(&file) else {
             return node.disk.files_in(dir).next().is_none();
         };
         let id = MetaProperties::parse(&file, &bytes)

@@ -198,6 +198,6 @@ fn serving_brokers(run: &Run) -> BTreeSet<NodeId> {
 }
 
 fn record<'a>(image: &'a MetadataImage, partition: &Partition) -> Option<&'a PartitionRecord> {
-    let topic = image.topics().with_id(partition.record.topic_id)?;
+    let topic = image.topics().by_id(partition.record.topic_id)?;
     topic.partition(partition.record.partition_id)
 }

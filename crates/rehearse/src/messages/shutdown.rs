@@ -22,7 +22,7 @@ impl Shutdown {
         let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
         let marked_epoch = |dir: &str| {
-            let bytes = node.disk.look(&path::join(dir, MARKER))?;
+            let bytes = node.disk.peek(&path::join(dir, MARKER))?;
             let (_, rest) = std::str::from_utf8(&bytes)
                 .ok()?
                 .split_once("\"brokerEpoch\":")?;

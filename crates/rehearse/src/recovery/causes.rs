@@ -117,7 +117,7 @@ fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
 fn fenced_brokers(verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
     let phases = verdict.timings.phase_outcomes(0);
     let fenced = phases
-        .filter(|_| baseline.always_leads())
+        .filter(|_| baseline.always_has_leader())
         .flat_map(|phase| &phase.audit.brokers.not_serving);
     fenced
         .map(|(id, why)| {

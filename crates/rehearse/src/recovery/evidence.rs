@@ -61,7 +61,7 @@ pub(super) fn withhold(
 pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {
-        replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_leads()
+        replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_has_leader()
     });
     let brokers: BTreeSet<NodeId> = absent.map(|replica| replica.node).collect();
     let undamaged = (!brokers.is_empty()).then(|| {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use config::ServerConfig;
 use determinism::Time;
 use engine::run::Run;
-use node::{Advertised, NodeConfig};
+use node::{AdvertisedRouting, NodeConfig};
 use quorum_controller::request::ElectionKind;
 use raft_log::checkpoint::parse_name;
 use records::NodeId;
@@ -87,7 +87,7 @@ impl Execution<'_, '_> {
                 let ids = self.runner.cluster.ids().into_iter();
                 self.snapshots = ids.map(|id| (id, snapshot_end(run, id))).collect();
                 self.runner.request(step);
-                let succeeded = self.runner.run().is_granted();
+                let succeeded = self.runner.run().last_request_succeeded();
                 self.runner.settle();
                 return succeeded;
             }
@@ -106,10 +106,10 @@ impl Execution<'_, '_> {
                         .ok()?;
                 self.runner.configure(
                     id,
-                    &NodeConfig::new(server).with_advertised(Advertised::AlsoMapped),
+                    &NodeConfig::new(server).with_advertised(AdvertisedRouting::AlsoMapped),
                 );
             }
-            self.runner.cluster.director.next_runs(id, *release);
+            self.runner.cluster.director.set_next_release(id, *release);
             ids.push(id);
         }
         let mut order = std::mem::take(&mut self.order);
@@ -188,7 +188,7 @@ impl Execution<'_, '_> {
 fn has_leader(run: &Run, (topic, partition): &(String, i32)) -> bool {
     let topic = run
         .active_process()
-        .and_then(|node| node.image().topics().named(topic));
+        .and_then(|node| node.image().topics().by_name(topic));
     topic
         .and_then(|topic| topic.partition(*partition))
         .is_some_and(|record| record.leader >= 0)

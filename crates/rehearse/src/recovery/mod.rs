@@ -31,7 +31,7 @@ use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_
 use crate::verdict::{
     Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
-use crate::{Timings, ToolOutput, entity_list};
+use crate::{RunResults, ToolOutput, entity_list};
 
 /// What `kraftsim diagnose` prints. It serializes to the document of `--json`.
 #[derive(Clone, Debug)]
@@ -75,7 +75,7 @@ impl<'a> Diagnosis<'a> {
     /// `results` are runs of the first plan of `inputs`, which must have no steps. Each procedure is tried with as many seeds.
     pub fn of(
         inputs: &'a Inputs,
-        results: &'a Timings,
+        results: &'a RunResults,
         deployment: &dyn Deployment,
         runner: &dyn Runner,
     ) -> Self {

@@ -4,7 +4,7 @@ use records::NodeId;
 
 use super::execution::execute;
 use super::step::{Condition, ProcedureStep};
-use crate::Timings;
+use crate::RunResults;
 use crate::diagnose::{RecoveryProcedure, Trial};
 use crate::messages::Placement;
 use crate::run::rehearse_with_operator;
@@ -34,7 +34,7 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     placement.has_start_order = steps
         .iter()
         .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
-    Trial::of(&Timings::of((0..seeds).map(|index| {
+    Trial::of(&RunResults::of((0..seeds).map(|index| {
         let mut plan = plan.clone();
         plan.seed = plan.seed.wrapping_add(index);
         rehearse_with_operator(&plan, &inputs.inventory, placement.clone(), &|runner| {

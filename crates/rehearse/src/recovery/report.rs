@@ -176,7 +176,10 @@ fn node(facts: &NodeFacts) -> NodeReport<'_> {
             node: key.id.0,
             epoch,
         }),
-        metadata_version: facts.finalized().map(|(_, level)| level).copied(),
+        metadata_version: facts
+            .finalized_metadata_version()
+            .map(|(_, level)| level)
+            .copied(),
         damage: facts
             .damage
             .iter()
@@ -190,11 +193,11 @@ mod tests {
     use super::{Diagnosis, Procedure, Trial};
     use crate::diagnose::{Cause, Finding, ProcedureKind};
     use crate::verdict::{Claim, Status, Verdict};
-    use crate::{Messages, Plan, Timings};
+    use crate::{Messages, Plan, RunResults};
 
     #[test]
     fn legacy_json_keys_match_their_replacements() {
-        let (plan, results) = (Plan::new(Vec::new()), Timings::default());
+        let (plan, results) = (Plan::new(Vec::new()), RunResults::default());
         let diagnosis = Diagnosis {
             verdict: Verdict {
                 plan: &plan,

@@ -1,10 +1,10 @@
-use crate::{Rehearsal, Timings};
+use crate::{Rehearsal, RunResults};
 
 /// Runs seeds. A program can run several at once, show its progress, and stop early.
 pub trait Runner {
     /// Collects `run(0)` to `run(count - 1)`. Returns `None` if it was stopped, because partial results do not show that a procedure
     /// works.
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings>;
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults>;
 }
 
 /// Runs one seed after the other.
@@ -13,7 +13,7 @@ pub trait Runner {
 pub struct Sequential;
 
 impl Runner for Sequential {
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
-        Some(Timings::of((0..count).map(run)))
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults> {
+        Some(RunResults::of((0..count).map(run)))
     }
 }

@@ -12,7 +12,7 @@ use super::step::{BackupScope, ProcedureStep};
 use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_with_operator;
 use crate::verdict::Inputs;
-use crate::{Edit, MessageState, Plan, Timings};
+use crate::{Edit, MessageState, Plan, RunResults};
 
 /// The maximum number of parts in a procedure for several faults.
 const MAX_PARTS: usize = 12;
@@ -50,11 +50,11 @@ fn is_harmless(trial: &Trial) -> bool {
 }
 
 /// The findings at the end of all runs.
-pub(super) fn findings_of(results: &Timings) -> impl Iterator<Item = &Finding> {
+pub(super) fn findings_of(results: &RunResults) -> impl Iterator<Item = &Finding> {
     results.last_phases().flat_map(|phase| &phase.findings)
 }
 
-pub(super) fn is_healthy(results: &Timings) -> bool {
+pub(super) fn is_healthy(results: &RunResults) -> bool {
     results.last_phases().all(|phase| {
         let has_version = phase.has_metadata_version();
         let is_complete = phase.stopped_after.is_none() && phase.audit.is_compared;
@@ -65,7 +65,7 @@ pub(super) fn is_healthy(results: &Timings) -> bool {
     })
 }
 
-fn has_violations(results: &Timings) -> bool {
+fn has_violations(results: &RunResults) -> bool {
     results.count_where(|run| !run.violations.is_empty()) > 0
 }
 
@@ -104,7 +104,7 @@ impl Search<'_> {
             let candidates = distinct(candidates);
             let touched: Vec<_> = candidates
                 .iter()
-                .flat_map(|procedure| procedure.touched(self.plan()))
+                .flat_map(|procedure| procedure.affected_nodes(self.plan()))
                 .collect();
             let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
             let is_joined =
@@ -170,8 +170,9 @@ impl Search<'_> {
         }
         let (before, after) = (cost(self.baseline), cost(&candidate.trial));
         // If the cluster has a leader, a procedure that loses more data is rejected.
-        let is_worse =
-            self.baseline.always_leads() && self.baseline.without_version == 0 && after > before;
+        let is_worse = self.baseline.always_has_leader()
+            && self.baseline.without_version == 0
+            && after > before;
         let helps = !self.is_baseline_healthy
             || candidate.trial.offline < self.baseline.offline
             || after < before
@@ -262,7 +263,7 @@ impl Search<'_> {
             for plan in procedure.with_each_majority_first(self.plan()) {
                 let run = self.run(schedule, &plan, &[], 1)?;
                 let worst = Trial::of(&run);
-                if worst.always_leads() || worst.loses_metadata() {
+                if worst.always_has_leader() || worst.loses_metadata() {
                     results.endings.extend(run.endings);
                 }
                 trial.losses.extend(worst.losses);
@@ -290,7 +291,7 @@ impl Search<'_> {
         plan: &Plan,
         running: &[NodeId],
         seeds: u64,
-    ) -> Option<Timings> {
+    ) -> Option<RunResults> {
         let inventory = &self.inputs.inventory;
         self.runner.run(seeds.min(self.seeds), &|index| {
             let mut plan = plan.clone();
@@ -310,7 +311,8 @@ impl Search<'_> {
         let all = || plan.node_ids();
         let is_safe = is_harmless(trial) && !schedule.has_stages();
         let others: Vec<NodeId> = all().filter(|id| !touched.contains(id)).collect();
-        let may_run = |results: Timings| is_healthy(&results) && is_harmless(&Trial::of(&results));
+        let may_run =
+            |results: RunResults| is_healthy(&results) && is_harmless(&Trial::of(&results));
         let is_partial = is_safe
             && !others.is_empty()
             && self
@@ -419,7 +421,7 @@ impl Search<'_> {
             let is_gone = !findings_after
                 .iter()
                 .any(|remaining| remaining.is_same(finding))
-                && (!waits || Trial::of(&results).always_leads());
+                && (!waits || Trial::of(&results).always_has_leader());
             is_gone.then(|| (procedure.clone(), findings_after))
         })
     }

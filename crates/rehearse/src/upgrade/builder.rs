@@ -4,7 +4,7 @@ use disk::Operation;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::Release;
-use scenario::action::{Change, DiskPoint, QuorumKind};
+use scenario::action::{DiskPoint, QuorumKind, UpgradeType};
 use scenario::limits::MAX_NODES;
 use search::cluster::FIRST_BROKER;
 
@@ -138,7 +138,7 @@ impl PathBuilder {
 
     /// Adds a step that raises a feature to a level.
     pub fn upgrade_feature(self, feature: &str, level: i16) -> Self {
-        let (feature, change) = (feature.to_owned(), Change::Upgrade);
+        let (feature, change) = (feature.to_owned(), UpgradeType::Upgrade);
         self.step(Step::UpdateFeature {
             feature,
             level,

@@ -9,7 +9,7 @@ use invariants::Symptom;
 use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
-use search::{Evidence, Failure, Subject, bugs_that_exit_first, causes};
+use search::{Evidence, Failure, Rerunnable, bugs_that_exit_first, causes};
 
 use super::finding::failures_of;
 use super::outcome::{Outcome, OutcomeKind, run_in};
@@ -228,7 +228,7 @@ impl Outcome {
     }
 }
 
-impl Subject for Outcome {
+impl Rerunnable for Outcome {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let releases = self.path.releases();

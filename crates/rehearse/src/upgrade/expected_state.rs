@@ -5,7 +5,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataChange, Metadata
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 use releases::storage::BootstrapFile;
-use scenario::action::{Change, QuorumKind};
+use scenario::action::{QuorumKind, UpgradeType};
 
 use super::path::Path;
 use super::unsupported::UnsupportedOperation;
@@ -172,7 +172,7 @@ impl ExpectedState {
         &mut self,
         feature: &str,
         level: i16,
-        change: Change,
+        change: UpgradeType,
     ) -> Result<(), UnsupportedOperation> {
         let before = if feature == METADATA_VERSION {
             self.facts.metadata_version.replace(level).unwrap_or(0)
@@ -190,7 +190,7 @@ impl ExpectedState {
         {
             return Err(UnsupportedOperation::KRaftVersionTooEarly);
         }
-        if change != Change::Upgrade || level < before {
+        if change != UpgradeType::Upgrade || level < before {
             return self.downgrade(feature, level, before);
         }
         Ok(())

@@ -74,8 +74,7 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
 
 impl Finding {
     /// Whether a rehearsal fails in the way of this finding. [`Outcome::causes`](super::Outcome::causes) checks the path, too.
-    #[deprecated = "RENAME matches"]
-    pub fn shows_in(&self, rehearsal: &Rehearsal) -> bool {
+    pub fn matches(&self, rehearsal: &Rehearsal) -> bool {
         let failures = failures_of(rehearsal);
         let row = KnownFailure::named(self.name);
         row.is_some_and(|row| {

@@ -6,7 +6,7 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use releases::raft::VoterRecords;
-use scenario::action::{Change, DiskPoint, QuorumKind};
+use scenario::action::{DiskPoint, QuorumKind, UpgradeType};
 
 use super::expected_state::ExpectedState;
 use super::path::{Checkpoints, Path, PathStep, Start};
@@ -39,9 +39,9 @@ const MAX_STEPS: u64 = 5;
 const MAX_ATTEMPTS: usize = 16;
 
 impl Path {
-    /// Generates the path of a seed from the releases in [`Release::DRAWN`].
+    /// Generates the path of a seed from the releases in [`Release::DEFAULT_UPGRADE_POOL`].
     pub fn generate(seed: u64, scope: Scope) -> Self {
-        Path::generate_with(seed, scope, &Release::DRAWN)
+        Path::generate_with(seed, scope, &Release::DEFAULT_UPGRADE_POOL)
     }
 
     /// Generates the path of a seed from `releases`, which must not be empty.
@@ -152,7 +152,7 @@ impl Generator<'_> {
             10..13 => update(
                 METADATA_VERSION,
                 state.release.rules().features.latest_production.0,
-                Change::Upgrade,
+                UpgradeType::Upgrade,
             ),
             13 => {
                 let source = match self.scope {
@@ -161,13 +161,13 @@ impl Generator<'_> {
                 };
                 let level = self.version(source);
                 let change = if Some(level.0) < state.facts.metadata_version {
-                    self.pick(&[Change::Downgrade, Change::UnsafeDowngrade])
+                    self.pick(&[UpgradeType::Downgrade, UpgradeType::UnsafeDowngrade])
                 } else {
-                    Change::Upgrade
+                    UpgradeType::Upgrade
                 };
                 update(METADATA_VERSION, level.0, change)
             }
-            14 => update(KRAFT_VERSION, 1, Change::Upgrade),
+            14 => update(KRAFT_VERSION, 1, UpgradeType::Upgrade),
             15 | 16 => Step::AddVoter(node),
             17 => Step::RemoveVoter(node),
             _ => Step::Reformat(node),
@@ -225,7 +225,7 @@ impl Generator<'_> {
     }
 }
 
-fn update(feature: &str, level: i16, change: Change) -> Step {
+fn update(feature: &str, level: i16, change: UpgradeType) -> Step {
     Step::UpdateFeature {
         feature: feature.to_owned(),
         level,

@@ -296,7 +296,7 @@ impl Outcome {
         });
         let mut comment = vec![format!("{}{}", self.topology, self.path)];
         comment.extend(self.unfired_lines().chain(custom));
-        Scenario::made(&comment.join("\n"), &self.rehearsal.script)
+        Scenario::from_commands(&comment.join("\n"), &self.rehearsal.script)
     }
 }
 

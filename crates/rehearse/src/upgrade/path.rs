@@ -121,7 +121,7 @@ impl Path {
         let release_version = self.metadata_version.map(version_name);
         let shape = shape.formatted_by(self.tool, release_version);
         shape
-            .with_quirks(quirks.clone())
+            .with_bug_overrides(quirks.clone())
             .cluster(Supervision::OfTheKilled)
     }
 }

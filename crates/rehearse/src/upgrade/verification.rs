@@ -29,7 +29,7 @@ impl JudgedOutcome {
             causes: Vec::new(),
             judgement: Judgement::default(),
         };
-        let decisive = result.decisive();
+        let decisive = result.deciding_outcome();
         let mut violations = decisive.violations().to_vec();
         if !decisive.is_expected() {
             violations.extend(violations.is_empty().then(|| unexpected_outcome(decisive)));
@@ -50,8 +50,7 @@ impl JudgedOutcome {
     }
 
     /// The audited run if it has failed, and otherwise the plain one.
-    #[deprecated = "RENAME deciding_outcome"]
-    pub fn decisive(&self) -> &Outcome {
+    pub fn deciding_outcome(&self) -> &Outcome {
         self.audited
             .as_ref()
             .filter(|audited| !audited.is_expected())

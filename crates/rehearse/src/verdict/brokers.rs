@@ -2,7 +2,7 @@
 
 use records::NodeId;
 
-use crate::{Availability, OldBroker, level_name, sequence};
+use crate::{Availability, OldBroker, join_ids, level_name};
 
 /// Partitions that clients cannot fully use.
 #[derive(Clone, Debug, PartialEq)]
@@ -61,7 +61,7 @@ impl Unavailable {
 /// Formats broker ids as `broker 11` or `brokers 11, 12`.
 pub fn named_brokers(ids: &[NodeId]) -> String {
     let plural = if ids.len() == 1 { "" } else { "s" };
-    format!("broker{plural} {}", sequence(ids))
+    format!("broker{plural} {}", join_ids(ids))
 }
 
 /// Formats one line for each group of brokers with the same text.

@@ -15,7 +15,7 @@ use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::deduplicate;
 use crate::facts::underlying_feature;
-use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
+use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, RunResults, StartOrder, Step};
 
 pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = inputs.inventory.damage().iter();
@@ -92,14 +92,14 @@ fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pr
 fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     let mut ignored = BTreeSet::new();
     for (config, release) in plan.nodes.iter().flat_map(|node| plan.starts(node)) {
-        let read = config.server().read_by(&release.rules());
+        let read = config.server().reparse_with(&release.rules());
         ignored.extend(read.iter().flat_map(removed_properties));
     }
     ignored
 }
 
 /// Reports that a majority of the voters lacks records, unless `--start-order` fixes who starts first.
-pub(super) fn majority_behind(inputs: &Inputs, results: &Timings) -> Option<ProblemKind> {
+pub(super) fn majority_behind(inputs: &Inputs, results: &RunResults) -> Option<ProblemKind> {
     let facts = results.endings.first()?.example.phases[0].facts.as_ref()?;
     let behind = inputs.behind(&facts.voters);
     let is_possible =
@@ -107,7 +107,7 @@ pub(super) fn majority_behind(inputs: &Inputs, results: &Timings) -> Option<Prob
     is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 
-pub(super) fn run_problems(plan: &Plan, results: &Timings) -> Vec<Problem> {
+pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     for (index, step) in steps.enumerate() {
@@ -146,7 +146,7 @@ pub(super) fn run_problems(plan: &Plan, results: &Timings) -> Vec<Problem> {
 }
 
 /// Everything that any run loses in a phase.
-fn loss(results: &Timings, index: usize) -> Option<Problem> {
+fn loss(results: &RunResults, index: usize) -> Option<Problem> {
     let runs = results.count_where(|run| run.phases[index].loses_metadata());
     let phases = || results.phase_outcomes(index);
     let mut ranges = Vec::new();
@@ -168,7 +168,7 @@ fn loss(results: &Timings, index: usize) -> Option<Problem> {
     })
 }
 
-fn message_loss(results: &Timings, index: usize) -> Option<Problem> {
+fn message_loss(results: &RunResults, index: usize) -> Option<Problem> {
     let phases = results.phase_outcomes(index);
     let mut losses: BTreeSet<_> = phases
         .flat_map(|phase| phase.audit.messages.losses.clone())

@@ -173,7 +173,7 @@ impl Inputs {
     }
 
     /// The controllers that are not voters, unless the operator has confirmed that they are intended.
-    pub(crate) fn observers(&self, plan: &Plan, results: &crate::Timings) -> Option<Finding> {
+    pub(crate) fn observers(&self, plan: &Plan, results: &crate::RunResults) -> Option<Finding> {
         super::observers::finding(plan, results)
             .filter(|finding| self.check.faults.is_empty() && self.is_unconfirmed(finding))
     }

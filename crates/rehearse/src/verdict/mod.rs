@@ -28,20 +28,20 @@ pub use self::report::VerdictReport;
 pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
 pub use self::status::{Requirement, Status};
 pub(crate) use self::text::message_losses;
-pub use self::text::{LostRange, unit};
+pub use self::text::{LostRange, run_noun};
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 pub use crate::leftover::LeftoverRegistration;
-use crate::{Messages, Plan, Timings, entity_list};
+use crate::{Messages, Plan, RunResults, entity_list};
 
 /// The overall result of the runs of one plan.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Verdict<'a> {
     pub plan: &'a Plan,
-    pub timings: &'a Timings,
+    pub timings: &'a RunResults,
     /// The problems, the most severe first.
     pub problems: Vec<Problem>,
     /// What happens to the messages of topics in the worst run.
@@ -56,7 +56,7 @@ pub struct Verdict<'a> {
 
 impl<'a> Verdict<'a> {
     /// Derives the verdict from `timings`, the runs of one of the plans of `inputs`.
-    pub fn of(inputs: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
+    pub fn of(inputs: &Inputs, plan: &'a Plan, timings: &'a RunResults) -> Self {
         let messages = Trial::of(timings).messages;
         let obligations = inputs.inventory.obligations_after(&timings.audits());
         let mut not_checked = unchecked::all(inputs, &obligations, &messages);

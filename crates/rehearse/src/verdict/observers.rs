@@ -6,12 +6,12 @@ use records::NodeId;
 use releases::raft::AutoJoin;
 
 use crate::diagnose::{Cause, Finding, RecoveryProcedure};
-use crate::{PhaseOutcome, Plan, Step, Timings};
+use crate::{PhaseOutcome, Plan, RunResults, Step};
 
 const ASSUMPTION: &str = crate::diagnose::Assumption::OBSERVERS;
 
 /// The controllers that are observers at the end of the plan. `None` if the quorum has other findings, which come first.
-pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
+pub(crate) fn finding(plan: &Plan, results: &RunResults) -> Option<Finding> {
     let last_phase = results.endings.first()?.example.phases.last()?;
     let facts = last_phase.facts.as_ref();
     let voters = &facts.filter(|_| last_phase.findings.is_empty())?.voters;

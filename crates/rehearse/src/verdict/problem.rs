@@ -15,7 +15,7 @@ use super::text::{self, LostRange};
 use crate::diagnose::{Assumption, Cause, Finding};
 use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
-use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, Timings, entity_list};
+use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, RunResults, entity_list};
 
 const BECOMES_DYNAMIC: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
     decides who votes, and a voter with a new disk must be removed and added again";
@@ -194,8 +194,7 @@ impl ProblemKind {
     }
 
     /// Whether its details are printed below the headline instead of with a step.
-    #[deprecated = "RENAME is_top_level"]
-    pub fn is_on_top(&self) -> bool {
+    pub fn is_top_level(&self) -> bool {
         !matches!(
             self,
             Self::OldBrokers { .. }
@@ -285,7 +284,7 @@ fn unmet(requirement: Requirement) -> String {
     format!("--require {name} is not met")
 }
 
-fn loss_frequency(results: &Timings) -> String {
+fn loss_frequency(results: &RunResults) -> String {
     let count =
         results.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
     text::frequency(count, results)
@@ -336,7 +335,7 @@ fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
 
 impl Problem {
     /// The problem in a few words.
-    pub fn headline(&self, results: &Timings) -> String {
+    pub fn headline(&self, results: &RunResults) -> String {
         use ProblemKind as Kind;
         let in_runs = self.runs.map(|runs| text::frequency(runs, results));
         let in_runs = in_runs.unwrap_or_default();
@@ -392,11 +391,11 @@ impl Problem {
             Kind::NoEffect(effect) => format!("step {step} lacks its effect{in_runs}: {effect}"),
             Kind::Refused => format!("the request is refused{in_runs}"),
             Kind::Degraded(cause) => {
-                let cause = cause.meaning();
+                let cause = cause.description();
                 format!("the quorum is degraded {when}{in_runs}: {cause}")
             }
             Kind::Interrupted => {
-                let (count, unit) = (results.count(), text::unit(results));
+                let (count, unit) = (results.count(), text::run_noun(results));
                 format!("interrupted after {count} of the {unit}")
             }
             Kind::BrokersDown(all) => format!(

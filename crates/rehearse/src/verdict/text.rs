@@ -7,7 +7,7 @@ use engine::describe::{counted, nodes};
 use records::NodeId;
 
 use crate::diagnose::Assumption;
-use crate::{Loss, LossCause, MessageLoss, Timings};
+use crate::{Loss, LossCause, MessageLoss, RunResults};
 
 /// The maximum number of message losses that one line lists.
 const MAX_NAMED_LOSSES: usize = 8;
@@ -54,17 +54,16 @@ pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
 }
 
 /// ` in each of 32 seeds`, ` in 7 of 32 seeds`, or nothing for a single run.
-pub(super) fn frequency(count: usize, results: &Timings) -> String {
+pub(super) fn frequency(count: usize, results: &RunResults) -> String {
     match results.count() {
         1 => String::new(),
-        all if count == all => format!(" in each of {all} {}", unit(results)),
-        all => format!(" in {count} of {all} {}", unit(results)),
+        all if count == all => format!(" in each of {all} {}", run_noun(results)),
+        all => format!(" in {count} of {all} {}", run_noun(results)),
     }
 }
 
 /// The plural noun for counting the runs of a plan: `seeds`, or `runs` if they also differ in their crash points.
-#[deprecated = "RENAME run_noun"]
-pub fn unit(results: &Timings) -> &'static str {
+pub fn run_noun(results: &RunResults) -> &'static str {
     let mut runs = results.endings.iter().flat_map(|group| &group.runs);
     if runs.any(|run| run.crash.is_some()) {
         "runs"

@@ -10,7 +10,7 @@ use records::NodeId;
 use super::inputs::Inputs;
 use crate::inventory::{LogStatus, Obligation, Uncertainty};
 use crate::text::truncated_list;
-use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
+use crate::{Messages, RunResults, UnknownReason, entity_list, join_ids};
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
@@ -113,7 +113,7 @@ pub(super) fn all(
 }
 
 /// What the runs leave out, if they have a real node.
-pub(super) fn on_real_nodes(timings: &Timings) -> Option<Unchecked> {
+pub(super) fn on_real_nodes(timings: &RunResults) -> Option<Unchecked> {
     let mut runs = timings.endings.iter().map(|group| &group.example);
     runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
@@ -173,7 +173,7 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
                 "the release, configuration and disks of broker {id}"
             ));
         }
-        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", sequence(brokers)),
+        _ if brokers.len() <= MAX_NAMED_BROKERS => format!("brokers {}", join_ids(brokers)),
         _ => format!("{} brokers", brokers.len()),
     };
     Some(format!("the releases, configurations and disks of {names}"))

@@ -13,8 +13,7 @@ use super::runner::{Jars, Runner};
 impl Release {
     /// The release for the `number`th set of jars, named `BASE+jars`, `BASE+jars2`, etc. It must be [bound](Self::bound_to) to run.
     #[must_use]
-    #[deprecated = "RENAME with_jars"]
-    pub fn of_jars(self, number: u8) -> Release {
+    pub fn with_jars(self, number: u8) -> Release {
         let name = match number {
             1 => format!("{}+jars", self.base()),
             _ => format!("{}+jars{number}", self.base()),
@@ -68,15 +67,14 @@ impl Release {
     }
 
     /// Parses a name such as `4.4.0+jars`. `FromStr` rejects such names, because only scenarios can be bound to jars.
-    #[deprecated = "RENAME parse_jars_name"]
-    pub fn with_jars_suffix(name: &str) -> Option<Release> {
+    pub fn parse_jars_name(name: &str) -> Option<Release> {
         let (base, number) = name.split_once("+jars")?;
         let base = Release::built_in(base)?;
         let number = match number {
             "" => 1,
             digits => digits.parse().ok().filter(|number| *number > 1)?,
         };
-        Some(base.of_jars(number))
+        Some(base.with_jars(number))
     }
 }
 
@@ -87,9 +85,9 @@ mod tests {
     #[test]
     fn a_name_round_trips_without_its_runner() {
         static RUNNERS: [u8; 2] = [1, 2];
-        let unbound = Release::V4_0_2.of_jars(2);
+        let unbound = Release::V4_0_2.with_jars(2);
         let bound = unbound.bound_to(&RUNNERS[0]);
-        assert_eq!(Release::with_jars_suffix(bound.name()), Some(unbound));
+        assert_eq!(Release::parse_jars_name(bound.name()), Some(unbound));
         assert!(unbound.is_jars() && unbound.runner().is_none());
         assert_eq!(bound.runner().unwrap().downcast_ref(), Some(&1_u8));
         assert_ne!(bound, unbound.bound_to(&RUNNERS[1]));

@@ -27,7 +27,7 @@ pub enum ClientAction {
         /// A number, or the name of a metadata.version or of a release.
         level: Spanned<String>,
         /// The allowed direction of the change.
-        change: Change,
+        change: UpgradeType,
         /// Whether the request is carried out or, with `dry-run`, only checked.
         execution: Execution,
     },
@@ -69,8 +69,7 @@ pub enum ClientAction {
 
 /// The allowed direction of a feature change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME UpgradeType"]
-pub enum Change {
+pub enum UpgradeType {
     /// The level can only increase.
     Upgrade,
     /// The level can decrease if no metadata is lost.

@@ -30,7 +30,10 @@ pub enum DiskAction {
     /// `remove 1:FILE`: removes a file, or a directory with its content.
     Remove(Spanned<FileRef>),
     /// `truncate 1:FILE to …`
-    Truncate { file: Spanned<FileRef>, keep: Keep },
+    Truncate {
+        file: Spanned<FileRef>,
+        keep: TruncateTo,
+    },
     /// `corrupt 1:FILE at byte 61`: inverts all bits of one byte.
     Corrupt {
         file: Spanned<FileRef>,
@@ -60,8 +63,7 @@ pub enum DiskAction {
 
 /// The prefix of a file that `truncate` retains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME TruncateTo"]
-pub enum Keep {
+pub enum TruncateTo {
     /// `to 100 bytes`
     Bytes(u64),
     /// `to 1 batches`
@@ -92,19 +94,18 @@ pub struct Format {
     /// `--add-scram` for these users.
     pub scram: Vec<String>,
     /// What happens if the directory is already formatted.
-    pub formatted: Option<Formatted>,
+    pub formatted: Option<ReformatPolicy>,
 }
 
 impl Format {
     /// Creates a `format` command with the defaults of `kafka-storage` for all other options.
-    #[deprecated = "RENAME new"]
-    pub fn plain(
+    pub fn new(
         nodes: impl IntoIterator<Item = NodeId>,
         release: Option<Release>,
         voters: Option<FormatVoters>,
     ) -> Self {
         Format {
-            nodes: Nodes::some(nodes),
+            nodes: Nodes::from_ids(nodes),
             release,
             voters,
             cluster_id: None,
@@ -127,8 +128,7 @@ pub enum FormatVoters {
 
 /// What happens if a directory is already formatted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME ReformatPolicy"]
-pub enum Formatted {
+pub enum ReformatPolicy {
     /// The directory is emptied first.
     Again,
     IgnoreFormatted,

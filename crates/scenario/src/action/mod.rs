@@ -14,16 +14,22 @@ mod network;
 mod nodes;
 mod process;
 
-pub use client::{Change, ClientAction, RELEASE_VERSION};
+pub use client::{ClientAction, RELEASE_VERSION, UpgradeType};
 pub use declaration::{Declaration, QuorumKind};
-pub use disk::{DiskAction, Format, FormatVoters, Formatted, Keep};
+pub use disk::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo};
 pub use file_ref::FileRef;
 pub use machine::{ClockChange, MachineAction};
 pub use metadata::{Incarnation, MetadataRequest, WrongEpoch};
-pub use network::{LinkEnds, MessageKind, NetworkAction, Which};
+pub use network::{LinkEnds, MessageKind, MessageRange, NetworkAction};
 pub use nodes::{NodeSelector, Nodes};
 pub use process::{DiskPoint, PowerLoss, ProcessAction};
 pub use protocol::delivery::MessageFate;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{
+    MessageRange as Which, ReformatPolicy as Formatted, TruncateTo as Keep, UpgradeType as Change,
+};
 
 /// An action that changes the world at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

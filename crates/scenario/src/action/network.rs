@@ -42,7 +42,7 @@ pub enum NetworkAction {
         kind: MessageKind,
         /// The link; `None` for all links.
         link: Option<LinkEnds>,
-        which: Which,
+        which: MessageRange,
     },
 }
 
@@ -55,8 +55,7 @@ pub struct LinkEnds {
 
 /// The messages of a kind that `drop`, `delay` or `strand` affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME MessageRange"]
-pub enum Which {
+pub enum MessageRange {
     /// All messages from now on, until `heal`.
     All,
     /// `next 3`: the next three messages. `next 3 after 5`: three messages, after five others have arrived.

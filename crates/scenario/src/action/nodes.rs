@@ -34,19 +34,17 @@ pub struct Nodes(pub Vec<Spanned<NodeSelector>>);
 impl Nodes {
     /// The selector `all`.
     pub fn all() -> Self {
-        Nodes(vec![Spanned::made(NodeSelector::All)])
+        Nodes(vec![Spanned::unspanned(NodeSelector::All)])
     }
 
     /// A single node.
-    #[deprecated = "RENAME single"]
-    pub fn one(id: NodeId) -> Self {
-        Nodes(vec![Spanned::made(NodeSelector::Number(id))])
+    pub fn single(id: NodeId) -> Self {
+        Nodes(vec![Spanned::unspanned(NodeSelector::Number(id))])
     }
 
     /// Selects the nodes with the given ids.
-    #[deprecated = "RENAME from_ids"]
-    pub fn some(ids: impl IntoIterator<Item = NodeId>) -> Self {
+    pub fn from_ids(ids: impl IntoIterator<Item = NodeId>) -> Self {
         let numbers = ids.into_iter().map(NodeSelector::Number);
-        Nodes(numbers.map(Spanned::made).collect())
+        Nodes(numbers.map(Spanned::unspanned).collect())
     }
 }

@@ -13,7 +13,9 @@ use crate::{Spanned, known};
 pub(super) type Gen<T> = BoxedStrategy<T>;
 
 pub(super) fn id() -> Gen<Spanned<NodeId>> {
-    (0..2000).prop_map(|id| Spanned::made(NodeId(id))).boxed()
+    (0..2000)
+        .prop_map(|id| Spanned::unspanned(NodeId(id)))
+        .boxed()
 }
 
 pub(super) fn node() -> Gen<Spanned<NodeSelector>> {
@@ -28,7 +30,7 @@ pub(super) fn node() -> Gen<Spanned<NodeSelector>> {
         NodeSelector::All,
     ]);
     prop_oneof![id().prop_map(|id| NodeSelector::Number(id.value)), role]
-        .prop_map(Spanned::made)
+        .prop_map(Spanned::unspanned)
         .boxed()
 }
 
@@ -66,7 +68,7 @@ pub(super) fn file() -> Gen<Spanned<FileRef>> {
     ];
     (node, vec("[a-z0-9_.-]{0,5}[a-z0-9]", 1..3))
         .prop_map(|(node, parts)| {
-            Spanned::made(FileRef {
+            Spanned::unspanned(FileRef {
                 node,
                 path: parts.join("/"),
             })

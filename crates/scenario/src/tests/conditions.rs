@@ -8,7 +8,7 @@ use raft_log::SourceKind;
 
 use super::arguments::{Gen, any_text, feature, file, id, node, nodes, one_of, version};
 use crate::condition::{
-    Clause, Condition, Count, Entity, Fact, On, PartitionState, Quantifier, Sense,
+    Clause, Condition, Count, Entity, Fact, OnNode, PartitionState, Polarity, Quantifier,
 };
 use crate::{group, known};
 
@@ -21,7 +21,7 @@ fn count() -> Gen<Count> {
     .boxed()
 }
 
-fn on() -> Gen<On> {
+fn on() -> Gen<OnNode> {
     option::of(node()).boxed()
 }
 
@@ -97,12 +97,12 @@ pub(super) fn condition() -> Gen<Condition> {
         (select(PartitionState::NAMES.to_vec()), count())
             .prop_map(|((_, state), count)| Fact::Partitions(state, count)),
     ];
-    let sense = select(vec![Sense::Holds, Sense::HoldsNot]);
+    let sense = select(vec![Polarity::Holds, Polarity::HoldsNot]);
     let quantifier = option::of(select(vec![Quantifier::Any, Quantifier::All]));
     let fact =
         (quantifier, prop_oneof![fact, other_fact]).prop_map(
             |(quantifier, fact)| match quantifier {
-                Some(quantifier) => group::quantified(quantifier, &fact),
+                Some(quantifier) => group::with_quantifier(quantifier, &fact),
                 None => fact,
             },
         );

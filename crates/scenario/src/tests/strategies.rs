@@ -13,19 +13,19 @@ use super::arguments::{
 };
 use super::conditions::condition;
 use crate::action::{
-    Change, ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters,
-    Formatted, Keep, LinkEnds, MachineAction, MessageFate, NetworkAction, PowerLoss, ProcessAction,
-    QuorumKind, Which,
+    ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters, LinkEnds,
+    MachineAction, MessageFate, MessageRange, NetworkAction, PowerLoss, ProcessAction, QuorumKind,
+    ReformatPolicy, TruncateTo, UpgradeType,
 };
-use crate::verbs::judging::Judging;
-use crate::verbs::looking::Looking;
+use crate::verbs::judging::Assertion;
+use crate::verbs::looking::Inspection;
 use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
-use crate::verbs::time::{Else, Timing, WriteUntil};
-use crate::{Action, Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
+use crate::verbs::time::{ElseInvariant, Timing, WriteUntil};
+use crate::{Action, Command, ExpectedOutcome, Scenario, ScenarioLine, Spanned, Statement};
 
 fn declaration() -> Gen<Declaration> {
-    let unspanned = |text: Gen<String>| text.prop_map(Spanned::made).boxed();
+    let unspanned = |text: Gen<String>| text.prop_map(Spanned::unspanned).boxed();
     prop_oneof![
         any_text().prop_map(Declaration::Title),
         vec(any_text(), 1..4).prop_map(Declaration::Shows),
@@ -58,7 +58,7 @@ fn format() -> Gen<Format> {
         FormatVoters::InitialControllers,
         FormatVoters::NoInitialControllers,
     ]);
-    let formatted = select(vec![Formatted::Again, Formatted::IgnoreFormatted]);
+    let formatted = select(vec![ReformatPolicy::Again, ReformatPolicy::IgnoreFormatted]);
     (
         nodes(),
         option::of(release()),
@@ -87,13 +87,13 @@ fn format() -> Gen<Format> {
 }
 
 fn disk() -> Gen<DiskAction> {
-    let name = || any_text().prop_map(Spanned::made);
+    let name = || any_text().prop_map(Spanned::unspanned);
     let keep = prop_oneof![
-        any::<u64>().prop_map(Keep::Bytes),
-        any::<u32>().prop_map(Keep::Batches),
-        Just(Keep::ControlBatches),
+        any::<u64>().prop_map(TruncateTo::Bytes),
+        any::<u32>().prop_map(TruncateTo::Batches),
+        Just(TruncateTo::ControlBatches),
         (any::<u32>(), any::<u32>())
-            .prop_map(|(batches, records)| Keep::Records { batches, records }),
+            .prop_map(|(batches, records)| TruncateTo::Records { batches, records }),
     ];
     prop_oneof![
         format().prop_map(DiskAction::Format),
@@ -148,8 +148,8 @@ fn process() -> Gen<ProcessAction> {
 fn network() -> Gen<NetworkAction> {
     let link = || (node(), node()).prop_map(|(from, to)| LinkEnds { from, to });
     let which = prop_oneof![
-        Just(Which::All),
-        (any::<u32>(), 0..9u32).prop_map(|(count, after)| Which::Next { count, after }),
+        Just(MessageRange::All),
+        (any::<u32>(), 0..9u32).prop_map(|(count, after)| MessageRange::Next { count, after }),
     ];
     let fate = prop_oneof![
         Just(MessageFate::Dropped),
@@ -205,14 +205,14 @@ fn machine() -> Gen<MachineAction> {
 
 fn client() -> Gen<ClientAction> {
     let change = select(vec![
-        Change::Upgrade,
-        Change::Downgrade,
-        Change::UnsafeDowngrade,
+        UpgradeType::Upgrade,
+        UpgradeType::Downgrade,
+        UpgradeType::UnsafeDowngrade,
     ]);
     let execution = select(vec![Execution::Apply, Execution::ValidateOnly]);
     let update = (word(), "[0-9]{1,3}", change, execution);
     let update = update.prop_map(|(feature, level, change, execution)| {
-        let [feature, level] = [feature, level].map(Spanned::made);
+        let [feature, level] = [feature, level].map(Spanned::unspanned);
         ClientAction::UpdateFeature {
             feature,
             level,
@@ -224,7 +224,7 @@ fn client() -> Gen<ClientAction> {
         node().prop_map(ClientAction::AddVoter),
         (node(), option::of(any_text())).prop_map(|(node, directory)| ClientAction::RemoveVoter {
             node,
-            directory: directory.map(Spanned::made),
+            directory: directory.map(Spanned::unspanned),
         }),
         node().prop_map(ClientAction::UnregisterController),
         release().prop_map(ClientAction::RegisterBrokers),
@@ -234,12 +234,12 @@ fn client() -> Gen<ClientAction> {
         node().prop_map(ClientAction::DescribeFeatures),
         id().prop_map(|id| ClientAction::BrokerHeartbeat(id.value)),
         (any_text(), 1..9u32).prop_map(|(name, partitions)| ClientAction::CreateTopic {
-            name: Spanned::made(name),
+            name: Spanned::unspanned(name),
             partitions,
         }),
-        any_text().prop_map(|name| ClientAction::DeleteTopic(Spanned::made(name))),
+        any_text().prop_map(|name| ClientAction::DeleteTopic(Spanned::unspanned(name))),
         [any_text(), any_text(), any_text()].prop_map(|texts| {
-            let [topic, key, value] = texts.map(Spanned::made);
+            let [topic, key, value] = texts.map(Spanned::unspanned);
             ClientAction::SetTopicConfig { topic, key, value }
         }),
         update,
@@ -247,31 +247,31 @@ fn client() -> Gen<ClientAction> {
     .boxed()
 }
 
-fn inspection() -> Gen<Looking> {
+fn inspection() -> Gen<Inspection> {
     prop_oneof![
-        nodes().prop_map(Looking::Files),
-        (nodes(), option::of(any::<i64>())).prop_map(|(nodes, from)| Looking::Log(nodes, from)),
-        Just(Looking::Quorum),
-        nodes().prop_map(Looking::Image),
-        (node(), node()).prop_map(|(a, b)| Looking::Diff(a, b)),
-        nodes().prop_map(Looking::Registrations),
-        nodes().prop_map(Looking::Callbacks),
-        Just(Looking::Timeline),
-        nodes().prop_map(Looking::Versions),
+        nodes().prop_map(Inspection::Files),
+        (nodes(), option::of(any::<i64>())).prop_map(|(nodes, from)| Inspection::Log(nodes, from)),
+        Just(Inspection::Quorum),
+        nodes().prop_map(Inspection::Image),
+        (node(), node()).prop_map(|(a, b)| Inspection::Diff(a, b)),
+        nodes().prop_map(Inspection::Registrations),
+        nodes().prop_map(Inspection::Callbacks),
+        Just(Inspection::Timeline),
+        nodes().prop_map(Inspection::Versions),
     ]
     .boxed()
 }
 
-fn else_clause() -> Gen<Else> {
-    option::of(word().prop_map(Spanned::made)).boxed()
+fn else_clause() -> Gen<ElseInvariant> {
+    option::of(word().prop_map(Spanned::unspanned)).boxed()
 }
 
-fn assertion() -> Gen<Judging> {
+fn assertion() -> Gen<Assertion> {
     prop_oneof![
-        (condition(), else_clause()).prop_map(|(c, invariant)| Judging::Expect(c, invariant)),
-        condition().prop_map(Judging::Never),
-        Just(Judging::Audit),
-        any_text().prop_map(|id| Judging::Violation(Spanned::made(id))),
+        (condition(), else_clause()).prop_map(|(c, invariant)| Assertion::Expect(c, invariant)),
+        condition().prop_map(Assertion::Never),
+        Just(Assertion::Audit),
+        any_text().prop_map(|id| Assertion::Violation(Spanned::unspanned(id))),
     ]
     .boxed()
 }
@@ -326,7 +326,7 @@ fn timing() -> Gen<Timing> {
             select(vec![WriteUntil::Committed, WriteUntil::Logged])
         )
             .prop_map(|(path, until)| Timing::Write {
-                path: Spanned::made(path),
+                path: Spanned::unspanned(path),
                 until,
             }),
         (time(), boxed()).prop_map(|(at, command)| Timing::At(at, command)),
@@ -349,14 +349,18 @@ fn output() -> Gen<Vec<String>> {
 }
 
 fn line(command: Gen<Command>, output: Gen<Vec<String>>) -> Gen<ScenarioLine> {
-    let demand = select(vec![Demand::Effect, Demand::Any, Demand::Refusal]);
+    let demand = select(vec![
+        ExpectedOutcome::Effect,
+        ExpectedOutcome::Any,
+        ExpectedOutcome::Refusal,
+    ]);
     let statement = (demand, command, option::of(comment()), output).prop_map(
         |(demand, command, comment, expected)| {
             ScenarioLine::Statement(Statement {
-                demand: Spanned::made(demand),
-                command: Spanned::made(command),
+                demand: Spanned::unspanned(demand),
+                command: Spanned::unspanned(command),
                 comment,
-                expected: Spanned::made(expected),
+                expected: Spanned::unspanned(expected),
             })
         },
     );

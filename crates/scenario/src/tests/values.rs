@@ -8,7 +8,7 @@ use crate::{Command, Spanned, parse, parse_command, without_secrets};
 fn set(key: &str, value: &str) -> Command {
     Command::Declaration(Declaration::Set {
         node: None,
-        key: Spanned::made(key.to_owned()),
+        key: Spanned::unspanned(key.to_owned()),
         value: value.to_owned(),
     })
 }

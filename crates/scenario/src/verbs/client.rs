@@ -7,7 +7,7 @@ use winnow::combinator::{alt, empty, opt};
 use winnow::prelude::*;
 
 use super::metadata::{execution, request};
-use crate::action::{Change, ClientAction};
+use crate::action::{ClientAction, UpgradeType};
 use crate::grammar::{
     Input, ParseResult, after, after_either, keyword, node_number, release, text,
 };
@@ -35,20 +35,20 @@ pub(crate) fn client(input: &mut Input<'_>) -> ParseResult<ClientAction> {
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
         topics_and_brokers,
-        after("upgrade-feature", update_feature(Change::Upgrade)),
-        after("downgrade-feature", update_feature(Change::Downgrade)),
+        after("upgrade-feature", update_feature(UpgradeType::Upgrade)),
+        after("downgrade-feature", update_feature(UpgradeType::Downgrade)),
     ))
     .parse_next(input)
 }
 
 /// Parses the arguments of a feature update. Only a downgrade accepts the `unsafe` flag.
-fn update_feature(direction: Change) -> impl Fn(&mut Input<'_>) -> ParseResult<ClientAction> {
+fn update_feature(direction: UpgradeType) -> impl Fn(&mut Input<'_>) -> ParseResult<ClientAction> {
     move |input| {
         Ok(ClientAction::UpdateFeature {
             feature: text("a feature").parse_next(input)?,
             level: text("a level").parse_next(input)?,
             change: match direction {
-                Change::Downgrade if flag("unsafe")(input)? => Change::UnsafeDowngrade,
+                UpgradeType::Downgrade if flag("unsafe")(input)? => UpgradeType::UnsafeDowngrade,
                 _ => direction,
             },
             execution: execution(input)?,
@@ -119,9 +119,9 @@ impl fmt::Display for ClientAction {
                     Execution::ValidateOnly => " dry-run",
                 };
                 let (verb, unsafe_flag) = match change {
-                    Change::Upgrade => ("upgrade-feature", ""),
-                    Change::Downgrade => ("downgrade-feature", ""),
-                    Change::UnsafeDowngrade => ("downgrade-feature", " unsafe"),
+                    UpgradeType::Upgrade => ("upgrade-feature", ""),
+                    UpgradeType::Downgrade => ("downgrade-feature", ""),
+                    UpgradeType::UnsafeDowngrade => ("downgrade-feature", " unsafe"),
                 };
                 let (feature, level) =
                     (word_or_quoted(&feature.value), word_or_quoted(&level.value));

@@ -80,7 +80,7 @@ fn quorum(input: &mut Input<'_>) -> ParseResult<QuorumKind> {
 /// Parses `clock 2026-12-17`. `clock 2 forward 3s` is a different command, which changes a clock.
 fn clock(input: &mut Input<'_>) -> ParseResult<i64> {
     keyword("clock").parse_next(input)?;
-    Ok(word_of_kind(input, moment::FORM, moment::parse)?.value)
+    Ok(word_of_kind(input, moment::FORMAT_HINT, moment::parse)?.value)
 }
 
 impl fmt::Display for Declaration {
@@ -109,7 +109,7 @@ impl fmt::Display for Declaration {
                 write_ids(f, "unset", node.as_slice())?;
                 write!(f, " {}", word_or_quoted(&key.value))
             }
-            Declaration::Clock(ms) => write!(f, "clock {}", moment::shown(*ms)),
+            Declaration::Clock(ms) => write!(f, "clock {}", moment::format(*ms)),
             Declaration::With(bug) => write!(f, "with {}", word_or_quoted(&bug.value)),
             Declaration::Without(bug) => write!(f, "without {}", word_or_quoted(&bug.value)),
             Declaration::Version(version) => write!(f, "version {version}"),

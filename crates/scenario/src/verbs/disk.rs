@@ -5,7 +5,7 @@ use std::fmt;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
 
-use crate::action::{DiskAction, Format, FormatVoters, Formatted, Keep};
+use crate::action::{DiskAction, Format, FormatVoters, ReformatPolicy, TruncateTo};
 use crate::condition_syntax::metadata_version;
 use crate::file_ref::file_ref;
 use crate::grammar::{
@@ -59,7 +59,7 @@ fn files(input: &mut Input<'_>) -> ParseResult<DiskAction> {
     .parse_next(input)
 }
 
-fn truncation_point(input: &mut Input<'_>) -> ParseResult<Keep> {
+fn truncation_point(input: &mut Input<'_>) -> ParseResult<TruncateTo> {
     let batches = (
         number("a number"),
         keyword("batches"),
@@ -69,11 +69,11 @@ fn truncation_point(input: &mut Input<'_>) -> ParseResult<Keep> {
         )),
     );
     alt((
-        (keyword("control"), keyword("batches")).value(Keep::ControlBatches),
-        (number("a number"), keyword("bytes")).map(|(bytes, _)| Keep::Bytes(bytes)),
+        (keyword("control"), keyword("batches")).value(TruncateTo::ControlBatches),
+        (number("a number"), keyword("bytes")).map(|(bytes, _)| TruncateTo::Bytes(bytes)),
         batches.map(|(batches, _, records)| match records {
-            Some((records, _)) => Keep::Records { batches, records },
-            None => Keep::Batches(batches),
+            Some((records, _)) => TruncateTo::Records { batches, records },
+            None => TruncateTo::Batches(batches),
         }),
     ))
     .parse_next(input)
@@ -102,8 +102,8 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
         )),
     );
     let formatted = alt((
-        keyword("again").value(Formatted::Again),
-        keyword("ignore-formatted").value(Formatted::IgnoreFormatted),
+        keyword("again").value(ReformatPolicy::Again),
+        keyword("ignore-formatted").value(ReformatPolicy::IgnoreFormatted),
     ));
     let (nodes, release, voters, options, formatted): (_, _, _, Vec<FormatOption>, _) = (
         nodes,
@@ -116,7 +116,7 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
     let mut format = Format {
         nodes,
         formatted,
-        ..Format::plain([], release, voters)
+        ..Format::new([], release, voters)
     };
     for option in options {
         let (field, option_name, argument) = match option {
@@ -135,7 +135,7 @@ fn format(input: &mut Input<'_>) -> ParseResult<Format> {
         };
         if field.replace(argument.value).is_some() {
             let problem = Problem::new(argument.span, format!("the {option_name} is given twice"));
-            return abort(input, problem.suggesting("keep one of them"));
+            return abort(input, problem.with_suggestion("keep one of them"));
         }
     }
     Ok(format)
@@ -171,13 +171,13 @@ impl fmt::Display for DiskAction {
     }
 }
 
-impl fmt::Display for Keep {
+impl fmt::Display for TruncateTo {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Keep::Bytes(bytes) => write!(f, "{bytes} bytes"),
-            Keep::Batches(batches) => write!(f, "{batches} batches"),
-            Keep::ControlBatches => f.write_str("control batches"),
-            Keep::Records { batches, records } => {
+            TruncateTo::Bytes(bytes) => write!(f, "{bytes} bytes"),
+            TruncateTo::Batches(batches) => write!(f, "{batches} batches"),
+            TruncateTo::ControlBatches => f.write_str("control batches"),
+            TruncateTo::Records { batches, records } => {
                 write!(f, "{batches} batches and {records} records")
             }
         }
@@ -206,8 +206,8 @@ impl fmt::Display for Format {
             write!(f, " scram {}", word_or_quoted(user))?;
         }
         match self.formatted {
-            Some(Formatted::Again) => f.write_str(" again"),
-            Some(Formatted::IgnoreFormatted) => f.write_str(" ignore-formatted"),
+            Some(ReformatPolicy::Again) => f.write_str(" again"),
+            Some(ReformatPolicy::IgnoreFormatted) => f.write_str(" ignore-formatted"),
             None => Ok(()),
         }
     }

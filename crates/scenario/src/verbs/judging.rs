@@ -10,12 +10,15 @@ use crate::grammar::{Input, ParseResult, after, keyword, text};
 use crate::token::{optional, word_or_quoted};
 use crate::{Condition, Spanned};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{Assertion as Judging, ElseInvariant as Else};
+
 /// A command that can make the scenario fail.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Assertion"]
-pub enum Judging {
+pub enum Assertion {
     /// `expect CONDITION [else ID]`: the condition must hold now.
-    Expect(Condition, Else),
+    Expect(Condition, ElseInvariant),
     /// `never CONDITION`: the condition must not hold at any moment from here to the end.
     Never(Condition),
     /// `expect violation ID`: the run must violate invariant `ID`, or, for a bug id, an invariant that detects the bug.
@@ -24,46 +27,45 @@ pub enum Judging {
     Audit,
 }
 
-pub(crate) fn assertion(input: &mut Input<'_>) -> ParseResult<Judging> {
+pub(crate) fn assertion(input: &mut Input<'_>) -> ParseResult<Assertion> {
     let violation = after("violation", text("an invariant, or a KAFKA id"));
     alt((
         after(
             "expect",
             alt((
-                violation.map(Judging::Violation),
+                violation.map(Assertion::Violation),
                 (condition, else_clause)
-                    .map(|(condition, invariant)| Judging::Expect(condition, invariant)),
+                    .map(|(condition, invariant)| Assertion::Expect(condition, invariant)),
             )),
         ),
-        after("never", condition).map(Judging::Never),
-        keyword("audit").value(Judging::Audit),
+        after("never", condition).map(Assertion::Never),
+        keyword("audit").value(Assertion::Audit),
     ))
     .parse_next(input)
 }
 
-impl fmt::Display for Judging {
+impl fmt::Display for Assertion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Judging::Expect(condition, invariant) => {
+            Assertion::Expect(condition, invariant) => {
                 write!(f, "expect {condition}{}", format_else(invariant))
             }
-            Judging::Audit => f.write_str("audit"),
-            Judging::Never(condition) => write!(f, "never {condition}"),
-            Judging::Violation(id) => write!(f, "expect violation {}", word_or_quoted(&id.value)),
+            Assertion::Audit => f.write_str("audit"),
+            Assertion::Never(condition) => write!(f, "never {condition}"),
+            Assertion::Violation(id) => write!(f, "expect violation {}", word_or_quoted(&id.value)),
         }
     }
 }
 
 /// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
-#[deprecated = "RENAME ElseInvariant"]
-pub type Else = Option<Spanned<String>>;
+pub type ElseInvariant = Option<Spanned<String>>;
 
-pub(super) fn else_clause(input: &mut Input<'_>) -> ParseResult<Else> {
+pub(super) fn else_clause(input: &mut Input<'_>) -> ParseResult<ElseInvariant> {
     opt(after("else", text("an invariant"))).parse_next(input)
 }
 
 /// Formats ` else ID`, or returns an empty string if there is no invariant.
-pub(super) fn format_else(invariant: &Else) -> String {
+pub(super) fn format_else(invariant: &ElseInvariant) -> String {
     let id = invariant.as_ref().map(|id| word_or_quoted(&id.value));
     optional("else", id)
 }

@@ -10,10 +10,13 @@ use crate::action::{NodeSelector, Nodes};
 use crate::grammar::{Input, ParseResult, after, keyword, number};
 use crate::nodes::{node, nodes};
 
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::Inspection as Looking;
+
 /// A command that prints cluster state without changing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[deprecated = "RENAME Inspection"]
-pub enum Looking {
+pub enum Inspection {
     /// `files NODES`: the files in the metadata log directory, with their content.
     Files(Nodes),
     /// `log NODES [from OFFSET]`: the batches on disk, and the high watermark.
@@ -34,35 +37,35 @@ pub enum Looking {
     Versions(Nodes),
 }
 
-pub(crate) fn inspection(input: &mut Input<'_>) -> ParseResult<Looking> {
+pub(crate) fn inspection(input: &mut Input<'_>) -> ParseResult<Inspection> {
     alt((
-        after("files", nodes).map(Looking::Files),
+        after("files", nodes).map(Inspection::Files),
         after("log", (nodes, opt(after("from", number("an offset")))))
-            .map(|(nodes, from)| Looking::Log(nodes, from)),
-        keyword("quorum").value(Looking::Quorum),
-        after("image", nodes).map(Looking::Image),
-        after("registrations", nodes).map(Looking::Registrations),
-        after("diff", (node, node)).map(|(a, b)| Looking::Diff(a, b)),
-        after("callbacks", nodes).map(Looking::Callbacks),
-        keyword("timeline").value(Looking::Timeline),
-        after("versions", nodes).map(Looking::Versions),
+            .map(|(nodes, from)| Inspection::Log(nodes, from)),
+        keyword("quorum").value(Inspection::Quorum),
+        after("image", nodes).map(Inspection::Image),
+        after("registrations", nodes).map(Inspection::Registrations),
+        after("diff", (node, node)).map(|(a, b)| Inspection::Diff(a, b)),
+        after("callbacks", nodes).map(Inspection::Callbacks),
+        keyword("timeline").value(Inspection::Timeline),
+        after("versions", nodes).map(Inspection::Versions),
     ))
     .parse_next(input)
 }
 
-impl fmt::Display for Looking {
+impl fmt::Display for Inspection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Looking::Files(nodes) => write!(f, "files {nodes}"),
-            Looking::Log(nodes, None) => write!(f, "log {nodes}"),
-            Looking::Log(nodes, Some(from)) => write!(f, "log {nodes} from {from}"),
-            Looking::Quorum => f.write_str("quorum"),
-            Looking::Image(nodes) => write!(f, "image {nodes}"),
-            Looking::Registrations(nodes) => write!(f, "registrations {nodes}"),
-            Looking::Diff(a, b) => write!(f, "diff {a} {b}"),
-            Looking::Callbacks(nodes) => write!(f, "callbacks {nodes}"),
-            Looking::Timeline => f.write_str("timeline"),
-            Looking::Versions(nodes) => write!(f, "versions {nodes}"),
+            Inspection::Files(nodes) => write!(f, "files {nodes}"),
+            Inspection::Log(nodes, None) => write!(f, "log {nodes}"),
+            Inspection::Log(nodes, Some(from)) => write!(f, "log {nodes} from {from}"),
+            Inspection::Quorum => f.write_str("quorum"),
+            Inspection::Image(nodes) => write!(f, "image {nodes}"),
+            Inspection::Registrations(nodes) => write!(f, "registrations {nodes}"),
+            Inspection::Diff(a, b) => write!(f, "diff {a} {b}"),
+            Inspection::Callbacks(nodes) => write!(f, "callbacks {nodes}"),
+            Inspection::Timeline => f.write_str("timeline"),
+            Inspection::Versions(nodes) => write!(f, "versions {nodes}"),
         }
     }
 }

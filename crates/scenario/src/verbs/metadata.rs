@@ -251,7 +251,7 @@ fn entity(input: &mut Input<'_>) -> ParseResult<QuotaEntity> {
         let (kind, name) = value;
         if entity.insert(kind.to_owned(), name).is_some() {
             let problem = Problem::new(span, format!("the quota is for a second `{kind}`"));
-            return abort(input, problem.suggesting("write one command for each"));
+            return abort(input, problem.with_suggestion("write one command for each"));
         }
     }
     Ok(entity)
@@ -266,7 +266,7 @@ fn directories(input: &mut Input<'_>) -> ParseResult<u32> {
     let problem = Problem::new(span, format!("`{value}` is too large"));
     abort(
         input,
-        problem.suggesting(format!("the largest number here is {MAX_DIRECTORIES}")),
+        problem.with_suggestion(format!("the largest number here is {MAX_DIRECTORIES}")),
     )
 }
 

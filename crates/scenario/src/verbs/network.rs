@@ -6,7 +6,7 @@ use std::fmt;
 use winnow::combinator::{alt, opt, separated, terminated};
 use winnow::prelude::*;
 
-use crate::action::{LinkEnds, MessageFate, MessageKind, NetworkAction, Which};
+use crate::action::{LinkEnds, MessageFate, MessageKind, MessageRange, NetworkAction};
 use crate::duration;
 use crate::grammar::{
     Input, ParseResult, after, after_either, bar, keyword, number, one_of, ordinal, time,
@@ -167,12 +167,17 @@ fn resolve(input: &mut Input<'_>) -> ParseResult<NetworkAction> {
 }
 
 /// Parses `next N [after K]` or `number K`. Without either, the rule applies to all messages.
-fn message_range(input: &mut Input<'_>) -> ParseResult<Which> {
+fn message_range(input: &mut Input<'_>) -> ParseResult<MessageRange> {
     let skipped = opt(after("after", number("a number"))).map(Option::unwrap_or_default);
     let next = after("next", (number("a number"), skipped));
     let single = after("number", ordinal).map(|number| (1, number - 1));
     let range = opt(alt((next, single))).parse_next(input)?;
-    Ok(range.map_or(Which::All, |(count, after)| Which::Next { count, after }))
+    Ok(
+        range.map_or(MessageRange::All, |(count, after)| MessageRange::Next {
+            count,
+            after,
+        }),
+    )
 }
 
 impl MessageKind {
@@ -243,13 +248,15 @@ impl fmt::Display for NetworkAction {
     }
 }
 
-impl fmt::Display for Which {
+impl fmt::Display for MessageRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Which::All => Ok(()),
-            Which::Next { count, after: 0 } => write!(f, " next {count}"),
-            Which::Next { count: 1, after } => write!(f, " number {}", u64::from(*after) + 1),
-            Which::Next { count, after } => write!(f, " next {count} after {after}"),
+            MessageRange::All => Ok(()),
+            MessageRange::Next { count, after: 0 } => write!(f, " next {count}"),
+            MessageRange::Next { count: 1, after } => {
+                write!(f, " number {}", u64::from(*after) + 1)
+            }
+            MessageRange::Next { count, after } => write!(f, " next {count} after {after}"),
         }
     }
 }

@@ -3,8 +3,8 @@
 use determinism::Time;
 use releases::Release;
 
-use super::judging::{Else, Judging};
-use super::looking::Looking;
+use super::judging::{Assertion, ElseInvariant};
+use super::looking::Inspection;
 use crate::action::{Declaration, Nodes};
 use crate::{Action, Condition, Spanned};
 
@@ -18,9 +18,9 @@ pub enum Command {
     /// Advances simulated time, or schedules another command.
     Timing(Timing),
     /// An inspection command, which prints cluster state.
-    Looking(Looking),
+    Looking(Inspection),
     /// An assertion.
-    Judging(Judging),
+    Judging(Assertion),
 }
 
 /// A command that takes time, or waits for its time or condition.
@@ -29,9 +29,9 @@ pub enum Timing {
     /// `run 5s`
     RunFor(Time),
     /// `run until CONDITION within 10s [else ID]`
-    RunUntil(Condition, Time, Else),
+    RunUntil(Condition, Time, ElseInvariant),
     /// `run while CONDITION for 10s [else ID]`: the condition must hold during the whole time.
-    RunWhile(Condition, Time, Else),
+    RunWhile(Condition, Time, ElseInvariant),
     /// `at 3.2s COMMAND`: executes the command at this simulated time, after all events up to it.
     At(Time, Box<Command>),
     /// `after step 40 COMMAND`: executes the command directly after this step. Each event and each action is a step.
@@ -87,14 +87,13 @@ pub struct Statement {
     /// The expected output lines, without their `|` prefix. If there are none, the span is the insertion point.
     pub expected: Spanned<Vec<String>>,
     /// The `try` or `refused` prefix. Its span ends where the command begins.
-    pub demand: Spanned<Demand>,
+    pub demand: Spanned<ExpectedOutcome>,
 }
 
 /// The expected outcome of a statement's command.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-#[deprecated = "RENAME ExpectedOutcome"]
-pub enum Demand {
+pub enum ExpectedOutcome {
     /// The command must take effect.
     #[default]
     Effect,
@@ -104,13 +103,13 @@ pub enum Demand {
     Refusal,
 }
 
-impl Demand {
+impl ExpectedOutcome {
     /// The keyword followed by a space; empty for the default.
     pub fn prefix(self) -> &'static str {
         match self {
-            Demand::Effect => "",
-            Demand::Any => "try ",
-            Demand::Refusal => "refused ",
+            ExpectedOutcome::Effect => "",
+            ExpectedOutcome::Any => "try ",
+            ExpectedOutcome::Refusal => "refused ",
         }
     }
 }

@@ -8,7 +8,7 @@ use determinism::Time;
 use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
-pub use super::judging::Else;
+pub use super::judging::ElseInvariant;
 use super::judging::{else_clause, format_else};
 use super::process::on_release;
 use crate::action::Nodes;
@@ -21,6 +21,10 @@ use crate::token::{optional, word_or_quoted};
 use crate::verbs::syntax::Command;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
 use crate::{Problem, duration};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::ElseInvariant as Else;
 
 /// Parses a timing command, using `command` for a nested command. The caller parses the body of a `repeat`.
 pub(crate) fn timing(
@@ -73,7 +77,10 @@ fn within(input: &mut Input<'_>) -> ParseResult<Time> {
         .map_or(0, |last| last.span.end);
     if input.is_empty() {
         let problem = Problem::new(end..end, "`run until` needs a time limit");
-        return abort(input, problem.suggesting("add one, such as `within 10s`"));
+        return abort(
+            input,
+            problem.with_suggestion("add one, such as `within 10s`"),
+        );
     }
     after("within", time).parse_next(input)
 }

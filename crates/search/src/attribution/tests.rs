@@ -59,7 +59,7 @@ impl MockRun {
     }
 }
 
-impl Subject for MockRun {
+impl Rerunnable for MockRun {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         self.bugs.contains(&bug.id)
     }
@@ -182,7 +182,7 @@ fn a_finding_needs_its_circumstances_and_no_injected_bug() {
 /// A run whose process exits at the wrapped time with KAFKA-19192, and after 5 seconds for another cause without it.
 struct ExitingRun(Time);
 
-impl Subject for ExitingRun {
+impl Rerunnable for ExitingRun {
     fn may_reach(&self, bug: &KnownBug) -> bool {
         bug.id == "KAFKA-19192"
     }

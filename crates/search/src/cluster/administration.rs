@@ -7,7 +7,7 @@ use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, ReplicaKey};
 use releases::{Release, Rules};
-use scenario::action::{Change, ClientAction};
+use scenario::action::{ClientAction, UpgradeType};
 
 use super::{Cluster, Faults, selector, update_feature};
 
@@ -66,9 +66,9 @@ impl Administration {
         let [min, max] = [range.min, range.max].map(|level| level.max(0) as u64);
         let level = self.rng.range(min, max) as i16;
         let change = if level < node.image().features().level(name) {
-            Change::Downgrade
+            UpgradeType::Downgrade
         } else {
-            Change::Upgrade
+            UpgradeType::Upgrade
         };
         let execution = if self.rng.chance(1, 4) {
             Execution::ValidateOnly
@@ -143,7 +143,7 @@ fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
 }
 
 pub(crate) fn upgrade_request(feature: &str, level: &str, execution: Execution) -> ClientAction {
-    update_feature(feature, level, Change::Upgrade, execution)
+    update_feature(feature, level, UpgradeType::Upgrade, execution)
 }
 
 pub(crate) fn add_voter(id: NodeId) -> ClientAction {

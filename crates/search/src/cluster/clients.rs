@@ -75,7 +75,7 @@ impl Clients {
             4..=6 => {
                 self.topics += 1;
                 Some(ClientAction::CreateTopic {
-                    name: Spanned::made(format!("t{}", self.topics)),
+                    name: Spanned::unspanned(format!("t{}", self.topics)),
                     partitions: self.rng.range(1, 3) as u32,
                 })
             }
@@ -83,8 +83,8 @@ impl Clients {
             11 if self.injects_errors && self.rng.chance(1, 5) => Some(ClientAction::MeetBug),
             _ => self.topic().map(|topic| ClientAction::SetTopicConfig {
                 topic,
-                key: Spanned::made((*self.rng.pick(&SETTINGS).expect("not empty")).to_owned()),
-                value: Spanned::made(self.rng.range(1, 3).to_string()),
+                key: Spanned::unspanned((*self.rng.pick(&SETTINGS).expect("not empty")).to_owned()),
+                value: Spanned::unspanned(self.rng.range(1, 3).to_string()),
             }),
         };
         (request, pause)
@@ -94,7 +94,7 @@ impl Clients {
     fn topic(&mut self) -> Option<Spanned<String>> {
         let first = self.topics.saturating_sub(5);
         let number = self.rng.range(first + 1, self.topics.max(first + 1));
-        (self.topics > 0).then(|| Spanned::made(format!("t{number}")))
+        (self.topics > 0).then(|| Spanned::unspanned(format!("t{number}")))
     }
 }
 

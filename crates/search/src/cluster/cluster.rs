@@ -6,8 +6,8 @@ use invariants::Skip;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, Declaration, Nodes, ProcessAction};
-use scenario::verbs::judging::Judging;
-use scenario::verbs::time::{Else, Timing};
+use scenario::verbs::judging::Assertion;
+use scenario::verbs::time::{ElseInvariant, Timing};
 use scenario::{Command, Condition, Spanned};
 use world::Machine;
 
@@ -25,14 +25,13 @@ pub struct Cluster {
 
 impl Cluster {
     /// Takes over a prepared run. `preamble` contains the commands that prepared it.
-    #[deprecated = "RENAME from_run"]
-    pub fn over(
+    pub fn from_run(
         run: Run,
         preamble: Vec<Command>,
         releases: BTreeMap<NodeId, Release>,
         supervision: Supervision,
     ) -> Self {
-        let supervisor = run.world().stream("supervisor");
+        let supervisor = run.world().fork_rng("supervisor");
         Cluster {
             director: Director::new(releases, supervision, supervisor),
             run,
@@ -58,7 +57,7 @@ impl Cluster {
 
     /// Returns the run's random number stream with this label.
     pub(crate) fn rng(&self, label: &str) -> Rng {
-        self.run.world().stream(label)
+        self.run.world().fork_rng(label)
     }
 
     /// All nodes except one.
@@ -111,7 +110,7 @@ impl Cluster {
         // The run records a failure as a violation.
         let _ = self
             .run
-            .stay(&condition, duration, Some(invariant), &mut self.director);
+            .run_while(&condition, duration, Some(invariant), &mut self.director);
         let command = Timing::RunWhile(condition, duration, else_clause(Some(invariant)));
         self.director.record(command.into());
     }
@@ -121,7 +120,7 @@ impl Cluster {
         let condition = condition.into();
         // The run records a failure as a violation.
         let _ = self.run.expect(&condition, Some(invariant));
-        let command = Judging::Expect(condition, else_clause(Some(invariant)));
+        let command = Assertion::Expect(condition, else_clause(Some(invariant)));
         self.director.record(Command::Judging(command));
     }
 
@@ -155,8 +154,7 @@ impl Cluster {
     }
 
     /// Records a declaration. The caller makes the corresponding change.
-    #[deprecated = "RENAME record_declaration"]
-    pub fn note(&mut self, declaration: Declaration) {
+    pub fn record_declaration(&mut self, declaration: Declaration) {
         self.run.record_declaration(&declaration);
         self.director.record(Command::Declaration(declaration));
     }
@@ -176,10 +174,9 @@ impl Cluster {
     }
 
     /// Crashes a process. The supervisor will not restart it.
-    #[deprecated = "RENAME crash_without_restart"]
-    pub fn hold_down(&mut self, id: NodeId) {
-        self.director.hold(id);
-        self.act(ProcessAction::Crash(Nodes::one(id)));
+    pub fn crash_without_restart(&mut self, id: NodeId) {
+        self.director.disable_restart(id);
+        self.act(ProcessAction::Crash(Nodes::single(id)));
     }
 
     /// Allows the supervisor to restart a node.
@@ -190,7 +187,7 @@ impl Cluster {
     /// Compares all metadata with the reference model, and records that in the script.
     pub fn audit(&mut self) {
         self.run.audit();
-        self.director.record(Command::Judging(Judging::Audit));
+        self.director.record(Command::Judging(Assertion::Audit));
     }
 
     pub(crate) fn skip(&mut self, skip: Skip) {
@@ -214,6 +211,6 @@ impl Cluster {
     }
 }
 
-fn else_clause(id: Option<&str>) -> Else {
-    id.map(|id| Spanned::made(id.to_owned()))
+fn else_clause(id: Option<&str>) -> ElseInvariant {
+    id.map(|id| Spanned::unspanned(id.to_owned()))
 }

@@ -2,18 +2,18 @@
 
 use quorum_controller::request::Execution;
 use records::NodeId;
-use scenario::action::{Change, ClientAction, Declaration, NodeSelector};
+use scenario::action::{ClientAction, Declaration, NodeSelector, UpgradeType};
 use scenario::{Action, Command, Spanned, parse_command};
 
 pub(crate) fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
+    Spanned::unspanned(NodeSelector::Number(id))
 }
 
 /// Sets a line of `server.properties` on `node`, or on all nodes if it is `None`.
 pub(crate) fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declaration {
     Declaration::Set {
-        node: node.map(Spanned::made),
-        key: Spanned::made(key.to_owned()),
+        node: node.map(Spanned::unspanned),
+        key: Spanned::unspanned(key.to_owned()),
         value: value.to_owned(),
     }
 }
@@ -21,12 +21,12 @@ pub(crate) fn set_config(node: Option<NodeId>, key: &str, value: &str) -> Declar
 pub(crate) fn update_feature(
     feature: &str,
     level: &str,
-    change: Change,
+    change: UpgradeType,
     execution: Execution,
 ) -> ClientAction {
     ClientAction::UpdateFeature {
-        feature: Spanned::made(feature.to_owned()),
-        level: Spanned::made(level.to_owned()),
+        feature: Spanned::unspanned(feature.to_owned()),
+        level: Spanned::unspanned(level.to_owned()),
         change,
         execution,
     }

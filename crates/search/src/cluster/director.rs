@@ -118,20 +118,18 @@ impl Director {
     }
 
     /// From now on, the supervisor does not start this node.
-    #[deprecated = "RENAME disable_restart"]
-    pub fn hold(&mut self, id: NodeId) {
+    pub fn disable_restart(&mut self, id: NodeId) {
         self.held_down.insert(id);
     }
 
     /// Sets the release for the next process of a node.
-    #[deprecated = "RENAME set_next_release"]
-    pub fn next_runs(&mut self, id: NodeId, release: Release) {
+    pub fn set_next_release(&mut self, id: NodeId, release: Release) {
         self.nodes.insert(id, release);
     }
 
     /// Lets the supervisor restart a node on this release, without planning a start.
     pub(super) fn supervise(&mut self, id: NodeId, release: Release) {
-        self.next_runs(id, release);
+        self.set_next_release(id, release);
         self.held_down.remove(&id);
     }
 
@@ -166,8 +164,7 @@ impl Director {
         self.faults_done += 1;
     }
 
-    #[deprecated = "RENAME fault_count"]
-    pub fn faults_done(&self) -> u64 {
+    pub fn fault_count(&self) -> u64 {
         self.faults_done
     }
 
@@ -206,14 +203,14 @@ impl Director {
         self.act_at(now, ProcessAction::Disarm(Nodes::all()));
         for machine in run.world().machines() {
             if machine.is_paused() {
-                self.act_at(now, ProcessAction::Resume(Nodes::one(machine.id())));
+                self.act_at(now, ProcessAction::Resume(Nodes::single(machine.id())));
             }
-            if !machine.wall_clock().keeps_pace() {
-                let steady = MachineAction::Clock(Nodes::one(machine.id()), ClockChange::Steady);
+            if !machine.wall_clock().is_drift_free() {
+                let steady = MachineAction::Clock(Nodes::single(machine.id()), ClockChange::Steady);
                 self.act_at(now, steady);
             }
             if machine.disk().disk_state() != DiskState::Works {
-                let repair = MachineAction::Disk(Nodes::one(machine.id()), DiskState::Works);
+                let repair = MachineAction::Disk(Nodes::single(machine.id()), DiskState::Works);
                 self.act_at(now, repair);
             }
             if machine.process().is_none() {
@@ -355,7 +352,7 @@ impl Director {
 
     /// Whether the supervisor must start a process on this machine.
     fn needs_restart(&self, machine: &Machine) -> bool {
-        match (self.supervision, machine.down()) {
+        match (self.supervision, machine.down_reason()) {
             (_, None) => false,
             (Supervision::OfAll, Some(_)) => machine.starts() > 0,
             (Supervision::OfTheKilled, Some(down)) => down.was_killed(),
@@ -386,7 +383,7 @@ impl Agent for Director {
                 self.starting.remove(&id);
                 if !self.held_down.contains(&id) && !run.is_up(id) {
                     let release = self.nodes.get(&id).copied();
-                    let start = ProcessAction::Start(Nodes::one(id), release);
+                    let start = ProcessAction::Start(Nodes::single(id), release);
                     self.perform(run, Action::Process(start));
                 }
             }

@@ -139,8 +139,7 @@ impl Faults {
     }
 
     /// Only one kind of fault: a node that has just become leader or active is isolated from all others.
-    #[deprecated = "RENAME isolating_leaders"]
-    pub fn of_leaders(rng: Rng) -> Self {
+    pub fn isolating_leaders(rng: Rng) -> Self {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
             pause_ms: u64::MAX,

@@ -7,8 +7,8 @@ use records::NodeId;
 use releases::raft::VoterRecords;
 use scenario::Action;
 use scenario::action::{
-    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
-    Nodes, PowerLoss, ProcessAction, Which,
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, MessageRange,
+    NetworkAction, Nodes, PowerLoss, ProcessAction,
 };
 use world::{DiskState, Machine};
 
@@ -123,7 +123,7 @@ impl Faults {
 
 impl FaultParams {
     fn process_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
-        let node = Nodes::one(self.id);
+        let node = Nodes::single(self.id);
         let point = |what| DiskPoint {
             what,
             nth: 1 + self.magnitude as u32,
@@ -164,7 +164,7 @@ impl FaultParams {
     /// Makes the disk slow, full or read-only. A failed append leaves unsynced batches, so a node that can lose power only gets a slow
     /// disk.
     fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
-        let disk = |condition| Action::from(MachineAction::Disk(Nodes::one(self.id), condition));
+        let disk = |condition| Action::from(MachineAction::Disk(Nodes::single(self.id), condition));
         let condition = match kind {
             FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.magnitude)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
@@ -176,7 +176,7 @@ impl FaultParams {
 
     /// Makes the clock jump or drift. Returns `None` instead of setting back a clock that is still behind, which would delay recovery.
     fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
-        let clock = |change| Action::from(MachineAction::Clock(Nodes::one(self.id), change));
+        let clock = |change| Action::from(MachineAction::Clock(Nodes::single(self.id), change));
         let jump = |max_ms| Time::from_millis(1 + self.magnitude * max_ms / OPERATIONS_AHEAD);
         let gain = Time::from_millis(1 + rng.below(50));
         let (change, is_drift) = match (self.variant, self.coin_flip) {
@@ -212,7 +212,7 @@ impl FaultParams {
             FaultKind::Isolate => {
                 let restore = |other: &NodeId| NetworkAction::Mend(target(), selector(*other));
                 let restores = self.others.iter().map(restore).map(Action::from);
-                let isolate = NetworkAction::Isolate(Nodes::one(id));
+                let isolate = NetworkAction::Isolate(Nodes::single(id));
                 (vec![isolate.into()], restores.collect())
             }
             FaultKind::DnsError => {
@@ -220,7 +220,7 @@ impl FaultParams {
                     Action::from(NetworkAction::Resolve {
                         name: peer(),
                         to,
-                        on: Some(Nodes::one(id)),
+                        on: Some(Nodes::single(id)),
                     })
                 };
                 let wrong_node = rng.pick(&self.others).copied().map(selector);
@@ -268,7 +268,7 @@ impl FaultParams {
             fate,
             kind,
             link: Some(direction),
-            which: Which::Next {
+            which: MessageRange::Next {
                 count,
                 after: self.variant as u32,
             },

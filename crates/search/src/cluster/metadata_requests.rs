@@ -84,7 +84,7 @@ impl<'a> MetadataRequests<'a> {
             0 | 1 => return self.heartbeat(),
             2 => self.registration(),
             Self::TOPIC if self.rng.chance(1, 5) => {
-                return ClientAction::DeleteTopic(Spanned::made(self.topic()));
+                return ClientAction::DeleteTopic(Spanned::unspanned(self.topic()));
             }
             Self::TOPIC => self.new_topic(),
             4 => self.new_partitions(),
@@ -266,7 +266,7 @@ impl<'a> MetadataRequests<'a> {
         let current = self
             .image
             .topics()
-            .named(&topic)
+            .by_name(&topic)
             .map_or(0, |topic| topic.partitions().count() as i32);
         let increase = if current > 8 {
             0

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use config::AutoJoin;
 use determinism::RecentResults;
 use engine::run::setting::{DIRECTORY, address};
-use engine::run::{Run, Setting};
+use engine::run::{ClusterSpec, Run};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Declaration, DiskAction, Format, FormatVoters, QuorumKind};
@@ -37,7 +37,8 @@ impl ClusterShape {
             return self.wrap_run(run, preamble, supervision);
         }
         let format = || Ok::<_, Infallible>(Rc::new(run_preamble(without_seed)));
-        let Ok(run) = FORMATTED.with(|recent| recent.get_or(key.join("\n").as_bytes(), format));
+        let Ok(run) =
+            FORMATTED.with(|recent| recent.get_or_try_compute(key.join("\n").as_bytes(), format));
         self.wrap_run(run.fork(self.world_seed), preamble, supervision)
     }
 
@@ -47,12 +48,12 @@ impl ClusterShape {
             run.stop_at_endless_loop();
         }
         let releases = self.releases().chain(self.brokers.iter().copied());
-        Cluster::over(run, preamble, releases.collect(), supervision)
+        Cluster::from_run(run, preamble, releases.collect(), supervision)
     }
 
     /// The commands that describe the world and format every node.
     pub(super) fn preamble(&self) -> Vec<Command> {
-        let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
+        let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
         let (voters, observers) = self.members();
         let mut declarations = vec![
             Declaration::Seed(self.world_seed),
@@ -153,7 +154,7 @@ impl ClusterShape {
     fn format(&self, ids: Vec<NodeId>, voters: Option<FormatVoters>) -> Format {
         Format {
             metadata_version: self.release_version.clone(),
-            ..Format::plain(ids, self.tool.or(self.initial_release()), voters)
+            ..Format::new(ids, self.tool.or(self.initial_release()), voters)
         }
     }
 }
@@ -162,16 +163,16 @@ impl Cluster {
     /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
     pub(crate) fn from_preamble(preamble: Vec<Command>) -> Self {
         let run = run_preamble(&preamble);
-        Cluster::over(run, preamble, [].into(), Supervision::OfTheKilled)
+        Cluster::from_run(run, preamble, [].into(), Supervision::OfTheKilled)
     }
 }
 
 /// Performs declarations and disk actions.
 fn run_preamble(preamble: &[Command]) -> Run {
-    let mut setting = Setting::default();
+    let mut setting = ClusterSpec::default();
     for command in preamble {
         if let Command::Declaration(declaration) = command {
-            setting.take(declaration, &(0..0));
+            setting.apply(declaration, &(0..0));
         }
     }
     let mut run = Run::new(setting).expect("every release takes a plain configuration");

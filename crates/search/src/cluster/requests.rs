@@ -6,7 +6,7 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
-use scenario::action::{Change, ClientAction, RELEASE_VERSION};
+use scenario::action::{ClientAction, RELEASE_VERSION, UpgradeType};
 
 use super::administration::{add_voter, remove_voter, supports};
 use super::selector;
@@ -25,7 +25,7 @@ const VALUES: [&str; 8] = ["1", "1", "2", "0", "-1", "-2", "true", "4294967296"]
 const OTHER_DIRECTORY: &str = "b3RoZXItZGlyZWN0b3J5MQ";
 
 fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
-    Spanned::made(
+    Spanned::unspanned(
         rng.pick(choices)
             .map_or_else(String::new, |choice| (*choice).to_owned()),
     )
@@ -107,14 +107,14 @@ fn feature_update(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
         .map(|machine| machine.rules().release);
     let breaks_a_node = is_supported(leader.rules().release) && !releases.all(is_supported);
     Some(ClientAction::UpdateFeature {
-        feature: Spanned::made(name.to_owned()),
-        level: Spanned::made(level.to_string()),
+        feature: Spanned::unspanned(name.to_owned()),
+        level: Spanned::unspanned(level.to_string()),
         change: *rng.pick(&[
-            Change::Upgrade,
-            Change::Upgrade,
-            Change::Upgrade,
-            Change::Downgrade,
-            Change::UnsafeDowngrade,
+            UpgradeType::Upgrade,
+            UpgradeType::Upgrade,
+            UpgradeType::Upgrade,
+            UpgradeType::Downgrade,
+            UpgradeType::UnsafeDowngrade,
         ])?,
         execution: if rng.chance(1, 5) || breaks_a_node {
             Execution::ValidateOnly

@@ -2,13 +2,13 @@
 
 use determinism::Time;
 use engine::run::Run;
-use invariants::ExitExcuse;
+use invariants::ExitJustification;
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Nodes, ProcessAction};
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Spanned};
-use world::STOP_LIMIT;
+use world::STOP_TIMEOUT;
 
 use super::cluster::Cluster;
 
@@ -16,8 +16,8 @@ use super::cluster::Cluster;
 fn has_unexpected_exit(run: &Run) -> bool {
     let mut exits = run.observer().invariants().process_exits().iter();
     exits.any(|exit| {
-        exit.excuse
-            .is_none_or(|excuse| excuse != ExitExcuse::DiskFault && !exit.is_refused_start)
+        exit.justification
+            .is_none_or(|excuse| excuse != ExitJustification::DiskFault && !exit.is_refused_start)
     })
 }
 
@@ -32,20 +32,20 @@ impl Cluster {
     /// Starts a node, which the supervisor restarts on this release from now on.
     pub(crate) fn start(&mut self, id: NodeId, release: Release) {
         self.director.supervise(id, release);
-        self.perform(ProcessAction::Start(Nodes::one(id), Some(release)));
+        self.perform(ProcessAction::Start(Nodes::single(id), Some(release)));
     }
 
     /// Shuts down these nodes if they are running, and keeps them down.
     pub(crate) fn stop(&mut self, ids: &[NodeId]) {
         for id in ids {
-            self.director.hold(*id);
+            self.director.disable_restart(*id);
         }
         let mut running = ids.to_vec();
         running.retain(|id| self.run.is_up(*id));
         if !running.is_empty() {
-            let stop = ProcessAction::Stop(Nodes::some(running), None).into();
+            let stop = ProcessAction::Stop(Nodes::from_ids(running), None).into();
             self.director.apply(&mut self.run, &stop);
-            self.advance(self.run.now() + STOP_LIMIT, |run| {
+            self.advance(self.run.now() + STOP_TIMEOUT, |run| {
                 ids.iter().all(|id| !run.is_up(*id))
             });
             self.director.record(Command::Action(stop));
@@ -77,7 +77,7 @@ impl Cluster {
             Timing::RunUntil(
                 condition,
                 timeout,
-                Some(Spanned::made(invariant.to_owned())),
+                Some(Spanned::unspanned(invariant.to_owned())),
             )
             .into(),
         );

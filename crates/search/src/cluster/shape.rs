@@ -205,8 +205,7 @@ impl ClusterShape {
 
     /// Adds or removes known bugs in every release.
     #[must_use]
-    #[deprecated = "RENAME with_bug_overrides"]
-    pub fn with_quirks(self, bugs: BugOverrides) -> Self {
+    pub fn with_bug_overrides(self, bugs: BugOverrides) -> Self {
         ClusterShape { bugs, ..self }
     }
 
@@ -442,7 +441,7 @@ mod tests {
 
     #[test]
     fn only_real_nodes_get_several_directories() {
-        let rules = [Release::V4_3_1, Release::V4_4_0.of_jars(1)].map(Release::rules);
+        let rules = [Release::V4_3_1, Release::V4_4_0.with_jars(1)].map(Release::rules);
         let (mut layouts, mut seeds) = (BTreeSet::new(), 0);
         for seed in 0..60 {
             let shape =

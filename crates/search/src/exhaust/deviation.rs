@@ -8,11 +8,11 @@ use engine::run::{Agent as _, Run};
 use records::NodeId;
 use scenario::Action;
 use scenario::action::{
-    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
-    Nodes, PowerLoss, ProcessAction, Which,
+    ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, MessageRange,
+    NetworkAction, Nodes, PowerLoss, ProcessAction,
 };
 use scenario::verbs::network::MESSAGE_KINDS;
-use world::{Detail, Machine, TraceEvent};
+use world::{Machine, TraceEvent, TraceOptions};
 
 use super::bounds::{Budget, Kind};
 use crate::cluster::{Cluster, selector};
@@ -45,7 +45,7 @@ struct SentMessage {
 impl SentMessage {
     fn action(self, fate: MessageFate) -> Action {
         let [from, to] = [self.from, self.to].map(selector);
-        let which = Which::Next {
+        let which = MessageRange::Next {
             count: 1,
             after: self.after,
         };
@@ -67,9 +67,9 @@ pub(super) fn next_instant(cluster: &Cluster) -> Option<Time> {
 
 fn clone_with_tracing(cluster: &Cluster) -> Cluster {
     let mut probe = cluster.clone();
-    probe.run.record_trace(Detail {
+    probe.run.record_trace(TraceOptions {
         messages: true,
-        ..Detail::default()
+        ..TraceOptions::default()
     });
     probe
 }
@@ -118,19 +118,20 @@ pub(super) fn look_ahead(
         for at in has_acted.then_some(None).into_iter().chain(points) {
             let crash = at
                 .clone()
-                .map_or(ProcessAction::Crash(Nodes::one(node)), |point| {
-                    ProcessAction::CrashAt(Nodes::one(node), point)
+                .map_or(ProcessAction::Crash(Nodes::single(node)), |point| {
+                    ProcessAction::CrashAt(Nodes::single(node), point)
                 });
             add(Kind::Crash, 1, crash.into());
             add(
                 Kind::PowerLoss,
                 1,
-                ProcessAction::LoseUnsynced(Nodes::one(node), PowerLoss { at, torn: None }).into(),
+                ProcessAction::LoseUnsynced(Nodes::single(node), PowerLoss { at, torn: None })
+                    .into(),
             );
         }
         if has_acted {
             let jump = ClockChange::Forward(longest_timeout(before));
-            let action = MachineAction::Clock(Nodes::one(node), jump);
+            let action = MachineAction::Clock(Nodes::single(node), jump);
             add(Kind::Timeout, 1, action.into());
         }
         for message in outgoing() {
@@ -213,7 +214,7 @@ fn delays(cluster: &Cluster, message: SentMessage, count: u32) -> Vec<Time> {
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();
-        if is_event && run.world().touched().map(Machine::id) == Some(message.to) {
+        if is_event && run.world().touched_machine().map(Machine::id) == Some(message.to) {
             let is_input = has_arrived || run.now().since(last) >= HANDOFF;
             last = run.now();
             let delay = last.since(message.arrives) + Time::from_micros(1);

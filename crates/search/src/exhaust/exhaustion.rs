@@ -1,16 +1,16 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
-use engine::OpenLines;
+use engine::PendingChecks;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::{Command, Condition, Problem, Scenario, ScenarioLine, Spanned};
 
 use super::bounds::{Bounds, Budget};
 use super::deviation::look_ahead;
-use super::walk::{Reductions, Searched, State, Walk};
-use crate::Given;
+use super::walk::{Reductions, SearchResult, State, Walk};
+use crate::InputFiles;
 use crate::cluster::{Cluster, Supervision};
 use crate::shrink::file_loader;
 use crate::timeouts::ALL_TIMEOUTS;
@@ -18,8 +18,7 @@ use crate::timeouts::ALL_TIMEOUTS;
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-#[deprecated = "RENAME StartError"]
-pub enum NoStart {
+pub enum StartError {
     /// The scenario cannot run, fails, or leaves a pending command that the search would not execute.
     #[error("{}", .0.message)]
     Scenario(Problem),
@@ -38,8 +37,7 @@ const MAX_TASKS: usize = 20_000;
 /// in parallel.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-#[deprecated = "RENAME ExhaustiveSearch"]
-pub struct Exhaustion {
+pub struct ExhaustiveSearch {
     pub reductions: Reductions,
     /// Whether results have the fingerprints of their end states.
     pub keeps_ends: bool,
@@ -54,17 +52,17 @@ pub struct Exhaustion {
     window_end: Time,
 }
 
-impl Exhaustion {
+impl ExhaustiveSearch {
     /// Runs the scenario, and starts the nodes that it has not started.
     pub fn of(
         scenario: &Scenario,
         options: &Options,
-        files: &Given,
+        files: &InputFiles,
         bounds: Bounds,
-    ) -> Result<Self, NoStart> {
+    ) -> Result<Self, StartError> {
         let (before, expectations) = without_last_expectations(scenario);
         let mut search = Self::from_end_of(&before, options, expectations, files, bounds)?;
-        if !scenario.demands_effects() && !search.expectations.is_empty() {
+        if !scenario.requires_effects() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
         Ok(search)
@@ -96,12 +94,12 @@ impl Exhaustion {
         scenario: &Scenario,
         options: &Options,
         expectations: Vec<Spanned<Condition>>,
-        files: &Given,
+        files: &InputFiles,
         bounds: Bounds,
-    ) -> Result<Self, NoStart> {
+    ) -> Result<Self, StartError> {
         let (run, mut lines, warnings) =
-            OpenLines::after(scenario, options, &mut file_loader(files))
-                .map_err(NoStart::Scenario)?;
+            PendingChecks::after(scenario, options, &mut file_loader(files))
+                .map_err(StartError::Scenario)?;
         let start_time = run.now();
         let release = |machine: &world::Machine| {
             if machine.starts() > 0 {
@@ -115,7 +113,7 @@ impl Exhaustion {
             .machines()
             .map(|machine| (machine.id(), release(machine)))
             .collect();
-        let mut cluster = Cluster::over(run, Vec::new(), releases, Supervision::OfTheKilled);
+        let mut cluster = Cluster::from_run(run, Vec::new(), releases, Supervision::OfTheKilled);
         cluster.advance(start_time, |run| {
             lines.watch(run);
             false
@@ -144,7 +142,7 @@ impl Exhaustion {
             last_deviation: start_time,
             recorded_until: start_time,
         };
-        let mut search = Exhaustion {
+        let mut search = ExhaustiveSearch {
             reductions: Reductions::On,
             keeps_ends: false,
             warnings,
@@ -156,7 +154,7 @@ impl Exhaustion {
         };
         let walk = search.walk(&[], &|| false);
         if bounds.window == Time::ZERO && walk.has_settled(&state) {
-            return Err(NoStart::Settled);
+            return Err(StartError::Settled);
         }
         for task in 0..MAX_TASKS {
             if task.is_multiple_of(STORED_STATE_INTERVAL) {
@@ -169,11 +167,11 @@ impl Exhaustion {
             }
             step(&mut state);
         }
-        Err(NoStart::TooLong)
+        Err(StartError::TooLong)
     }
 
     /// Requires that the commands have their effects on the path without deviations, which ends in this state.
-    fn check_effects(&mut self, mut state: State) -> Result<(), NoStart> {
+    fn check_effects(&mut self, mut state: State) -> Result<(), StartError> {
         state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
         let unfired = state.cluster.run.unfired_faults();
         state
@@ -188,7 +186,7 @@ impl Exhaustion {
             .failed_commands()
             .next()
             .filter(|_| judgement.first_failure().is_none());
-        ineffective.map_or(Ok(()), |problem| Err(NoStart::Scenario(problem.clone())))
+        ineffective.map_or(Ok(()), |problem| Err(StartError::Scenario(problem.clone())))
     }
 
     fn walk<'a>(
@@ -204,7 +202,7 @@ impl Exhaustion {
             expectations,
             must_stop,
             visited: BTreeSet::new(),
-            result: Searched::default(),
+            result: SearchResult::default(),
         }
     }
 
@@ -214,12 +212,12 @@ impl Exhaustion {
 
     /// Searches the paths with exactly `depth` deviations whose first one is in the state of this task. Searching the depths in
     /// ascending order finds a counterexample with the fewest deviations.
-    pub fn search(&self, depth: u32, task: usize, must_stop: &dyn Fn() -> bool) -> Searched {
+    pub fn search(&self, depth: u32, task: usize, must_stop: &dyn Fn() -> bool) -> SearchResult {
         let mut walk = self.walk(&self.expectations, must_stop);
         if depth == 0 && task + 1 < self.tasks {
-            return Searched {
+            return SearchResult {
                 states: 1,
-                ..Searched::default()
+                ..SearchResult::default()
             };
         }
         let mut state = self.stored_states[task / STORED_STATE_INTERVAL].clone();
@@ -247,7 +245,7 @@ fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Cond
     let is_trailing = |line: &&ScenarioLine| match line {
         ScenarioLine::Statement(statement) => matches!(
             statement.command.value,
-            Command::Judging(Judging::Expect(_, None)) | Command::Looking(_)
+            Command::Judging(Assertion::Expect(_, None)) | Command::Looking(_)
         ),
         _ => true,
     };
@@ -256,7 +254,7 @@ fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Cond
     let expectations =
         scenario::document::statements(&last).filter_map(|statement| {
             match &statement.command.value {
-                Command::Judging(Judging::Expect(condition, _)) => Some(Spanned {
+                Command::Judging(Assertion::Expect(condition, _)) => Some(Spanned {
                     value: condition.clone(),
                     span: statement.command.span.clone(),
                 }),

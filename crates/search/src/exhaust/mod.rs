@@ -3,7 +3,7 @@
 //! Without a fault, events run in time order. Between two instants, the search can add a *deviation*: a crash, a lost message, a
 //! delayed message or an early timeout. Each is an ordinary action, so every path is a scenario.
 //!
-//! Reading order: [`Bounds`], `deviation` (what is possible in a state), [`Exhaustion`] (the start, and the division into tasks),
+//! Reading order: [`Bounds`], `deviation` (what is possible in a state), [`ExhaustiveSearch`] (the start, and the division into tasks),
 //! `walk` (the depth-first search with its reductions).
 
 mod bounds;
@@ -14,5 +14,9 @@ mod tests;
 mod walk;
 
 pub use bounds::Bounds;
-pub use exhaustion::{Exhaustion, NoStart};
-pub use walk::{Counterexample, PathEnd, Reductions, Searched};
+pub use exhaustion::{ExhaustiveSearch, StartError};
+pub use walk::{Counterexample, PathEnd, Reductions, SearchResult};
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{ExhaustiveSearch as Exhaustion, SearchResult as Searched, StartError as NoStart};

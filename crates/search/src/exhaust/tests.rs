@@ -1,8 +1,8 @@
 use engine::playback::{Options, run};
 use scenario::parse;
 
-use super::{Bounds, Counterexample, Exhaustion, NoStart, Reductions, Searched};
-use crate::Given;
+use super::{Bounds, Counterexample, ExhaustiveSearch, Reductions, SearchResult, StartError};
+use crate::InputFiles;
 
 const ONE_NODE: &str = "controllers 1\nformat 1\n";
 /// Both followers get the first records in the same instant.
@@ -24,22 +24,26 @@ fn drops_within(drops: u32, window: determinism::Time) -> Bounds {
     }
 }
 
-fn try_search(text: &str, bounds: Bounds) -> Result<Exhaustion, NoStart> {
+fn try_search(text: &str, bounds: Bounds) -> Result<ExhaustiveSearch, StartError> {
     let scenario = parse(text).unwrap();
-    Exhaustion::of(&scenario, &Options::default(), &Given::new(), bounds)
+    ExhaustiveSearch::of(&scenario, &Options::default(), &InputFiles::new(), bounds)
 }
 
-fn search(text: &str, bounds: Bounds) -> Exhaustion {
+fn search(text: &str, bounds: Bounds) -> ExhaustiveSearch {
     try_search(text, bounds).unwrap()
 }
 
-fn search_tasks(search: &Exhaustion, depth: u32, tasks: std::ops::Range<usize>) -> Searched {
-    let mut all = Searched::default();
+fn search_tasks(
+    search: &ExhaustiveSearch,
+    depth: u32,
+    tasks: std::ops::Range<usize>,
+) -> SearchResult {
+    let mut all = SearchResult::default();
     tasks.for_each(|task| all.merge(search.search(depth, task, &|| false)));
     all
 }
 
-fn counterexample(search: &Exhaustion, depth: u32) -> Option<Counterexample> {
+fn counterexample(search: &ExhaustiveSearch, depth: u32) -> Option<Counterexample> {
     search_tasks(search, depth, 0..search.tasks()).counterexample
 }
 
@@ -156,10 +160,10 @@ fn a_stopped_search_is_incomplete() {
 #[test]
 fn an_invalid_start_state_is_refused() {
     let refusal = |rest: &str| try_search(&format!("{ONE_NODE}{rest}"), Bounds::default()).err();
-    assert_eq!(refusal("start 1\nrun 200ms\n"), Some(NoStart::Settled));
+    assert_eq!(refusal("start 1\nrun 200ms\n"), Some(StartError::Settled));
     for rest in ["at 5s crash 1\n", "expect active\nrun 1ms\n"] {
         assert!(
-            matches!(refusal(rest), Some(NoStart::Scenario(_))),
+            matches!(refusal(rest), Some(StartError::Scenario(_))),
             "{rest}"
         );
     }
@@ -168,7 +172,7 @@ fn an_invalid_start_state_is_refused() {
 #[test]
 fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
     let fingerprint_after = |rest: &str| {
-        let run = engine::playback::finished(
+        let run = engine::playback::run_to_end(
             &parse(&format!("{THREE_NODES}{rest}")).unwrap(),
             &Options::default(),
             &mut |_| Err(String::new()),

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Fingerprint, Time};
-use engine::OpenLines;
+use engine::PendingChecks;
 use engine::judge::{AddedFaults, Checks, Judgement};
 use engine::observer::BootstrapOutcome;
 use engine::run::Run;
@@ -60,8 +60,7 @@ pub struct PathEnd {
 /// The result of a part of a search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
-#[deprecated = "RENAME SearchResult"]
-pub struct Searched {
+pub struct SearchResult {
     /// The visited states between two instants.
     pub states: u64,
     /// The paths that ran until the cluster had settled.
@@ -84,9 +83,9 @@ pub struct Searched {
     pub hash: u64,
 }
 
-impl Searched {
+impl SearchResult {
     /// Merges the result of a later part of the search.
-    pub fn merge(&mut self, other: Searched) {
+    pub fn merge(&mut self, other: SearchResult) {
         self.states += other.states;
         self.paths += other.paths;
         self.pruned += other.pruned;
@@ -113,7 +112,7 @@ impl Searched {
 #[derive(Clone, Debug)]
 pub(super) struct State {
     pub(super) cluster: Cluster,
-    pub(super) lines: OpenLines,
+    pub(super) lines: PendingChecks,
     pub(super) budget: Budget,
     /// The nodes that wrote or sent in the last instant.
     pub(super) last_active_nodes: Vec<NodeId>,
@@ -152,7 +151,7 @@ pub(super) struct Walk<'a> {
     pub(super) expectations: &'a [Spanned<Condition>],
     pub(super) must_stop: &'a dyn Fn() -> bool,
     pub(super) visited: BTreeSet<u128>,
-    pub(super) result: Searched,
+    pub(super) result: SearchResult,
 }
 
 /// The condition for a settled cluster. `caught-up` alone is not enough: it holds for a node that does not know that it lags.
@@ -357,8 +356,8 @@ impl Walk<'_> {
             deadline = self.settle(&mut state);
         }
         let brokers = state.cluster.run.setting().brokers.clone();
-        let unfenced =
-            (!brokers.is_empty()).then(|| Condition::from(Fact::Unfenced(Nodes::some(brokers))));
+        let unfenced = (!brokers.is_empty())
+            .then(|| Condition::from(Fact::Unfenced(Nodes::from_ids(brokers))));
         if let Some(unfenced) = &unfenced
             && !state.is_violated()
             && self.has_settled(&state)
@@ -397,9 +396,9 @@ impl Walk<'_> {
                 deviations: state.deviations,
                 hash,
             });
-            self.result.merge(Searched {
+            self.result.merge(SearchResult {
                 counterexample,
-                ..Searched::default()
+                ..SearchResult::default()
             });
         }
     }

@@ -7,7 +7,7 @@ use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::{Release, Rules};
 use scenario::action::{ClientAction, FileRef, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::{Clause, Count, Fact, PartitionState, Sense};
+use scenario::condition::{Clause, Count, Fact, PartitionState, Polarity};
 use scenario::{Condition, Spanned};
 
 use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
@@ -79,7 +79,7 @@ pub(super) fn run_seed(
         // Every node is registered, so the controller refuses a feature level that one of them lacks.
         cluster.eventually(Fact::Quiet, CLUSTER_RECOVERS);
         let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
-            .map(|text| Spanned::made(text.to_owned()));
+            .map(|text| Spanned::unspanned(text.to_owned()));
         cluster.act(ClientAction::CreateTopic {
             name: topic.clone(),
             partitions: 3,
@@ -103,7 +103,7 @@ pub(super) fn run_seed(
 }
 
 fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
-    let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
+    let brokers = Nodes(vec![Spanned::unspanned(NodeSelector::Brokers)]);
     let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
     cluster.eventually(
         Condition::all([Fact::Unfenced(brokers), in_sync]),
@@ -121,7 +121,7 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let mut brokers = cluster.ids();
     brokers.retain(|id| !cluster.run.has_role(*id, ProcessRole::Controller));
     let id = *rng.pick(&brokers)?;
-    cluster.director.hold(id);
+    cluster.director.disable_restart(id);
     if rng.chance(1, 2) {
         check_session_expiry(cluster, id);
     } else {
@@ -132,7 +132,7 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
     if cluster.run.has_real_node() {
         await_brokers(cluster)?;
-        cluster.director.hold(id);
+        cluster.director.disable_restart(id);
         check_expiry_after_failover(cluster, id);
         cluster.allow_restart(id, Time::ZERO);
         cluster.run_for(HEARTBEAT);
@@ -143,12 +143,12 @@ fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 /// Crashes a broker together with the leader. The next controller gets no heartbeat, and must still fence the broker.
 fn check_expiry_after_failover(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
     let leader = cluster.run.leader()?;
-    cluster.act(ProcessAction::Crash(Nodes::some([id, leader])));
-    cluster.eventually(Fact::Fenced(Nodes::one(id)), BROKERS_SERVE)
+    cluster.act(ProcessAction::Crash(Nodes::from_ids([id, leader])));
+    cluster.eventually(Fact::Fenced(Nodes::single(id)), BROKERS_SERVE)
 }
 
 fn check_no_fencing(cluster: &mut Cluster) {
-    let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
+    let brokers = Nodes(vec![Spanned::unspanned(NodeSelector::Brokers)]);
     cluster.run_while(
         Fact::Unfenced(brokers),
         SESSION_TIMEOUT + HEARTBEAT,
@@ -157,14 +157,17 @@ fn check_no_fencing(cluster: &mut Cluster) {
 }
 
 fn check_session_expiry(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    cluster.act(ProcessAction::Crash(Nodes::one(id)));
-    let fenced = Fact::Fenced(Nodes::one(id));
+    cluster.act(ProcessAction::Crash(Nodes::single(id)));
+    let fenced = Fact::Fenced(Nodes::single(id));
     cluster.wait(fenced, SESSION_TIMEOUT + HEARTBEAT, Some(BROKERS_SERVE))
 }
 
 fn check_prompt_shutdown(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    cluster.act(ProcessAction::Stop(Nodes::one(id), None));
-    let is_shut_down = Condition::all([Fact::Fenced(Nodes::one(id)), Fact::Down(Nodes::one(id))]);
+    cluster.act(ProcessAction::Stop(Nodes::single(id), None));
+    let is_shut_down = Condition::all([
+        Fact::Fenced(Nodes::single(id)),
+        Fact::Down(Nodes::single(id)),
+    ]);
     cluster.wait(is_shut_down, SESSION_TIMEOUT, Some(PROMPTNESS))
 }
 
@@ -177,12 +180,12 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
             (0..MAX_PARTITIONS as i32).map(move |number| (format!("t{topic}"), number))
         }) {
             let partition = topics
-                .named(&topic)
+                .by_name(&topic)
                 .and_then(|topic| topic.partition(number));
             let sense = if partition.is_some_and(|partition| partition.replicas.contains(&id.0)) {
-                Sense::Holds
+                Polarity::Holds
             } else {
-                Sense::HoldsNot
+                Polarity::HoldsNot
             };
             let file = FileRef {
                 node: NodeSelector::Number(*id),
@@ -190,7 +193,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
             };
             clauses.push(Clause {
                 sense,
-                fact: Fact::File(Spanned::made(file)),
+                fact: Fact::File(Spanned::unspanned(file)),
             });
         }
     }
@@ -205,7 +208,7 @@ fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
 }
 
 fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
-    let spanned = |text: &str| Spanned::made(text.to_owned());
+    let spanned = |text: &str| Spanned::unspanned(text.to_owned());
     let topic = spanned(&format!("t{}", rng.below(TOPICS)));
     let release = *rng.pick(releases).expect("some release is explored");
     match rng.below(10) {
@@ -230,7 +233,7 @@ fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
         _ => {
             let id = *rng.pick(&cluster.ids()).expect("a cluster has nodes");
             let newest = releases.iter().copied().fold(release, Release::max);
-            cluster.director.next_runs(id, newest);
+            cluster.director.set_next_release(id, newest);
         }
     }
 }
@@ -252,7 +255,7 @@ mod tests {
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
         await_brokers(&mut cluster).unwrap();
-        cluster.director.hold(BROKER);
+        cluster.director.disable_restart(BROKER);
         for line in commands.replace('B', &BROKER.to_string()).lines() {
             match parse_command(line) {
                 Ok(Command::Action(action)) => cluster.act(action),

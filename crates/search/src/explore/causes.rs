@@ -9,7 +9,7 @@ use releases::{KnownBug, Mutant, Rules};
 
 use super::exploration::Exploration;
 use super::outcome::SeedOutcome;
-use crate::attribution::{Evidence, Subject, attribute, causes, changes_most_runs};
+use crate::attribution::{Evidence, Rerunnable, attribute, causes, changes_most_runs};
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
 
@@ -52,7 +52,7 @@ struct SeedRun<'a> {
 impl SeedRun<'_> {
     fn injected_bugs(&self) -> impl Iterator<Item = &'static str> {
         self.exploration
-            .quirks()
+            .bug_overrides()
             .with
             .iter()
             .filter_map(|id| Rules::known_bug(id).ok())
@@ -72,7 +72,7 @@ impl SeedRun<'_> {
     }
 }
 
-impl Subject for SeedRun<'_> {
+impl Rerunnable for SeedRun<'_> {
     fn has_jars(&self) -> bool {
         self.exploration.releases().any(releases::Release::is_jars)
     }
@@ -84,7 +84,13 @@ impl Subject for SeedRun<'_> {
             .releases()
             .any(|release| bug.is_in(release))
             || self.injected_bugs().any(|id| id == bug.id);
-        is_present && !self.exploration.quirks().without.iter().any(is_removed)
+        is_present
+            && !self
+                .exploration
+                .bug_overrides()
+                .without
+                .iter()
+                .any(is_removed)
     }
 
     fn loses_unsynced_tail(&self) -> bool {

@@ -4,7 +4,7 @@ use determinism::{Rng, Time};
 use records::NodeId;
 use releases::Release;
 use releases::storage::BootstrapFile;
-use scenario::action::{DiskAction, Format, FormatVoters, Formatted, QuorumKind};
+use scenario::action::{DiskAction, Format, FormatVoters, QuorumKind, ReformatPolicy};
 
 use crate::cluster::{Cluster, ClusterShape, parse_action};
 
@@ -75,8 +75,8 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
             .filter(|_| rng.chance(1, 3))
             .map(str::to_owned)
             .collect(),
-        formatted: Some(Formatted::Again),
-        ..Format::plain(
+        formatted: Some(ReformatPolicy::Again),
+        ..Format::new(
             [],
             Some(tool),
             is_dynamic.then_some(FormatVoters::InitialControllers),
@@ -89,7 +89,7 @@ fn random_directory(shape: &ClusterShape, rng: &mut Rng) -> Directory {
 
 fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
     let format = |cluster: &mut Cluster, index: usize| {
-        let nodes = scenario::action::Nodes::one(id);
+        let nodes = scenario::action::Nodes::single(id);
         cluster.act(DiskAction::Format(Format {
             nodes,
             ..formats[index].clone()

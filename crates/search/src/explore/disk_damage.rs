@@ -99,14 +99,15 @@ impl PlannedDamage {
         match self.kind {
             DiskDamage::Lost => lose_disk(cluster, victim),
             DiskDamage::StaleBackup => {
-                cluster.hold_down(victim);
+                cluster.crash_without_restart(victim);
                 cluster.act(restore(victim));
             }
             DiskDamage::Swapped => {
                 let other = self.rng.pick(&cluster.others(victim)).copied()?;
-                let swap = || DiskAction::Swap(Spanned::made(victim), Spanned::made(other));
-                cluster.hold_down(victim);
-                cluster.hold_down(other);
+                let swap =
+                    || DiskAction::Swap(Spanned::unspanned(victim), Spanned::unspanned(other));
+                cluster.crash_without_restart(victim);
+                cluster.crash_without_restart(other);
                 cluster.act(swap());
                 run_temporarily(cluster, &[victim, other], WRONG_DISK_TIME);
                 cluster.act(swap());
@@ -114,26 +115,26 @@ impl PlannedDamage {
             }
             DiskDamage::Cloned => {
                 let other = self.rng.pick(&cluster.others(victim)).copied()?;
-                cluster.hold_down(victim);
+                cluster.crash_without_restart(victim);
                 cluster.act(back_up(victim));
                 cluster.act(DiskAction::Clone {
-                    from: Spanned::made(other),
-                    to: Spanned::made(victim),
+                    from: Spanned::unspanned(other),
+                    to: Spanned::unspanned(victim),
                 });
                 run_temporarily(cluster, &[victim], WRONG_DISK_TIME);
                 cluster.act(restore(victim));
             }
             DiskDamage::WrongCluster => {
-                cluster.hold_down(victim);
+                cluster.crash_without_restart(victim);
                 cluster.act(back_up(victim));
                 cluster.act(new_disk(cluster, victim, Some(OTHER_CLUSTER)));
                 run_temporarily(cluster, &[victim], FOREIGN_CLUSTER_TIME);
                 cluster.act(restore(victim));
             }
             DiskDamage::FlippedBit => {
-                cluster.hold_down(victim);
+                cluster.crash_without_restart(victim);
                 cluster.act(ProcessAction::Flip {
-                    nodes: Nodes::one(victim),
+                    nodes: Nodes::single(victim),
                     at: DiskPoint {
                         what: Some((Operation::Read, "*.log".to_owned())),
                         nth: 1,
@@ -142,17 +143,17 @@ impl PlannedDamage {
                 });
             }
             DiskDamage::MissingFile => {
-                cluster.hold_down(victim);
+                cluster.crash_without_restart(victim);
                 cluster.run_for(Time::ZERO);
                 let machine = cluster.machine(victim);
                 let directory = machine.partition_dir().to_owned();
                 let exists = |name: &&&str| {
                     let path = disk::path::join(&directory, name);
-                    machine.disk().look(&path).is_some()
+                    machine.disk().peek(&path).is_some()
                 };
                 let existing: Vec<&str> = OPTIONAL_FILES.iter().filter(exists).copied().collect();
                 if let Some(name) = self.rng.pick(&existing) {
-                    cluster.act(DiskAction::Remove(Spanned::made(FileRef {
+                    cluster.act(DiskAction::Remove(Spanned::unspanned(FileRef {
                         node: NodeSelector::Number(victim),
                         path: disk::path::join(raft_log::log::METADATA_LOG_DIR_NAME, name),
                     })));
@@ -169,15 +170,15 @@ const BACKUP_NAME: &str = "kept";
 
 pub(super) fn back_up(node: NodeId) -> DiskAction {
     DiskAction::BackUp {
-        node: Spanned::made(node),
-        name: Spanned::made(BACKUP_NAME.to_owned()),
+        node: Spanned::unspanned(node),
+        name: Spanned::unspanned(BACKUP_NAME.to_owned()),
     }
 }
 
 pub(super) fn restore(node: NodeId) -> DiskAction {
     DiskAction::Restore {
-        name: Spanned::made(BACKUP_NAME.to_owned()),
-        node: Spanned::made(node),
+        name: Spanned::unspanned(BACKUP_NAME.to_owned()),
+        node: Spanned::unspanned(node),
     }
 }
 
@@ -186,12 +187,12 @@ pub(super) fn restore(node: NodeId) -> DiskAction {
 pub(super) fn run_temporarily(cluster: &mut Cluster, ids: &[NodeId], length: Time) {
     for id in ids {
         let release = cluster.machine(*id).rules().release;
-        cluster.act(ProcessAction::Start(Nodes::one(*id), Some(release)));
+        cluster.act(ProcessAction::Start(Nodes::single(*id), Some(release)));
     }
     cluster.run_for(length);
     let is_up = |id: &&NodeId| cluster.machine(**id).process().is_some();
     let running_nodes: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
     for id in running_nodes {
-        cluster.hold_down(id);
+        cluster.crash_without_restart(id);
     }
 }

@@ -2,12 +2,12 @@ use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
 use engine::run::BugOverrides;
-use releases::{Release, RuleInForce, Rules, UnknownBug};
+use releases::{ActiveRule, Release, Rules, UnknownBug};
 use scenario::action::QuorumKind;
 
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
-use super::reached::{self, Reached};
+use super::reached::{self, CoverageEvent};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
@@ -78,8 +78,7 @@ impl Exploration {
     /// # Errors
     ///
     /// If the recipe is invalid, or a known bug does not exist.
-    #[deprecated = "RENAME from_recipe"]
-    pub fn of_recipe(
+    pub fn from_recipe(
         recipe: Recipe,
         releases: &[Release],
         bugs: BugOverrides,
@@ -106,13 +105,12 @@ impl Exploration {
     /// # Errors
     ///
     /// If a selected situation does not support the selected number of voters.
-    #[deprecated = "RENAME with_selection"]
-    pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
+    pub fn with_selection(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
         if let Some(voters) = selection.voters
             && let Some(&situation) = selection
                 .situations
                 .iter()
-                .find(|situation| !situation.takes(voters))
+                .find(|situation| !situation.supports_voters(voters))
         {
             return Err(ImpossibleSelection { situation, voters });
         }
@@ -128,14 +126,13 @@ impl Exploration {
     }
 
     /// The coverage points that the runs of many seeds should reach.
-    #[deprecated = "RENAME coverage_goals"]
-    pub fn to_reach(&self) -> BTreeSet<Reached> {
+    pub fn coverage_goals(&self) -> BTreeSet<CoverageEvent> {
         reached::to_reach(&self.rules)
     }
 
     /// The rules and known bugs of all releases, each of them once.
-    pub fn rules_in_force(&self) -> Vec<RuleInForce> {
-        let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::in_force).collect();
+    pub fn rules_in_force(&self) -> Vec<ActiveRule> {
+        let all: BTreeSet<_> = self.rules.iter().flat_map(Rules::active_rules).collect();
         all.into_iter().collect()
     }
 
@@ -198,14 +195,12 @@ impl Exploration {
 
     /// Runs the cluster of a seed with other delays and faults.
     #[doc(hidden)]
-    #[deprecated = "RENAME run_with_schedule"]
-    pub fn seed_under(&self, seed: u64, schedule: u64) -> SeedOutcome {
+    pub fn run_with_schedule(&self, seed: u64, schedule: u64) -> SeedOutcome {
         self.rerun(&[], Time::MAX, Some(schedule)).seed(seed)
     }
 
     /// The bugs that were injected and removed.
-    #[deprecated = "RENAME bug_overrides"]
-    pub fn quirks(&self) -> &BugOverrides {
+    pub fn bug_overrides(&self) -> &BugOverrides {
         &self.bugs
     }
 

@@ -49,7 +49,10 @@ pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> S
         has_short_logs,
     };
     let result = workload.run(episode);
-    let description = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let description = format!(
+        "{shape}; {} requests judged",
+        cluster.run.checked_request_count()
+    );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::outcome(cluster, seed, description, recovered_in)
 }
@@ -108,7 +111,7 @@ impl Workload<'_> {
         let others = self.cluster.others(leader);
         let follower = self.rng.pick(&others).filter(|_| others.len() > 1).copied();
         self.cluster.director.count_fault();
-        match (self.rng.below(5), follower.map(Nodes::one)) {
+        match (self.rng.below(5), follower.map(Nodes::single)) {
             (0, Some(follower)) => {
                 self.cluster.act(NetworkAction::Isolate(follower));
                 self.send_requests()?;
@@ -117,11 +120,13 @@ impl Workload<'_> {
                 }
             }
             (1, Some(follower)) => self.cluster.act(ProcessAction::Crash(follower)),
-            (2, Some(_)) => self.cluster.act(NetworkAction::Isolate(Nodes::one(leader))),
+            (2, Some(_)) => self
+                .cluster
+                .act(NetworkAction::Isolate(Nodes::single(leader))),
             (3, _) => self.cluster.act(ProcessAction::Crash(Nodes::all())),
             _ => self
                 .cluster
-                .act(ProcessAction::Stop(Nodes::one(leader), None)),
+                .act(ProcessAction::Stop(Nodes::single(leader), None)),
         }
         self.cluster.run_for(OUTAGE);
         self.cluster.act(NetworkAction::Heal);

@@ -155,7 +155,7 @@ pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
         Nodes::all()
     } else {
         cluster.skip(Skip::StrandedNode);
-        Nodes::some(nodes)
+        Nodes::from_ids(nodes)
     };
     let offset = Count::AtLeast(cluster.run.high_watermark());
     let committed = nodes
@@ -209,7 +209,7 @@ pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
         return Some(Time::ZERO);
     }
     settled_leader(cluster)?;
-    let all_nodes = Spanned::made(NodeSelector::All);
+    let all_nodes = Spanned::unspanned(NodeSelector::All);
     let committed = Fact::Committed(
         Count::AtLeast(cluster.run.high_watermark()),
         Some(all_nodes),
@@ -229,10 +229,10 @@ pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     let quorum = &cluster.machine(leader).config().server().quorum;
     let fetch_timeout = Time::from_millis(quorum.fetch_timeout_ms.unsigned_abs().into());
     let has_new_leader = Fact::MovedOn(
-        Nodes::some(cluster.others(leader)),
+        Nodes::from_ids(cluster.others(leader)),
         cluster.run.high_watermark(),
     );
-    cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
+    cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
     let timeout = fetch_timeout.since(MAX_FETCH_WAIT);
     cluster.wait(has_new_leader, timeout, Some(PROMPTNESS))
 }

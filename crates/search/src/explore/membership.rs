@@ -66,12 +66,12 @@ pub(super) fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
     let id = rng.pick(&voters)?.id;
     let listener = format!("CONTROLLER://node-{id}:{NEW_PORT}");
     cluster.declare(set_config(Some(id), "listeners", &listener));
-    cluster.act(ProcessAction::Stop(Nodes::one(id), None));
+    cluster.act(ProcessAction::Stop(Nodes::single(id), None));
     Some(id)
 }
 
 fn has_new_address(id: NodeId) -> Fact {
-    Fact::VoterAt(Spanned::made(id), NEW_PORT)
+    Fact::VoterAt(Spanned::unspanned(id), NEW_PORT)
 }
 
 /// Injects faults until the voter set contains the new address of a voter, but at most for `length`. Returns the rest of this time,
@@ -114,9 +114,9 @@ fn next_voter_change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction,
     let leader = cluster.run.leader();
     let mut non_voters = non_voters(&cluster.ids(), voters).into_iter();
     if let Some(id) = non_voters.find(|id| Some(*id) != leader) {
-        return (add_voter(id), Fact::Voter(Spanned::made(id)));
+        return (add_voter(id), Fact::Voter(Spanned::unspanned(id)));
     }
     let last = voters.last().map(|voter| voter.id);
     let last = last.expect("a quorum has a voter");
-    (remove_voter(last), Fact::NonVoter(Spanned::made(last)))
+    (remove_voter(last), Fact::NonVoter(Spanned::unspanned(last)))
 }

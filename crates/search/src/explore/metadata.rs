@@ -5,7 +5,7 @@ use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
 use releases::{Release, Rules};
 use scenario::action::{
-    Change, ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction,
+    ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction, UpgradeType,
 };
 
 use super::liveness::{self, send_and_wait};
@@ -51,7 +51,10 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
     let result = run_workload(&mut cluster, &mut rng);
-    let description = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let description = format!(
+        "{shape}; {} requests judged",
+        cluster.run.checked_request_count()
+    );
     let recovered_in = result.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::outcome(cluster, seed, description, recovered_in)
 }
@@ -115,29 +118,37 @@ fn force_snapshot_load(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> O
         })
     };
     let follower = *cluster.others(cluster.run.leader()?).first()?;
-    cluster.act(NetworkAction::Isolate(Nodes::one(follower)));
+    cluster.act(NetworkAction::Isolate(Nodes::single(follower)));
     requests(cluster)?;
     cluster.run_for(CLEANING_INTERVAL);
     cluster.act(NetworkAction::Heal);
     liveness::await_catch_up(cluster)?;
     cluster.await_controller()?;
-    cluster.act(ProcessAction::Crash(Nodes::one(cluster.run.leader()?)));
+    cluster.act(ProcessAction::Crash(Nodes::single(cluster.run.leader()?)));
     cluster.run_for(Time::from_secs(4));
     requests(cluster)
 }
 
 fn feature_update(rng: &mut Rng) -> ClientAction {
     let (feature, level, change) = match rng.below(3) {
-        0 => ("metadata.version", "23", Change::Upgrade),
-        1 => ("eligible.leader.replicas.version", "1", Change::Upgrade),
-        _ => ("eligible.leader.replicas.version", "0", Change::Downgrade),
+        0 => ("metadata.version", "23", UpgradeType::Upgrade),
+        1 => (
+            "eligible.leader.replicas.version",
+            "1",
+            UpgradeType::Upgrade,
+        ),
+        _ => (
+            "eligible.leader.replicas.version",
+            "0",
+            UpgradeType::Downgrade,
+        ),
     };
     update_feature(feature, level, change, Execution::Apply)
 }
 
 /// Sends `request`, and forces a failover while the request may be applied but not yet committed.
 fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Option<Time> {
-    let leader = Nodes::one(cluster.run.leader()?);
+    let leader = Nodes::single(cluster.run.leader()?);
     cluster.act(request);
     cluster.run_for(Time::from_micros(rng.range(4_000, 14_000)));
     cluster.director.count_fault();

@@ -10,7 +10,7 @@
 //! Reading order: [`Exploration`] (runs one seed of a profile), [`Profile`], [`Recipe`] (a profile from a file), `cluster` (the
 //! cluster that a seed draws, its director and its faults), [`Situation`] (the ten situations of profile `quorum`), `staging` (sets
 //! up a situation and checks the recovery), `membership` (voter changes), `rejoin` (an isolated follower returns), [`Selection`]
-//! (parameters that are fixed instead of drawn), `liveness` (the fault-free phase), [`SeedOutcome`], [`Reached`] (coverage points),
+//! (parameters that are fixed instead of drawn), `liveness` (the fault-free phase), [`SeedOutcome`], [`CoverageEvent`] (coverage points),
 //! `rules_taken` (the rules that affected a run), [`Workload`] (benchmarks).
 //!
 //! ```
@@ -61,15 +61,19 @@ pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
 pub use profile::{Profile, UnknownProfile};
-pub use reached::{NOT_AS_FORMATTED, Reached};
+pub use reached::{CoverageEvent, NOT_AS_FORMATTED};
 pub use recipe::{Recipe, RecipeError};
 pub use scenario::action::QuorumKind;
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
-pub use workload::{Measured, USUAL_VOTERS, Workload};
+pub use workload::{DEFAULT_VOTERS, RunMetrics, Workload};
 
 #[doc(hidden)]
 pub use crate::cluster::{FAULT_ALIASES, stored_fault};
 pub use crate::cluster::{FaultContract, UnknownFault};
 #[doc(hidden)]
 pub use crate::compat::Quirks;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{CoverageEvent as Reached, DEFAULT_VOTERS as USUAL_VOTERS, RunMetrics as Measured};

@@ -5,7 +5,7 @@ use invariants::{Remarks, Violation};
 use scenario::Command;
 use scenario::document::Scenario;
 
-use super::reached::{self, Reached};
+use super::reached::{self, CoverageEvent};
 use crate::cluster::Cluster;
 
 /// The result of one seed: its violations, drawn parameters, counters and hash.
@@ -23,7 +23,7 @@ pub struct SeedOutcome {
     /// The time from the last fault to an active controller; `None` if none became active.
     pub recovered_in: Option<Time>,
     /// The coverage points that the run reached.
-    pub reached: BTreeSet<Reached>,
+    pub reached: BTreeSet<CoverageEvent>,
     /// The determinism hash.
     pub hash: u64,
     pub events: u64,
@@ -69,7 +69,7 @@ impl SeedOutcome {
 
     /// The run as a scenario with the same events and hash. It has the seed's description as a comment, and no expected output.
     pub fn scenario(&self) -> Scenario {
-        Scenario::made(&self.drawn, &self.script)
+        Scenario::from_commands(&self.drawn, &self.script)
     }
 
     /// [`Self::violations`], and then the exits among the [remarks](Self::remarks).
@@ -80,6 +80,6 @@ impl SeedOutcome {
     /// A scenario that reports [`Self::all_violations`]. It can run for longer than [`Self::scenario`].
     pub fn scenario_with_all_violations(&self) -> Scenario {
         let script = [&self.script[..], &self.tail].concat();
-        Scenario::made(&self.drawn, &script).reporting_all_exits()
+        Scenario::from_commands(&self.drawn, &script).reporting_all_exits()
     }
 }

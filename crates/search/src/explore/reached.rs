@@ -8,26 +8,25 @@ use raft::Role;
 use raft::Role::{Candidate, Follower, Leader, Prospective, Resigned, Unattached};
 use records::NodeId;
 use releases::raft::PreVote;
-use releases::{RuleInForce, Rules};
+use releases::{ActiveRule, Rules};
 use scenario::verbs::network::MESSAGE_KINDS;
 
 use crate::cluster::Cluster;
 
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[deprecated = "RENAME CoverageEvent"]
-pub struct Reached {
+pub struct CoverageEvent {
     /// The kind, such as `transition` or `lost message`.
     pub kind: &'static str,
     /// The description, without numbers: `Follower to Unattached`.
     pub what: String,
 }
 
-impl From<RuleInForce> for Reached {
-    fn from(rule: RuleInForce) -> Self {
+impl From<ActiveRule> for CoverageEvent {
+    fn from(rule: ActiveRule) -> Self {
         let kind = match rule {
-            RuleInForce::Rule(_) => "rule",
-            RuleInForce::Quirk(_) => "known bug",
+            ActiveRule::Rule(_) => "rule",
+            ActiveRule::Quirk(_) => "known bug",
         };
         point(kind, rule.to_string())
     }
@@ -58,18 +57,18 @@ const TRANSITIONS_WITHOUT_PRE_VOTE: &[(Role, &[Role])] = &[
     (Follower, &[Unattached, Candidate, Follower]),
 ];
 
-fn point(kind: &'static str, what: impl Into<String>) -> Reached {
+fn point(kind: &'static str, what: impl Into<String>) -> CoverageEvent {
     let what = what.into();
-    Reached { kind, what }
+    CoverageEvent { kind, what }
 }
 
-fn transition(from: &str, to: &str) -> Reached {
+fn transition(from: &str, to: &str) -> CoverageEvent {
     point(ROLE, format!("{from} to {to}"))
 }
 
 /// The coverage points that runs on these releases must eventually reach: each role transition that Kafka documents, and the loss
 /// of each kind of message.
-pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<Reached> {
+pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<CoverageEvent> {
     let mut points = BTreeSet::new();
     for release in rules {
         let changes = if release.raft.pre_vote == PreVote::Absent {
@@ -88,7 +87,7 @@ pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<Reached> {
 }
 
 /// The coverage points that the run of a cluster reached.
-pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
+pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<CoverageEvent> {
     let (run, mut points) = (&cluster.run, BTreeSet::new());
     let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();
     for entry in run.observer().journal() {
@@ -105,7 +104,7 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
         });
     }
     for machine in run.world().machines() {
-        let faults = machine.disk().faults_that_happened().iter();
+        let faults = machine.disk().fired_faults().iter();
         points
             .extend(faults.map(|(kind, at)| point("disk fault", format!("{}: {kind}", at.name()))));
     }
@@ -132,7 +131,7 @@ pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
 }
 
 /// The coverage point of a journal entry other than a role change, if it has one.
-fn event_point(entry: &JournalEntry) -> Option<Reached> {
+fn event_point(entry: &JournalEntry) -> Option<CoverageEvent> {
     Some(match (&entry.what, &entry.data) {
         (JournalEvent::Active(_, message), _) => point("activation", without_numbers(message)),
         (JournalEvent::LegacyFileDeleted, _) => point("legacy file", "deleted by the node"),

@@ -43,7 +43,7 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     };
     let followers = voters.iter().map(|voter| voter.id);
     let followers: Vec<_> = followers.filter(|id| *id != leader).collect();
-    let is_leader = || Fact::Leads(Spanned::made(leader), epoch);
+    let is_leader = || Fact::Leads(Spanned::unspanned(leader), epoch);
     if followers.is_empty() {
         // The only voter is its own majority.
         return cluster.run_while(is_leader(), STABLE_FOR, STABLE_LEADER);
@@ -60,8 +60,8 @@ pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     let mut majority = cluster.ids();
     majority.retain(|id| !minority.contains(id));
     cluster.act(match minority[..] {
-        [id] => NetworkAction::Isolate(Nodes::one(id)),
-        _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(majority)]),
+        [id] => NetworkAction::Isolate(Nodes::single(id)),
+        _ => NetworkAction::Split(vec![Nodes::from_ids(minority), Nodes::from_ids(majority)]),
     });
     cluster.run_while(is_leader(), duration, STABLE_LEADER);
     cluster.act(NetworkAction::Heal);

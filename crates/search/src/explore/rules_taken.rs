@@ -3,20 +3,19 @@
 //! A rule is a behavior that differs between Kafka releases. It affected a run if varying the rule changes the run's hash.
 
 use engine::playback::{Options, trial};
-use releases::{RuleInForce, Variation};
+use releases::{ActiveRule, Variation};
 
 use super::outcome::SeedOutcome;
 
 impl SeedOutcome {
     /// The `rules` that affected this run, up to its first violation. If there are none, this costs about one run.
-    #[deprecated = "RENAME effective_rules"]
-    pub fn rules_taken(&self, rules: &[RuleInForce]) -> Vec<RuleInForce> {
+    pub fn effective_rules(&self, rules: &[ActiveRule]) -> Vec<ActiveRule> {
         if rules.is_empty() {
             return Vec::new();
         }
         let scenario = self.scenario();
         // There is no hash if the run has more events than the original, or if a changed rule refuses its configuration.
-        let hash = |varied: &[RuleInForce]| {
+        let hash = |varied: &[ActiveRule]| {
             let variation = Variation {
                 varied: varied.to_vec(),
                 choice: self.seed,
@@ -68,7 +67,7 @@ mod tests {
         let rules = exploration.rules_in_force();
         for (seed, hits_the_bug) in [(1, false), (448, true)] {
             let outcome = exploration.seed(seed);
-            let effective_rules = outcome.rules_taken(&rules);
+            let effective_rules = outcome.effective_rules(&rules);
             let has = |name: &str| {
                 effective_rules
                     .iter()
@@ -81,7 +80,7 @@ mod tests {
             );
             assert!(!has("safeguards.scram_is_written = "), "{seed}");
             for rule in &effective_rules {
-                assert_eq!(outcome.rules_taken(&[*rule]), [*rule]);
+                assert_eq!(outcome.effective_rules(&[*rule]), [*rule]);
             }
         }
     }

@@ -20,7 +20,10 @@ impl Selection {
             [] => Situation::ALL.to_vec(),
             chosen => chosen.to_vec(),
         };
-        possible.retain(|situation| self.voters.is_none_or(|voters| situation.takes(voters)));
+        possible.retain(|situation| {
+            self.voters
+                .is_none_or(|voters| situation.supports_voters(voters))
+        });
         possible
     }
 }

@@ -6,8 +6,8 @@ use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 use scenario::action::{
-    DiskAction, Format, FormatVoters, Formatted, LinkEnds, NetworkAction, Nodes, ProcessAction,
-    QuorumKind,
+    DiskAction, Format, FormatVoters, LinkEnds, NetworkAction, Nodes, ProcessAction, QuorumKind,
+    ReformatPolicy,
 };
 use scenario::condition::Fact;
 
@@ -78,8 +78,8 @@ fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Clu
     let default_voters =
         (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
     let default_format = Format {
-        formatted: Some(Formatted::Again),
-        ..Format::plain(cluster.ids(), Some(tool), default_voters)
+        formatted: Some(ReformatPolicy::Again),
+        ..Format::new(cluster.ids(), Some(tool), default_voters)
     };
     for _ in 0..8 {
         let format = draw_format(default_format.clone(), tool, rng);
@@ -181,7 +181,7 @@ fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
         .with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "1")]);
     let mut cluster = cluster_on_release(shape, first, bugs);
     for (id, _) in &releases {
-        cluster.director.next_runs(*id, first);
+        cluster.director.set_next_release(*id, first);
     }
     cluster.start_all(|| Time::ZERO);
     cluster.await_controller();
@@ -194,8 +194,8 @@ fn upgraded_cluster(shape: ClusterShape, bugs: &BugOverrides) -> Cluster {
     cluster.eventually(Fact::MetadataVersion(Some(version), None), ALL_CATCH_UP);
     cluster.run_for(Time::from_secs(2));
     for (id, release) in releases {
-        cluster.director.next_runs(id, release);
-        cluster.act(ProcessAction::Crash(Nodes::one(id)));
+        cluster.director.set_next_release(id, release);
+        cluster.act(ProcessAction::Crash(Nodes::single(id)));
     }
     cluster.run_for(Time::ZERO);
     cluster

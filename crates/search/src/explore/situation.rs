@@ -103,8 +103,7 @@ impl Situation {
     }
 
     /// A short description.
-    #[deprecated = "RENAME description"]
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         self.row().description
     }
 
@@ -124,8 +123,7 @@ impl Situation {
     }
 
     /// Whether the situation supports this number of voters.
-    #[deprecated = "RENAME supports_voters"]
-    pub fn takes(self, voters: u64) -> bool {
+    pub fn supports_voters(self, voters: u64) -> bool {
         self.row().supported_sizes.contains(&voters)
     }
 
@@ -144,7 +142,7 @@ impl Situation {
 
 impl fmt::Display for Situation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.words())
+        f.write_str(self.description())
     }
 }
 
@@ -192,7 +190,7 @@ mod tests {
         assert!(
             Situation::ALL
                 .iter()
-                .all(|situation| situation.takes(3) && situation.takes(5))
+                .all(|situation| situation.supports_voters(3) && situation.supports_voters(5))
         );
     }
 }

@@ -5,8 +5,8 @@ use invariants::Skip;
 use records::NodeId;
 use releases::raft::PreVote;
 use scenario::action::{
-    DiskAction, Format, FormatVoters, Formatted, NetworkAction, NodeSelector, Nodes, ProcessAction,
-    QuorumKind,
+    DiskAction, Format, FormatVoters, NetworkAction, NodeSelector, Nodes, ProcessAction,
+    QuorumKind, ReformatPolicy,
 };
 use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
@@ -50,12 +50,12 @@ impl Situation {
         match self {
             Situation::FirstElection => Some(Time::ZERO),
             Situation::LeaderKilled => {
-                cluster.hold_down(leader);
+                cluster.crash_without_restart(leader);
                 recover_without(cluster, leader)
             }
             Situation::LeaderStopped => {
-                cluster.director.hold(leader);
-                cluster.act(ProcessAction::Stop(Nodes::one(leader), None));
+                cluster.director.disable_restart(leader);
+                cluster.act(ProcessAction::Stop(Nodes::single(leader), None));
                 recover_without(cluster, leader)
             }
             Situation::AllKilled => kill_all(cluster, &mut rng),
@@ -95,7 +95,7 @@ fn recover_without(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 fn kill_all(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let mut ids = cluster.ids();
     for id in &ids {
-        cluster.hold_down(*id);
+        cluster.crash_without_restart(*id);
     }
     rng.shuffle(&mut ids);
     let restarted = &ids[..=ids.len() / 2];
@@ -107,7 +107,7 @@ fn kill_all(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 
 /// Isolates the leader until the others make progress.
 fn isolate_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
-    cluster.act(NetworkAction::Isolate(Nodes::one(leader)));
+    cluster.act(NetworkAction::Isolate(Nodes::single(leader)));
     let rest = cluster.others(leader);
     let elapsed = await_progress(cluster, &rest);
     cluster.act(NetworkAction::Heal);
@@ -118,7 +118,7 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let mut ids = cluster.ids();
     rng.shuffle(&mut ids);
     let (minority, majority) = ids.split_at((ids.len() - 1) / 2);
-    let sides = [minority, majority].map(|side| Nodes::some(side.iter().copied()));
+    let sides = [minority, majority].map(|side| Nodes::from_ids(side.iter().copied()));
     cluster.act(NetworkAction::Split(sides.to_vec()));
     let elapsed = await_progress(cluster, majority);
     cluster.act(NetworkAction::Heal);
@@ -128,7 +128,7 @@ fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
 
 /// Waits until one of these nodes is active and commits a new record.
 fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
-    let nodes = Nodes::some(nodes.iter().copied());
+    let nodes = Nodes::from_ids(nodes.iter().copied());
     let has_progress = Fact::MovedOn(nodes, cluster.run.high_watermark());
     cluster.eventually(has_progress, CLUSTER_RECOVERS)
 }
@@ -136,7 +136,7 @@ fn await_progress(cluster: &mut Cluster, nodes: &[NodeId]) -> Option<Time> {
 /// Waits until every node, including the restarted or reconnected ones, learns of a new commit.
 fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
     let next_offset = greater_than(cluster.run.high_watermark());
-    let all = || Spanned::made(NodeSelector::All);
+    let all = || Spanned::unspanned(NodeSelector::All);
     let all_committed = Condition::all([
         Fact::Running(Nodes::all()),
         Fact::Committed(next_offset, Some(all())),
@@ -152,7 +152,7 @@ fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let next_offset = greater_than(cluster.run.high_watermark());
     if pre_vote {
         let before = cluster.violations().len();
-        let is_leader = Fact::Leads(Spanned::made(leader), epoch);
+        let is_leader = Fact::Leads(Spanned::unspanned(leader), epoch);
         cluster.run_while(is_leader, STABLE_FOR, STABLE_LEADER);
         if cluster.violations().len() == before {
             cluster.expect(
@@ -184,7 +184,7 @@ fn replace_random_disk(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> 
 pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> Option<Time> {
     let caught_up = Condition::all([
         Fact::Working,
-        Fact::Running(Nodes::one(id)),
+        Fact::Running(Nodes::single(id)),
         Fact::LogEnd(greater_than(offset), Some(selector(id))),
     ]);
     cluster.eventually(caught_up, CLUSTER_RECOVERS)
@@ -192,7 +192,7 @@ pub(super) fn await_log_past(cluster: &mut Cluster, id: NodeId, offset: i64) -> 
 
 /// Replaces the disk with a newly formatted one. In a dynamic quorum, the node is then not a voter.
 pub(super) fn lose_disk(cluster: &mut Cluster, id: NodeId) {
-    cluster.hold_down(id);
+    cluster.crash_without_restart(id);
     cluster.act(new_disk(cluster, id, None));
 }
 
@@ -206,8 +206,8 @@ pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) 
     let release = setting.tool_release(None);
     DiskAction::Format(Format {
         cluster_id: cluster_id.map(str::to_owned),
-        formatted: Some(Formatted::Again),
-        ..Format::plain(vec![id], Some(release), voters)
+        formatted: Some(ReformatPolicy::Again),
+        ..Format::new(vec![id], Some(release), voters)
     })
 }
 

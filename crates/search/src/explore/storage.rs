@@ -7,8 +7,8 @@ use records::NodeId;
 use releases::Rules;
 use scenario::Spanned;
 use scenario::action::{
-    ClientAction, ClockChange, DiskAction, DiskPoint, FileRef, Keep, MachineAction, NodeSelector,
-    Nodes, ProcessAction,
+    ClientAction, ClockChange, DiskAction, DiskPoint, FileRef, MachineAction, NodeSelector, Nodes,
+    ProcessAction, TruncateTo,
 };
 use scenario::condition::Fact;
 
@@ -82,7 +82,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
 
 /// A jump of the clock makes raft clean its log at once. The process may crash in the middle.
 fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let node = Nodes::one(*rng.pick(&cluster.ids())?);
+    let node = Nodes::single(*rng.pick(&cluster.ids())?);
     if rng.chance(1, 2) {
         let nth = rng.range(1, 30) as u32;
         let point = DiskPoint { what: None, nth };
@@ -95,7 +95,7 @@ fn force_log_cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 }
 
 fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let node = Nodes::one(*rng.pick(&cluster.ids())?);
+    let node = Nodes::single(*rng.pick(&cluster.ids())?);
     cluster.act(if rng.chance(1, 2) {
         ProcessAction::Crash(node)
     } else {
@@ -149,7 +149,7 @@ fn replace_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 /// Runs a follower on a damaged disk, and then restores the disk. The process may exit, but must not serve wrong metadata.
 fn damage_files(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let id = redundant_follower(cluster, rng)?;
-    cluster.hold_down(id);
+    cluster.crash_without_restart(id);
     cluster.act(back_up(id));
     cluster.run_for(Time::ZERO);
     for action in draw_damage(cluster.machine(id), rng).unwrap_or_default() {
@@ -187,7 +187,7 @@ fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction
         .filter(|path| !path.ends_with(".deleted"))
         .collect();
     let file = |path: &String| {
-        Spanned::made(FileRef {
+        Spanned::unspanned(FileRef {
             node: NodeSelector::Number(machine.id()),
             path: path.clone(),
         })
@@ -206,7 +206,7 @@ fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction
         _ => rng.pick(&paths)?,
     };
     let content = disk
-        .look(&disk::path::join(machine.metadata_dir(), path))
+        .peek(&disk::path::join(machine.metadata_dir(), path))
         .filter(|content| !content.is_empty())?;
     let byte = rng.below(content.len() as u64);
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
@@ -215,7 +215,7 @@ fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction
     if is_segment && rng.chance(1, 4) && byte > 0 && position != Some(0) {
         return Some(vec![DiskAction::Truncate {
             file: file(path),
-            keep: Keep::Bytes(byte),
+            keep: TruncateTo::Bytes(byte),
         }]);
     }
     // No checksum covers the offset and the epoch of a batch, so Kafka cannot notice a change there. A snapshot whose batch seems to

@@ -29,7 +29,7 @@ fn running_cluster(seed: u64) -> Cluster {
 /// Modifies the disk of a node, and has the observer check it.
 fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
     edit(cluster.run.world_mut().disk_mut(id).unwrap());
-    cluster.run.look(id);
+    cluster.run.observe(id);
 }
 
 fn violated_ids(cluster: &Cluster) -> Vec<&'static str> {
@@ -61,7 +61,7 @@ fn an_unsynced_batch_is_reported() {
     let other = running_cluster(2)
         .machine(NodeId(1))
         .disk()
-        .look(&path)
+        .peek(&path)
         .unwrap();
     tamper(&mut cluster, NodeId(2), |disk| {
         disk.append(&path, &other).unwrap();
@@ -102,7 +102,7 @@ fn a_diverged_image_is_reported() {
     let other = running_cluster(2);
     let node = other.run.leader().unwrap();
     let now = cluster.run.now();
-    cluster.run.observer_mut().look(now, other.machine(node));
+    cluster.run.observer_mut().observe(now, other.machine(node));
     let ids = violated_ids(&cluster);
     for id in ["BOOT-2", "SNAP-3"] {
         assert!(ids.contains(&id), "{ids:?}");
@@ -120,7 +120,7 @@ fn long_running_cluster() -> Cluster {
 }
 
 fn restart(cluster: &mut Cluster, id: NodeId) {
-    cluster.act(ProcessAction::Crash(Nodes::one(id)));
+    cluster.act(ProcessAction::Crash(Nodes::single(id)));
     cluster.run_for(Time::from_secs(10));
     assert!(cluster.run.is_up(id));
 }
@@ -131,7 +131,7 @@ fn the_observer_prunes_old_no_op_records() {
     let (observer, machine) = (cluster.run.observer(), cluster.machine(NodeId(2)));
     let logs = observer.invariants().logs();
     assert!(logs.committed_end() > 3_900 && logs.committed().len() < 3_000);
-    assert!(logs.of(NodeId(2)).unwrap().batch_at(500).is_none());
+    assert!(logs.replica(NodeId(2)).unwrap().batch_at(500).is_none());
     assert_eq!(observer.log_content(machine), log_reader::content(machine));
     restart(&mut cluster, NodeId(2));
     assert_eq!(violated_ids(&cluster), Vec::<&str>::new());

@@ -55,7 +55,7 @@ fn a_sample_of_each_profile_passes() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
             let known = releases::KNOWN_BUGS
                 .iter()
-                .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_the_contract());
+                .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_fault_model());
             let bugs = with_fixes(&known.map(|bug| bug.id).collect::<Vec<_>>());
             let exploration = explore(profile, &[release], bugs);
             for seed in 1..=10 {
@@ -103,7 +103,7 @@ fn selected_parameters_override_the_seed() {
     };
     let releases = [Release::V4_3_1, Release::V4_4_0];
     let exploration = explore(Profile::Quorum, &releases, BugOverrides::default())
-        .with(selection)
+        .with_selection(selection)
         .unwrap();
     for seed in 1..=6 {
         let description = exploration.seed(seed).drawn;
@@ -116,7 +116,7 @@ fn selected_parameters_override_the_seed() {
             "{description}"
         );
         assert!(
-            description.contains(Situation::Split.words()),
+            description.contains(Situation::Split.description()),
             "{description}"
         );
     }
@@ -126,7 +126,7 @@ fn selected_parameters_override_the_seed() {
         quorum: None,
     };
     let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
-    assert!(exploration.with(impossible).is_err());
+    assert!(exploration.with_selection(impossible).is_err());
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
                 quorum: None,
             };
             let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
-            let outcome = exploration.with(selection).unwrap().seed(3);
+            let outcome = exploration.with_selection(selection).unwrap().seed(3);
             assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
         }
     }

@@ -6,7 +6,8 @@ use records::NodeId;
 use releases::Rules;
 use scenario::Action;
 use scenario::action::{
-    ClientAction, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
+    ClientAction, DiskPoint, MessageFate, MessageKind, MessageRange, NetworkAction, Nodes,
+    ProcessAction,
 };
 
 use super::admin::set_bootstrap_servers;
@@ -37,7 +38,7 @@ pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedO
     for id in cluster.run.setting().observers.clone() {
         if rng.chance(1, 4) {
             cluster.director.count_fault();
-            cluster.act(crash_at_append(Nodes::one(id)));
+            cluster.act(crash_at_append(Nodes::single(id)));
         }
     }
     cluster.start_all(|| Time::ZERO);
@@ -78,17 +79,17 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
         _ => (follower, remove_voter(follower)),
     };
     let victims = match rng.below(4) {
-        0 if !followers.is_empty() => Nodes::some(followers),
-        1 => Nodes::one(changed_voter),
-        2 => Nodes::one(leader),
-        _ => Nodes::one(follower),
+        0 if !followers.is_empty() => Nodes::from_ids(followers),
+        1 => Nodes::single(changed_voter),
+        2 => Nodes::single(leader),
+        _ => Nodes::single(follower),
     };
     let fault: Action = match rng.below(6) {
         0 => ProcessAction::Pause(victims, None).into(),
         1 => ProcessAction::Crash(victims).into(),
         2 => crash_at_append(victims),
         3 => {
-            let which = Which::Next {
+            let which = MessageRange::Next {
                 count: 1_000,
                 after: rng.below(4) as u32,
             };
@@ -114,7 +115,7 @@ fn change_voter_with_fault(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time>
     if rng.chance(1, 2) {
         let restarted = *rng.pick(&[changed_voter, follower])?;
         cluster.director.count_fault();
-        cluster.act(ProcessAction::Crash(Nodes::one(restarted)));
+        cluster.act(ProcessAction::Crash(Nodes::single(restarted)));
         return recover(cluster, Time::from_millis(100));
     }
     Some(recovered_in)

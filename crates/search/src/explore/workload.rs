@@ -9,8 +9,7 @@ use super::situation::Situation;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
 
 /// How many controllers the workloads have, except for [`Workload::Rig`].
-#[deprecated = "RENAME DEFAULT_VOTERS"]
-pub const USUAL_VOTERS: u64 = 3;
+pub const DEFAULT_VOTERS: u64 = 3;
 
 /// A benchmark: the same work for every seed, with all invariants checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,8 +26,7 @@ pub enum Workload {
 
 /// The counters and the hash of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[deprecated = "RENAME RunMetrics"]
-pub struct Measured {
+pub struct RunMetrics {
     pub events: u64,
     pub messages: u64,
     pub simulated: Time,
@@ -36,10 +34,10 @@ pub struct Measured {
     pub hash: u64,
 }
 
-impl Measured {
+impl RunMetrics {
     /// The measurements of one seed.
     pub fn of(outcome: &SeedOutcome) -> Self {
-        Measured {
+        RunMetrics {
             events: outcome.events,
             messages: outcome.messages,
             simulated: outcome.simulated,
@@ -47,8 +45,8 @@ impl Measured {
         }
     }
 
-    fn merge(self, other: Measured) -> Self {
-        Measured {
+    fn merge(self, other: RunMetrics) -> Self {
+        RunMetrics {
             events: self.events + other.events,
             messages: self.messages + other.messages,
             simulated: self.simulated + other.simulated,
@@ -92,7 +90,7 @@ impl Workload {
     }
 
     /// Runs one seed to its end, with this number of controllers.
-    pub fn run(self, seed: u64, voters: u64) -> Measured {
+    pub fn run(self, seed: u64, voters: u64) -> RunMetrics {
         let shape = |voters| {
             ClusterShape::plain(seed, QuorumKind::Dynamic, voters, &Release::V4_4_0.rules())
         };
@@ -135,14 +133,14 @@ impl Workload {
                     .into_iter()
                     .filter(|situation| *situation != Situation::DiskLost)
                     .map(run);
-                runs.fold(Measured::default(), Measured::merge)
+                runs.fold(RunMetrics::default(), RunMetrics::merge)
             }
         }
     }
 }
 
-fn measure(cluster: Cluster, seed: u64) -> Measured {
+fn measure(cluster: Cluster, seed: u64) -> RunMetrics {
     let outcome = SeedOutcome::of(cluster, seed, String::new(), None);
     debug_assert!(outcome.violations.is_empty(), "{:?}", outcome.violations);
-    Measured::of(&outcome)
+    RunMetrics::of(&outcome)
 }

@@ -8,7 +8,7 @@ use engine::observer::{JournalEntry, JournalEvent};
 use records::NodeId;
 use scenario::Command;
 use scenario::action::{
-    Action, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
+    Action, DiskPoint, MessageFate, MessageKind, MessageRange, NetworkAction, Nodes, ProcessAction,
 };
 use scenario::verbs::time::Timing;
 use world::TraceEvent;
@@ -104,7 +104,7 @@ impl SweepPoint {
     pub(super) fn commands_with(&self, restart: Option<Time>) -> Vec<Command> {
         match self {
             SweepPoint::Crash { node, number, .. } => {
-                let node = || Nodes::one(*node);
+                let node = || Nodes::single(*node);
                 let point = DiskPoint {
                     what: None,
                     nth: *number,
@@ -116,7 +116,7 @@ impl SweepPoint {
                 std::iter::once(crash).chain(restart).collect()
             }
             SweepPoint::Loss { number, .. } => {
-                let which = Which::Next {
+                let which = MessageRange::Next {
                     count: 1,
                     after: number - 1,
                 };

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use config::ProcessRole;
 use determinism::Time;
-use engine::playback::{Given, Options, ScenarioOutcome};
+use engine::playback::{InputFiles, Options, ScenarioOutcome};
 use engine::run::{CrashOverlaps, Run};
 use engine::{Continuation, run_continued};
 use node::ExitReason;
 use records::NodeId;
 use scenario::action::Nodes;
 use scenario::condition::{Count, Fact};
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Condition, Problem, Scenario, Span, Spanned};
 use world::{Direction, LinkState, Machine};
@@ -40,7 +40,7 @@ impl Stage {
     }
 
     fn else_clause(self) -> Spanned<String> {
-        Spanned::made(self.invariant().to_owned())
+        Spanned::unspanned(self.invariant().to_owned())
     }
 
     /// The condition that completes this stage; `None` if no node takes part in it.
@@ -50,7 +50,7 @@ impl Stage {
         let nodes = match ids.len() {
             0 if self != Stage::Quorum => return None,
             count if count == run.world().machines().count() => Nodes::all(),
-            _ => Nodes::some(ids),
+            _ => Nodes::from_ids(ids),
         };
         Some(match self {
             Stage::Quorum => Condition::all([Fact::Working, Fact::Writable]),
@@ -101,7 +101,7 @@ impl Recovery {
     pub(super) fn of(
         scenario: &Scenario,
         options: &Options,
-        files: &Given,
+        files: &InputFiles,
         fault_free: &ScenarioOutcome,
     ) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
@@ -167,8 +167,8 @@ impl Recovery {
         if exited.is_empty() {
             return Ok(());
         }
-        let running = Fact::Running(Nodes::some(exited)).into();
-        cluster.execute(Command::Judging(Judging::Expect(
+        let running = Fact::Running(Nodes::from_ids(exited)).into();
+        cluster.execute(Command::Judging(Assertion::Expect(
             running,
             Some(Stage::Nodes.else_clause()),
         )))

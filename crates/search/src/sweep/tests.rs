@@ -8,9 +8,9 @@ const BOOTSTRAP: &str =
 
 #[test]
 fn every_point_injects_its_fault() {
-    let (scenario, files) = (parse(BOOTSTRAP).unwrap(), Given::new());
+    let (scenario, files) = (parse(BOOTSTRAP).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepEnding::Held);
+    assert_eq!(sweep.without.ending, SweepOutcome::Held);
     let crashes = |point: &&SweepPoint| matches!(point, SweepPoint::Crash { .. });
     let crashes = sweep.points.iter().filter(crashes).count();
     assert!(
@@ -22,7 +22,7 @@ fn every_point_injects_its_fault() {
     let fault_free = play(&scenario).unwrap();
     let in_time = |point: &&SweepPoint| point.at() + DOWNTIME < fault_free.simulated;
     for point in sweep.points.iter().filter(in_time).step_by(7) {
-        let outcome = play(&sweep.with(point)).unwrap();
+        let outcome = play(&sweep.scenario_with_fault(point)).unwrap();
         assert_eq!(outcome.warnings, [], "{point}");
         if let SweepPoint::Crash { node, at, .. } = point {
             let is_exit = |entry: &JournalEntry| {
@@ -41,21 +41,21 @@ fn every_point_injects_its_fault() {
 #[test]
 fn a_request_that_a_fault_prevents_is_a_failure() {
     let text = "version 2\ncontrollers 1\nformat 1\nstart 1\nrun 3s\nalter-config cluster set log.retention.ms 1\nrun 3s\n";
-    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    assert_eq!(sweep.without.ending, SweepEnding::Held);
+    assert_eq!(sweep.without.ending, SweepOutcome::Held);
     assert!(
         sweep
             .points
             .iter()
-            .any(|point| matches!(sweep.run(point).ending, SweepEnding::Unmet(_)))
+            .any(|point| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_)))
     );
 }
 
 #[test]
 fn a_remove_command_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
-    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
     let crashes_at = |file: &str| {
         sweep.points.iter().any(|point| match point {
@@ -70,7 +70,7 @@ fn a_remove_command_is_not_a_crash_point() {
 #[test]
 fn a_process_can_start_at_a_given_time() {
     let text = "controllers 1\nformat all\nat 1s start 1\nrun until working within 20s\n";
-    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     assert!(Sweep::of(&scenario, &files).unwrap().points.len() > 30);
 }
 
@@ -78,9 +78,9 @@ fn a_process_can_start_at_a_given_time() {
 fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let text =
         "release 3.9.2\ncontrollers 1\nformat all\nstart all\nrun until working within 20s\n";
-    let (scenario, files) = (parse(text).unwrap(), Given::new());
+    let (scenario, files) = (parse(text).unwrap(), InputFiles::new());
     let sweep = Sweep::of(&scenario, &files).unwrap();
-    let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
+    let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepOutcome::Unmet(_));
     let fatal_points: Vec<String> = sweep
         .points
         .iter()

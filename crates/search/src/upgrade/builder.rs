@@ -50,7 +50,7 @@ impl FeatureLevel {
                 names.join(", ")
             ))
         })?;
-        let level = scenario::feature_level(name, &Spanned::made(level.to_owned()));
+        let level = scenario::feature_level(name, &Spanned::unspanned(level.to_owned()));
         Ok(FeatureLevel::new(
             name,
             level.map_err(|problem| Error::InvalidArgument(problem.to_string()))?,

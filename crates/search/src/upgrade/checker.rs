@@ -98,7 +98,7 @@ impl Checker {
 
     /// Checks a fresh copy of this invariant on each path. Its violation is never accepted.
     pub fn with_invariant(mut self, invariant: impl CustomInvariant + 'static) -> Self {
-        if invariants::Invariants::input_of(invariant.id()).is_some() {
+        if invariants::Invariants::required_input(invariant.id()).is_some() {
             self.reject(format!(
                 "{} is a built-in invariant; give yours another id",
                 invariant.id()

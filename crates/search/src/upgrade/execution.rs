@@ -15,7 +15,7 @@ use super::operator::Operator;
 use super::path::{PlannedStep, UpgradePath};
 use super::preamble;
 use super::step::Step;
-use crate::attribution::{Evidence, Subject};
+use crate::attribution::{Evidence, Rerunnable};
 use crate::cluster::Cluster;
 use crate::failure::Failure;
 use crate::known_bugs::evidence;
@@ -147,7 +147,7 @@ fn run_step(
     operator.verify()
 }
 
-impl Subject for Execution<'_> {
+impl Rerunnable for Execution<'_> {
     fn has_jars(&self) -> bool {
         self.path.has_jars()
     }

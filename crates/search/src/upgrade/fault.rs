@@ -127,7 +127,7 @@ impl InjectedFault {
         let Some((node, moment)) = self.target else {
             return;
         };
-        let nodes = Nodes::one(node);
+        let nodes = Nodes::single(node);
         match moment {
             Moment::DiskOperation(nth) => {
                 cluster.perform(ProcessAction::CrashAt(nodes, DiskPoint { what: None, nth }));
@@ -149,7 +149,7 @@ impl InjectedFault {
                 cluster.run_for((start + length).since(cluster.run.now()));
             }
             Some((node, _)) if !cluster.run.unfired_faults().is_empty() => {
-                cluster.perform(ProcessAction::Disarm(Nodes::one(node)));
+                cluster.perform(ProcessAction::Disarm(Nodes::single(node)));
             }
             _ => {}
         }

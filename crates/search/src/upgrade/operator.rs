@@ -10,7 +10,7 @@ use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
 use scenario::action::{
-    Change, ClientAction, Declaration, DiskAction, FormatVoters, Formatted, Nodes,
+    ClientAction, Declaration, DiskAction, FormatVoters, Nodes, ReformatPolicy, UpgradeType,
 };
 use scenario::condition::{Count, Fact, PartitionState};
 use scenario::{Condition, Spanned};
@@ -53,7 +53,7 @@ impl Operator<'_> {
                 let mut others = self.goal.nodes();
                 others.retain(|other| *other != id);
                 self.catch_up(&others)?;
-                self.format(id, Some(Formatted::Again));
+                self.format(id, Some(ReformatPolicy::Again));
             }
             Step::Upgrade(_) | Step::Downgrade(_) | Step::RefusedUpdate(_) => {
                 for registration in workload::broker_upgrades(&self.cluster.run) {
@@ -84,14 +84,14 @@ impl Operator<'_> {
                 self.stop(&controllers)?;
                 self.start_all()
             }
-            Step::Upgrade(update) => self.update(update, Change::Upgrade, "NONE"),
-            Step::Downgrade(update) => self.update(update, Change::Downgrade, "NONE"),
+            Step::Upgrade(update) => self.update(update, UpgradeType::Upgrade, "NONE"),
+            Step::Downgrade(update) => self.update(update, UpgradeType::Downgrade, "NONE"),
             Step::RefusedUpdate(update) => {
                 let is_lower = update.level < self.goal.level(update.feature);
                 let change = if is_lower {
-                    Change::Downgrade
+                    UpgradeType::Downgrade
                 } else {
-                    Change::Upgrade
+                    UpgradeType::Upgrade
                 };
                 self.update(update, change, "INVALID_UPDATE_VERSION")
             }
@@ -103,14 +103,14 @@ impl Operator<'_> {
                     .filter(|id| self.cluster.run.has_role(*id, ProcessRole::Controller));
                 let servers = preamble::bootstrap_servers(controllers);
                 self.cluster.declare(servers);
-                let key = Spanned::made("controller.quorum.voters".to_owned());
+                let key = Spanned::unspanned("controller.quorum.voters".to_owned());
                 self.cluster.declare(Declaration::Unset { node: None, key });
                 self.roll(release, RollOrder::LeaderLast, usize::MAX)
             }
             Step::AddController => self.join(self.newest_controller()),
             Step::RetireController(id) => self.retire(id),
             Step::ReplaceController(id) if self.goal.has_bootstrap_servers => {
-                self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::made(id)))?;
+                self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::unspanned(id)))?;
                 self.join(id)
             }
             Step::ReplaceController(id) => {
@@ -132,9 +132,9 @@ impl Operator<'_> {
         let voters = &self.goal.voters;
         let membership = (1..=self.newest_controller().0).map(NodeId).map(|id| {
             if voters.contains(&id) {
-                Fact::Voter(Spanned::made(id))
+                Fact::Voter(Spanned::unspanned(id))
             } else {
-                Fact::NonVoter(Spanned::made(id))
+                Fact::NonVoter(Spanned::unspanned(id))
             }
         });
         self.wait(membership, QUORUM_WORKS)?;
@@ -194,7 +194,7 @@ impl Operator<'_> {
             .then_some(())
     }
 
-    fn format(&mut self, id: NodeId, formatted: Option<Formatted>) {
+    fn format(&mut self, id: NodeId, formatted: Option<ReformatPolicy>) {
         let voters = Some(FormatVoters::NoInitialControllers);
         let mut format = preamble::format(self.goal, vec![id], voters);
         format.formatted = formatted;
@@ -213,7 +213,10 @@ impl Operator<'_> {
         }
         self.cluster.stop(nodes);
         if nodes.iter().any(|id| self.cluster.run.is_up(*id)) {
-            self.wait([Fact::Down(Nodes::some(nodes.to_vec()))], NODES_CATCH_UP)?;
+            self.wait(
+                [Fact::Down(Nodes::from_ids(nodes.to_vec()))],
+                NODES_CATCH_UP,
+            )?;
         }
         Some(())
     }
@@ -282,7 +285,7 @@ impl Operator<'_> {
         self.catch_up(nodes)?;
         let brokers: Vec<Fact> = nodes
             .iter()
-            .flat_map(|id| RollingRestart::broker_is_back(&self.cluster.run, *id))
+            .flat_map(|id| RollingRestart::broker_recovery_facts(&self.cluster.run, *id))
             .collect();
         if brokers.is_empty() {
             Some(())
@@ -300,7 +303,7 @@ impl Operator<'_> {
         let is_ready = if self.goal.setup.has_wildcard_listener {
             Fact::Quiet
         } else {
-            Fact::CaughtUp(Nodes::some(nodes.to_vec()))
+            Fact::CaughtUp(Nodes::from_ids(nodes.to_vec()))
         };
         self.wait(committed.chain([is_ready]), NODES_CATCH_UP)
     }
@@ -308,11 +311,11 @@ impl Operator<'_> {
     fn join(&mut self, id: NodeId) -> Option<()> {
         self.cluster.start(id, self.goal.release);
         self.recover(&[id])?;
-        self.change_voters(&add_voter(id), Fact::Voter(Spanned::made(id)))
+        self.change_voters(&add_voter(id), Fact::Voter(Spanned::unspanned(id)))
     }
 
     fn retire(&mut self, id: NodeId) -> Option<()> {
-        self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::made(id)))?;
+        self.change_voters(&remove_voter(id), Fact::NonVoter(Spanned::unspanned(id)))?;
         self.stop(&[id])?;
         if self.goal.has(Capability::ControllerUnregistration) {
             self.send_with_retries(
@@ -329,7 +332,7 @@ impl Operator<'_> {
         self.wait([goal], QUORUM_WORKS)
     }
 
-    fn update(&mut self, update: FeatureLevel, change: Change, code: &str) -> Option<()> {
+    fn update(&mut self, update: FeatureLevel, change: UpgradeType, code: &str) -> Option<()> {
         let level = update.level_name();
         let request = update_feature(update.feature, &level, change, Execution::Apply);
         let mut changes = self.levels();

@@ -35,7 +35,7 @@ pub(super) fn format(
     let voters = voters.filter(|_| state.has_bootstrap_servers);
     Format {
         metadata_version: Some(version_name(MetadataVersion(state.level(METADATA_VERSION)))),
-        ..Format::plain(nodes, Some(state.release), voters)
+        ..Format::new(nodes, Some(state.release), voters)
     }
 }
 
@@ -53,7 +53,7 @@ pub(super) fn cluster(
         .count();
     let controllers: Vec<NodeId> = (1..).take(setup.voters + added).map(NodeId).collect();
     let ((voters, observers), brokers) = (controllers.split_at(setup.voters), setup.broker_ids());
-    let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
+    let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::unspanned).collect();
     let mut declarations = vec![
         Declaration::Seed(path.seed),
         Declaration::Controllers(spanned(voters)),

@@ -12,7 +12,7 @@ use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{RollOrder, Step};
 use super::verdict::Verdict;
 use crate::failure::Failure;
-use crate::shrink::EFFORT;
+use crate::shrink::DEFAULT_EVENT_BUDGET;
 
 /// The number of other seeds with which a simpler path is tried, for a failure that depends on the timing.
 const OTHER_SEEDS: u64 = 8;
@@ -118,9 +118,11 @@ impl Checker {
     /// Like [`Self::check`], but a failure has the verdict of the simplest path that was found to fail in the same way.
     pub fn check_and_shrink(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         self.check(path).map_err(|error| match error {
-            Error::Failed(verdict) => {
-                Error::Failed(Box::new(self.shrink(*verdict, EFFORT, &|| false)))
-            }
+            Error::Failed(verdict) => Error::Failed(Box::new(self.shrink(
+                *verdict,
+                DEFAULT_EVENT_BUDGET,
+                &|| false,
+            ))),
             error => error,
         })
     }

@@ -161,7 +161,7 @@ impl Verdict {
 
     /// The run as a scenario for `kraftsim run` and `kraftsim step`, with the same hash. It lacks the caller's invariants.
     pub fn scenario(&self) -> Scenario {
-        Scenario::made(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
+        Scenario::from_commands(&self.path.to_string(), &self.script).in_version(scenario::VERSION)
     }
 }
 

@@ -4,7 +4,7 @@ use determinism::Time;
 use node::{Node, NodeConfig, RegistrationState};
 use records::NodeId;
 use releases::Release;
-use simulator::run::{Run, Setting};
+use simulator::run::{ClusterSpec, Run};
 use simulator::{MessageFate, MessageRule, Wire, World};
 
 use crate::world::{VOTERS, add_formatted_voters, config_with};
@@ -35,7 +35,7 @@ fn start_cluster(release: Release) -> Run {
     for id in VOTERS {
         world.start(NodeId(id));
     }
-    Run::over(world, Setting::default())
+    Run::with_world(world, ClusterSpec::default())
 }
 
 fn node(run: &Run, id: NodeId) -> Option<&Node> {

@@ -74,7 +74,7 @@ fn the_journal_ends_at_the_selected_state() {
 #[test]
 fn next_where_finds_the_first_state_that_satisfies_a_condition() {
     let history = history(SCENARIO);
-    let leads = |epoch| Condition::from(Fact::Leads(Spanned::made(NodeId(1)), epoch));
+    let leads = |epoch| Condition::from(Fact::Leads(Spanned::unspanned(NodeId(1)), epoch));
     let first = history.next_where(&leads(1), 0).unwrap();
     assert!(!history.state(first - 1).holds(&leads(1)));
     assert!(history.state(first).holds(&leads(1)));

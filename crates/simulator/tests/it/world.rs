@@ -8,9 +8,9 @@ use disk::Operation;
 use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
-use simulator::run::{Run, Setting};
+use simulator::run::{ClusterSpec, Run};
 use simulator::world::Choice;
-use simulator::{DiskFault, Down, FaultEffect, NamePattern, World};
+use simulator::{DiskFault, DownReason, FaultEffect, NamePattern, World};
 use storage_tool::{FormatRequest, SeededDraws, plan};
 
 pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
@@ -44,7 +44,7 @@ fn formatted_cluster(seed: u64, release: Release) -> Run {
     let config = |id| config_with(id, &[("metadata.max.idle.interval.ms", "0")]);
     let mut world = World::new(seed);
     add_formatted_voters(&mut world, release, config);
-    Run::over(world, Setting::default())
+    Run::with_world(world, ClusterSpec::default())
 }
 
 pub(crate) fn add_formatted_voters(
@@ -61,7 +61,7 @@ pub(crate) fn add_formatted_voters(
         let request = FormatRequest::new("cluster");
         let plan = plan(&rules, config.server(), &request, disk, &mut rng).unwrap();
         plan.write(disk, &mut rng).unwrap();
-        disk.settle();
+        disk.sync_all();
     }
 }
 
@@ -153,8 +153,16 @@ fn a_node_restarts_after_a_crash_at_a_disk_operation() {
     run.world_mut().disk_mut(NodeId(2)).unwrap().arm(fault);
     start_all(&mut run);
     run.run_for(Time::from_secs(6));
-    let down = run.world().machine(NodeId(2)).unwrap().down().cloned();
-    assert_eq!(down, Some(Down::Ended(node::Ended::CrashedAtDisk)));
+    let down = run
+        .world()
+        .machine(NodeId(2))
+        .unwrap()
+        .down_reason()
+        .cloned();
+    assert_eq!(
+        down,
+        Some(DownReason::Ended(node::Termination::CrashedAtDisk))
+    );
     run.world_mut().start(NodeId(2));
     run.run_for(Time::from_secs(6));
     assert!(run.world().machine(NodeId(2)).unwrap().node().is_some());
@@ -182,8 +190,8 @@ fn a_clean_shutdown_hands_over_the_leadership() {
     let first = start_and_elect(&mut run);
     run.world_mut().stop(first);
     let handed_over = |run: &Run| {
-        let down = run.world().machine(first).unwrap().down();
-        down == Some(&Down::Ended(node::Ended::Stopped)) && active_id(run).is_some()
+        let down = run.world().machine(first).unwrap().down_reason();
+        down == Some(&DownReason::Ended(node::Termination::Stopped)) && active_id(run).is_some()
     };
     assert!(run.run_until(Time::from_secs(3), handed_over));
 }
@@ -248,9 +256,14 @@ fn an_endless_loop_is_reported_and_is_not_an_exit() {
         disk.put(&path, bytes::Bytes::new());
     }
     start_all(&mut run);
-    let down = run.world().machine(NodeId(1)).unwrap().down().cloned();
+    let down = run
+        .world()
+        .machine(NodeId(1))
+        .unwrap()
+        .down_reason()
+        .cloned();
     let down = down.unwrap();
-    assert!(down.hangs() && !down.by_itself());
+    assert!(down.hangs() && !down.is_error_exit());
     assert_eq!(
         down.to_string(),
         "endless loop in the raft thread: Kafka reads the log for ever: nothing is at offset 0, and the log ends at 100"

@@ -19,7 +19,7 @@ impl SimDisk {
         let mut files = Vec::new();
         for (disk_index, disk) in disks.iter().enumerate() {
             for (path, name) in disk.names.iter().filter(|(path, _)| is_shareable(path)) {
-                if let (DirEntry::File(id), Some(content)) = (name, disk.look(path)) {
+                if let (DirEntry::File(id), Some(content)) = (name, disk.peek(path)) {
                     files.push((path::file_name(path).to_owned(), disk_index, *id, content));
                 }
             }

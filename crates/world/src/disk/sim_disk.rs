@@ -86,26 +86,22 @@ impl SimDisk {
     }
 
     /// The faults that have not happened yet, in the order of [`Self::arm`].
-    #[deprecated = "RENAME armed_faults"]
-    pub fn armed(&self) -> &[DiskFault] {
+    pub fn armed_faults(&self) -> &[DiskFault] {
         &self.faults
     }
 
     /// The number of injected bit flips since the last call that had no effect, because they hit a read of at most one byte.
-    #[deprecated = "RENAME take_ineffective_flips"]
-    pub fn take_wasted_flips(&mut self) -> u64 {
+    pub fn take_ineffective_flips(&mut self) -> u64 {
         std::mem::take(&mut self.ineffective_flips)
     }
 
     /// The number of operations that were delayed or failed because the disk was slow, full or read-only.
-    #[deprecated = "RENAME degraded_operations"]
-    pub fn hindered_operations(&self) -> u64 {
+    pub fn degraded_operations(&self) -> u64 {
         self.degraded_operations
     }
 
     /// The kinds of faults that have changed the result of an operation, each with this operation.
-    #[deprecated = "RENAME fired_faults"]
-    pub fn faults_that_happened(&self) -> &[(&'static str, Operation)] {
+    pub fn fired_faults(&self) -> &[(&'static str, Operation)] {
         &self.fired_faults
     }
 
@@ -130,8 +126,7 @@ impl SimDisk {
     }
 
     /// How long the operations since the last call took. Only a slow disk needs time.
-    #[deprecated = "RENAME take_latency"]
-    pub fn take_lag(&mut self) -> Time {
+    pub fn take_latency(&mut self) -> Time {
         std::mem::take(&mut self.lag)
     }
 
@@ -146,15 +141,13 @@ impl SimDisk {
         self.operations
     }
 
-    /// Records all operations from now on, for [`Self::take_kept`].
-    #[deprecated = "RENAME record_operations"]
-    pub fn keep_operations(&mut self) {
+    /// Records all operations from now on, for [`Self::take_recorded_operations`].
+    pub fn record_operations(&mut self) {
         self.operation_log.get_or_insert_default();
     }
 
     /// The recorded operations since the last call, with their paths.
-    #[deprecated = "RENAME take_recorded_operations"]
-    pub fn take_kept(&mut self) -> Vec<(Operation, Arc<str>)> {
+    pub fn take_recorded_operations(&mut self) -> Vec<(Operation, Arc<str>)> {
         self.operation_log
             .as_mut()
             .map(std::mem::take)
@@ -264,8 +257,7 @@ impl SimDisk {
     }
 
     /// Makes all written data durable. This is used after loading files from outside.
-    #[deprecated = "RENAME sync_all"]
-    pub fn settle(&mut self) {
+    pub fn sync_all(&mut self) {
         self.changes.invalidate(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();

@@ -150,7 +150,7 @@ fn a_full_disk_writes_partially_and_rejects_new_files() {
     let bytes = Bytes::from_static(b"12345678");
     assert!(disk.append("/d/log", &bytes).is_err());
     assert!(disk.create("/d/new").is_err());
-    assert_eq!(disk.look("/d/log").unwrap(), "old.1234");
+    assert_eq!(disk.peek("/d/log").unwrap(), "old.1234");
     disk.remove("/d/log").unwrap();
     disk.set_disk_state(DiskState::Works);
     disk.create("/d/new").unwrap();
@@ -163,12 +163,12 @@ fn a_slow_disk_takes_time_for_every_operation() {
     let mut disk = disk();
     disk.put("/d/log", Bytes::from_static(b"old."));
     disk.read("/d/log").unwrap();
-    assert_eq!(disk.take_lag(), Time::ZERO);
+    assert_eq!(disk.take_latency(), Time::ZERO);
     disk.set_disk_state(DiskState::Slow(Time::from_millis(5)));
     disk.read("/d/log").unwrap();
     disk.sync("/d/log").unwrap();
-    assert_eq!(disk.take_lag(), Time::from_millis(10));
-    assert_eq!(disk.take_lag(), Time::ZERO);
+    assert_eq!(disk.take_latency(), Time::from_millis(10));
+    assert_eq!(disk.take_latency(), Time::ZERO);
 }
 
 #[test]
@@ -194,10 +194,7 @@ fn a_fault_at_a_rename_can_use_either_name() {
         let pattern = NamePattern::new(name);
         d.arm(fault(Operation::Rename, pattern, 0, FaultEffect::Crash));
         assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), fires, "{name}");
-        assert_eq!(
-            d.faults_that_happened() == [("crash", Operation::Rename)],
-            fires
-        );
+        assert_eq!(d.fired_faults() == [("crash", Operation::Rename)], fires);
     }
 }
 
@@ -231,7 +228,7 @@ fn durably_removing_a_directory_removes_its_files() {
     d.remove_dir("/d/a").unwrap();
     d.sync_dir("/d").unwrap();
     d.power_loss();
-    assert_eq!(d.look("/d/a/b"), None);
+    assert_eq!(d.peek("/d/a/b"), None);
 }
 
 #[test]
@@ -243,6 +240,6 @@ fn a_torn_power_loss_leaves_no_file_without_its_directory() {
         d.create_dir_all("/d/a").unwrap();
         d.create("/d/a/c").unwrap();
         d.torn_power_loss(seed);
-        assert!(d.look("/d/a/c").is_none() || d.list("/d/a").is_ok());
+        assert!(d.peek("/d/a/c").is_none() || d.list("/d/a").is_ok());
     }
 }

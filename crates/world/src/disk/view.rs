@@ -47,8 +47,7 @@ impl FileView<'_> {
     }
 
     /// Whether the whole current content would survive a power loss.
-    #[deprecated = "RENAME is_durable"]
-    pub fn is_kept(&self) -> bool {
+    pub fn is_durable(&self) -> bool {
         let has_durable_name =
             || self.disk.durable_names.get(self.path) == Some(&DirEntry::File(self.id));
         let file = self.disk.files.get(&self.id);
@@ -73,14 +72,12 @@ impl SimDisk {
     }
 
     /// The current content of a file; `None` if it does not exist. This read triggers no fault.
-    #[deprecated = "RENAME peek"]
-    pub fn look(&self, path: &str) -> Option<Bytes> {
-        self.look_at(path, 0)
+    pub fn peek(&self, path: &str) -> Option<Bytes> {
+        self.peek_from(path, 0)
     }
 
     /// The content of this file after a power loss.
-    #[deprecated = "RENAME peek_durable"]
-    pub fn look_durable(&self, path: &str) -> Option<Bytes> {
+    pub fn peek_durable(&self, path: &str) -> Option<Bytes> {
         match self.durable_names.get(&*normalize(path))? {
             DirEntry::File(id) => Some(self.files.get(id)?.durable()),
             DirEntry::Directory => None,
@@ -89,14 +86,12 @@ impl SimDisk {
 
     /// Whether the whole current content of this file would survive a power loss. Also true if the file does not
     /// exist.
-    #[deprecated = "RENAME is_durable"]
-    pub fn keeps(&self, path: &str) -> bool {
-        self.file(path).is_none_or(|file| file.is_kept())
+    pub fn is_durable(&self, path: &str) -> bool {
+        self.file(path).is_none_or(|file| file.is_durable())
     }
 
     /// The content of a file from byte `at` on.
-    #[deprecated = "RENAME peek_from"]
-    pub fn look_at(&self, path: &str, at: u64) -> Option<Bytes> {
+    pub fn peek_from(&self, path: &str, at: u64) -> Option<Bytes> {
         let file = self.files.get(&self.file(path)?.id)?;
         Some(file.written.read_at(at, u64::MAX))
     }

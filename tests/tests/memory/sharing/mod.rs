@@ -16,7 +16,7 @@ use simulator::rehearse::{
     NodeChanges, Plan, PlannedNode, Rehearsal, RollOrder, RollbackCheck, StartEvent, StartOrder,
     Step, rehearse,
 };
-use simulator::run::action::Change;
+use simulator::run::action::UpgradeType;
 
 fn roll_plan(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();
@@ -284,7 +284,7 @@ fn a_feature_upgrade_restarts_the_brokers_of_any_cluster() {
         plan.steps.push(Step::UpdateFeature {
             feature: "metadata.version".to_owned(),
             level: 25,
-            change: Change::Upgrade,
+            change: UpgradeType::Upgrade,
         });
         let rehearsal = rehearse(&plan);
         assert_eq!(rehearsal.violations, []);

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use kraftsim::Cluster;
 use kraftsim::judge::{CheckResult, Checks, Judgement, Policy};
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use serde_json::Value;
 use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 
@@ -67,7 +67,7 @@ pub(super) fn command(line: &str) -> (u8, Value) {
         .map(String::as_str)
         .chain(["--json"])
         .collect();
-    let output = ask(&args);
+    let output = run_cli(&args);
     eprint!("{}", output.err);
     (
         output.code,
@@ -114,7 +114,7 @@ impl ScenarioFile {
         let (status, run) = self.run_json("run");
         compare("run", status == 0, json_results(&run["scenarios"][0]));
         let step_judgement =
-            tui::judge(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
+            tui::verdict(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
         compare(
             "step",
             step_judgement.passed(),

@@ -7,13 +7,13 @@ use campaign::{Accepted, Campaign, Summary};
 use kraftsim::judge::{AddedFaults, Judgement, Status};
 use kraftsim::{EventData, Release};
 use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::mutants::{RESULTS, injected, searched};
+use kraftsim_tests::mutants::{RESULTS, mutant_target, searched_mutants};
 use kraftsim_tests::tier;
 use releases::Mutant;
 use simulator::explore::{Exploration, Profile};
 use simulator::run::BugOverrides;
 use simulator::scenario::parse;
-use simulator::search::{Given, Sweep};
+use simulator::search::{InputFiles, Sweep};
 
 use super::entry_points::{ScenarioFile, assert_same, command, json_results, results};
 use super::generator::{GeneratedScenario, scenarios};
@@ -63,7 +63,7 @@ fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
     let campaign =
         Campaign::of_faults(exploration, false).accepting(Accepted::Only(BTreeSet::new()));
     let (result, judgement) = (
-        campaign.seed(seed, &[]),
+        campaign.run_seed(seed, &[]),
         ScenarioFile::new(&text).cross_checked_verdict(),
     );
     assert_eq!(
@@ -82,11 +82,17 @@ fn cross_check_with_explore(exploration: Exploration, seed: u64) -> Judgement {
 #[test]
 fn every_mutant_fails_in_every_entry_point() {
     let searches = read_searches(RESULTS).unwrap();
-    for mutant in searched().into_iter().step_by(tier::sample_or_whole(8, 1)) {
+    for mutant in searched_mutants()
+        .into_iter()
+        .step_by(tier::sample_or_whole(8, 1))
+    {
         let search = &searches[mutant.name()];
-        let hits = search.median.iter().chain(search.alone.values());
+        let hits = search
+            .median
+            .iter()
+            .chain(search.single_violations.values());
         let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
-        let exploration = injected(mutant).exploration(&hit.profile, Some(mutant.name()));
+        let exploration = mutant_target(mutant).exploration(&hit.profile, Some(mutant.name()));
         let judgement = cross_check_with_explore(exploration, hit.seed);
         assert!(
             !judgement.passed() && judgement.causes().is_empty(),
@@ -177,7 +183,7 @@ fn a_run_of_sweep_has_the_verdict_of_its_scenario() {
     let cases = with_mutants(case_count(60), NODE_LISTS, 1);
     for (number, case) in cases.into_iter().enumerate() {
         let (text, is_healthy) = (case.text, case.is_healthy);
-        let (scenario, input_files) = (parse(&text).unwrap(), Given::new());
+        let (scenario, input_files) = (parse(&text).unwrap(), InputFiles::new());
         let sweep = Sweep::of(&scenario, &input_files).unwrap();
         assert_eq!(
             sweep.judgement.checks(),
@@ -305,12 +311,12 @@ fn sweep_and_exhaust_detect_a_stalled_broker() {
             "format all",
             "with MUTANT-HEARTBEAT-NOT-REPEATED\nformat all",
         );
-        let (scenario, input_files) = (parse(&text).unwrap(), Given::new());
+        let (scenario, input_files) = (parse(&text).unwrap(), InputFiles::new());
         let sweep = Sweep::of(&scenario, &input_files).unwrap();
         for point in sweep.points.iter().rev().take(40) {
             let extended_text = format!(
                 "{}run 40s\nexpect unfenced 11\n",
-                sweep.with(point).without_demands()
+                sweep.scenario_with_fault(point).with_outcomes_unchecked()
             );
             let is_stalled = kraftsim::verify(&extended_text).is_err();
             assert_eq!(

@@ -2,7 +2,7 @@
 
 use kraftsim::Release::{V3_9_2, V4_4_0};
 use kraftsim::property::{Checker, Generator, Outcome};
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{CliOutput, run_cli};
 use kraftsim_tests::tier;
 use serde_json::{Value, json};
 
@@ -10,8 +10,8 @@ use crate::support::elements;
 
 const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
 
-fn command(line: &str) -> Answer {
-    ask(&shlex::split(line).unwrap())
+fn command(line: &str) -> CliOutput {
+    run_cli(&shlex::split(line).unwrap())
 }
 
 fn run_json(line: &str) -> (u8, Value) {

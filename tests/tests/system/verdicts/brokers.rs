@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::run_cli;
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 use releases::Release;
@@ -269,7 +269,7 @@ fn a_rehearsal_continues_from_its_own_directories() {
         .into();
     let output = env.run(&format!("{line} --keep {}", env.path("again").display()));
     assert_output(&output, 0, &[]);
-    let log = ask(&[
+    let log = run_cli(&[
         "inspect",
         env.path("again/ending-1/node-1").to_str().unwrap(),
     ])
@@ -294,7 +294,7 @@ fn a_bad_release_in_a_path_file_is_located() {
         env.path("p"),
         "config 1.properties\non 3.9.2\nroll-brokers 7.9.0\n",
     );
-    let output = ask(&["rehearse", "--path", env.path("p").to_str().unwrap()]);
+    let output = run_cli(&["rehearse", "--path", env.path("p").to_str().unwrap()]);
     assert_eq!(output.code, 2);
     assert!(
         output.err.contains("p:3") && output.err.contains("Confluent Platform 7.9"),

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kraftsim_tests::cli::{Answer, ask, unpack_history};
+use kraftsim_tests::cli::{CliOutput, run_cli, unpack_history};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -73,7 +73,7 @@ pub(super) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
 
 /// Asserts the exit status, and that stdout contains `parts` in order.
 #[track_caller]
-pub(super) fn assert_output(output: &Answer, code: u8, parts: &[&str]) {
+pub(super) fn assert_output(output: &CliOutput, code: u8, parts: &[&str]) {
     assert_eq!(output.code, code, "{}{}", output.out, output.err);
     let mut rest = output.out.as_str();
     for part in parts {
@@ -113,7 +113,7 @@ impl TestEnv {
         let paths = [env.path("a.scenario"), env.path("kept")];
         fs::write(&paths[0], scenario).unwrap();
         let [scenario, kept] = paths.map(|path| path.display().to_string());
-        assert_ne!(ask(&["run", &scenario, "--keep", &kept]).code, 2);
+        assert_ne!(run_cli(&["run", &scenario, "--keep", &kept]).code, 2);
         let configs = env.shell("find \"$PWD/kept\" -name server.properties | sort");
         env.configs = configs.lines().map(str::to_owned).collect();
         env
@@ -167,7 +167,7 @@ impl TestEnv {
         metadata_dir(&self.configs[index]).join(LOG)
     }
 
-    pub(super) fn run(&self, line: &str) -> Answer {
+    pub(super) fn run(&self, line: &str) -> CliOutput {
         self.run_with(line, &self.configs, &[])
     }
 
@@ -182,7 +182,12 @@ impl TestEnv {
         set(&self.configs[index], key, value);
     }
 
-    pub(super) fn run_with(&self, line: &str, configs: &[String], extra_args: &[&str]) -> Answer {
+    pub(super) fn run_with(
+        &self,
+        line: &str,
+        configs: &[String],
+        extra_args: &[&str],
+    ) -> CliOutput {
         assert!(configs.iter().all(|config| self.configs.contains(config)));
         let mut args: Vec<&str> = line.split(' ').chain(extra_args.iter().copied()).collect();
         args.extend(configs.iter().flat_map(|config| ["-c", config]));
@@ -190,7 +195,7 @@ impl TestEnv {
             args.extend(["--now", "2026-12-17"]);
             args.extend((!line.contains("--seeds")).then_some("--seeds=4"));
         }
-        ask(&args)
+        run_cli(&args)
     }
 
     pub(super) fn json(&self, line: &str) -> Value {
@@ -228,7 +233,7 @@ impl TestEnv {
                 "printf '%s\\n' {arguments} --kafka {}",
                 command["release"]
             ));
-            let output = ask(&args.lines().collect::<Vec<_>>());
+            let output = run_cli(&args.lines().collect::<Vec<_>>());
             assert_eq!(output.code, 0, "{shell}: {output:?}");
         }
     }

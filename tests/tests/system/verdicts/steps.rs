@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use kraftsim_tests::cli::Answer;
+use kraftsim_tests::cli::CliOutput;
 use serde_json::{Value, json};
 
 use super::env::{TestEnv, VOTERS_KEY, assert_output, list, set, strings_at};
@@ -45,7 +45,7 @@ fn add_controller(env: &mut TestEnv, id: u8) -> String {
 }
 
 /// Rehearses an upgrade path file. In `path`, semicolons separate the lines.
-fn run(env: &TestEnv, path: &str) -> Answer {
+fn run(env: &TestEnv, path: &str) -> CliOutput {
     let file = env.path("a.path");
     fs::write(&file, path.replace("; ", "\n")).unwrap();
     env.run_with(

@@ -1,13 +1,13 @@
 //! Maps settings and paths to the user's files, for the commands of a recovery procedure.
 
-use files::given::Subject;
+use files::given::InputNode;
 use records::NodeId;
 use rehearse::recovery::{Deployment, Setting, Syntax};
 
-pub(super) struct NodeFiles<'a>(pub(super) &'a [Subject]);
+pub(super) struct NodeFiles<'a>(pub(super) &'a [InputNode]);
 
 impl NodeFiles<'_> {
-    fn input(&self, node: NodeId) -> Option<&Subject> {
+    fn input(&self, node: NodeId) -> Option<&InputNode> {
         self.0.iter().find(|input| input.node() == node)
     }
 }

@@ -332,7 +332,7 @@ fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
             format!("log {start} to {}, last epoch {epoch}", end - 1)
         }
     }];
-    if let Some((_, level)) = facts.finalized() {
+    if let Some((_, level)) = facts.finalized_metadata_version() {
         parts.push(format!(
             "metadata.version {}",
             level_name("metadata.version", *level)

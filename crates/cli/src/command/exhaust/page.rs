@@ -2,7 +2,7 @@
 
 use engine::describe::{counted, visible};
 use scenario::Command;
-use search::exhaust::{Bounds, Searched};
+use search::exhaust::{Bounds, SearchResult};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::console::Tone;
@@ -12,7 +12,7 @@ use crate::command::checks;
 use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
 use crate::output::{print_line, strings};
-use crate::output_args::OutputForm;
+use crate::output_args::OutputFormat;
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]
@@ -41,7 +41,7 @@ pub(super) struct Outcome {
     pub(super) rows: Vec<Row>,
     /// The changed rules that made no difference.
     pub(super) unused_rules: Vec<String>,
-    pub(super) results: Searched,
+    pub(super) results: SearchResult,
     /// All paths with at most this many faults have run and passed.
     pub(super) complete_depth: Option<u32>,
     pub(super) limit: Option<Limit>,
@@ -60,7 +60,7 @@ impl Outcome {
 }
 
 pub(super) fn rows(
-    results: &Searched,
+    results: &SearchResult,
     text: &str,
     repeat_command: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
@@ -99,11 +99,11 @@ fn bounds_text(bounds: Bounds) -> String {
     });
     let window = Some(bounds.window)
         .filter(|window| window.as_micros() > 0)
-        .map(|window| format!(", and for at least {}", window.with_unit()));
+        .map(|window| format!(", and for at least {}", window.format_with_unit()));
     format!(
         "{}; restarts after {}; until the cluster has settled{}",
         counts.join(", "),
-        bounds.restart_after.with_unit(),
+        bounds.restart_after.format_with_unit(),
         window.unwrap_or_default()
     )
 }
@@ -188,13 +188,13 @@ fn document<'a>(
 /// Prints the result. `report` is the run of the counterexample, and `repeat_command` reproduces that run.
 pub(super) fn print(
     console: &mut Console,
-    form: OutputForm,
+    form: OutputFormat,
     (name, bounds): (&str, Bounds),
     outcome: &Outcome,
     report: Option<&RunReport>,
     repeat_command: Option<&str>,
 ) -> Result<(), CommandError> {
-    if form == OutputForm::Json {
+    if form == OutputFormat::Json {
         return files::json::print(console, &document((name, bounds), outcome, report));
     }
     let (states, paths) = (outcome.results.states, outcome.results.paths);
@@ -216,7 +216,7 @@ pub(super) fn print(
         )?;
         for command in &example.commands {
             let line = command.to_string();
-            let line = scenario::respelled(&line).unwrap_or(line);
+            let line = scenario::modernize_syntax(&line).unwrap_or(line);
             writeln!(console.out, "  {line}")?;
         }
         repeat_command

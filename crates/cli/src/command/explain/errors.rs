@@ -61,7 +61,7 @@ impl Explanation {
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
         if let Some(cause) = self.cause {
             let name = console.paint(Tone::Strong, cause.name());
-            writeln!(console.out, "{name}: {}", cause.meaning())?;
+            writeln!(console.out, "{name}: {}", cause.description())?;
         }
         for symptom in &self.symptoms {
             let code = symptom.code.map(|code| format!(" (error code {code})"));
@@ -97,7 +97,7 @@ impl Explanation {
         });
         let cause = self.cause.map(|cause| CauseDocument {
             name: cause.name(),
-            meaning: cause.meaning(),
+            meaning: cause.description(),
         });
         Document {
             cause,

@@ -19,7 +19,7 @@ use crate::command::shrink::EffortArgs;
 use crate::log_args::LogArgs;
 use crate::output::join;
 use crate::output_args::OutputArgs;
-use crate::release_args::QuirkArgs;
+use crate::release_args::OverrideArgs;
 use crate::trace_args::TraceArgs;
 
 const AFTER_HELP: &str = "\
@@ -182,7 +182,7 @@ pub struct ExploreArgs {
     pub effort: EffortArgs,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub write: Option<PathBuf>,
@@ -290,7 +290,7 @@ impl ExploreArgs {
                 let number = numbers.next().ok_or_else(|| {
                     terminal::Diagnosis::new("--kafka names too many sets of jars")
                 })?;
-                *release = jars.bind(jars.base().of_jars(number));
+                *release = jars.bind(jars.base().with_jars(number));
                 continue;
             }
             *release = self.quirks.apply_rules(*release)?;

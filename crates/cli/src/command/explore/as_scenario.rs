@@ -72,7 +72,7 @@ pub(super) fn save_page(
 /// Runs the scenario of a seed, and finds the causes of its violations.
 pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {
     let mut report = run_without_causes(args, replay)?;
-    let load = files::loader::Loader::beside(&report.source.path);
+    let load = files::loader::Loader::for_scenario(&report.source.path);
     run::find_causes(&mut report, load);
     Ok(report)
 }

@@ -56,15 +56,15 @@ impl ExploreArgs {
             return self.upgrades(from.0, to.0);
         }
         let releases = if releases.is_empty() {
-            &Release::DRAWN
+            &Release::DEFAULT_UPGRADE_POOL
         } else {
             releases
         };
         let overrides = self.bug_overrides(releases)?;
         let exploration = |profile: &SeedKind| {
             check_quorum_kind(profile, releases, selection)?;
-            let exploration =
-                exploration_of(profile, releases, overrides.clone())?.with(selection.clone());
+            let exploration = exploration_of(profile, releases, overrides.clone())?
+                .with_selection(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
         };
         match &self.profile {
@@ -98,7 +98,10 @@ impl ExploreArgs {
                     .filter_map(|(profile, weight)| {
                         Some((profile.name(), exploration(profile).ok()?, *weight))
                     });
-                Ok(Campaign::of_several(explorations.collect(), self.new_only))
+                Ok(Campaign::from_profiles(
+                    explorations.collect(),
+                    self.new_only,
+                ))
             }
             profile => Ok(Campaign::of_faults(exploration(profile)?, self.new_only)),
         }
@@ -136,7 +139,7 @@ impl ExploreArgs {
         for release in releases {
             self.quirks.rules_of(*release)?;
         }
-        let mut overrides = self.quirks.quirks()?;
+        let mut overrides = self.quirks.overrides()?;
         if self.new_only {
             overrides = overrides.without_known_bugs(releases);
             if self.profile == SeedKind::Faults(Profile::Limits) {
@@ -159,7 +162,7 @@ pub(crate) fn exploration_of(
 ) -> Result<Exploration, Diagnosis> {
     let exploration = match profile {
         SeedKind::Recipe { recipe, .. } => {
-            Exploration::of_recipe(recipe.clone(), releases, overrides)
+            Exploration::from_recipe(recipe.clone(), releases, overrides)
                 .map_err(|error| error.to_string())
         }
         SeedKind::Faults(profile) => {

@@ -20,7 +20,7 @@ pub(super) fn headline(summary: &Summary) -> String {
         .iter()
         .filter(|failure| failure.result == Change::Undecided && failure.seeds > 0);
     match undecided.count() as u64 {
-        _ if summary.misses_patch() => {
+        _ if summary.is_patch_untested() => {
             "no verdict, because no run has loaded a changed class".to_owned()
         }
         count if summary.has_no_verdict() => {
@@ -102,7 +102,7 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         Change::Consequence => "consequence",
         _ => "undecided",
     };
-    let cause = describe_likely_causes(&failure.violation.probably)
+    let cause = describe_likely_causes(&failure.violation.likely_causes)
         .map(|text| format!("; {text}"))
         .unwrap_or_default();
     let seeds = counted(failure.seeds, "seed");
@@ -120,14 +120,14 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
             failed[1]
         ));
     }
-    if failure.is_open() {
+    if failure.is_possible_regression() {
         lines.push(format!("  {}", failure.violation));
         lines.push(format!(
             "  to search without a time limit: {}",
             args.repeat_command(failure.example_seed)
         ));
     }
-    if failure.is_open() || failure.result == Change::Introduced {
+    if failure.is_possible_regression() || failure.result == Change::Introduced {
         lines.push(format!("  if this is intended: --accept {signature}"));
     }
     lines

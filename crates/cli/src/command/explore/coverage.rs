@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::coverage::MIN_SEEDS;
-use campaign::{Ledger, Point, Summary};
+use campaign::{CoveragePoint, Ledger, Summary};
 use engine::describe::visible;
 use serde::Serialize;
 use terminal::Console;
@@ -22,14 +22,14 @@ pub(super) fn saturation(summary: &Summary) -> String {
     let last = summary.seeds_until_last_new();
     if summary.is_saturated() {
         "saturated: the second half of these seeds reached nothing new".to_owned()
-    } else if 2 * last > summary.ran() {
+    } else if 2 * last > summary.seed_count() {
         format!("not saturated: number {last} of these seeds still reached something new")
     } else {
         format!("not saturated: this takes at least {MIN_SEEDS} seeds")
     }
 }
 
-fn unreached<'a>(summary: &Summary, goals: &'a BTreeSet<Point>) -> Vec<&'a Point> {
+fn unreached<'a>(summary: &Summary, goals: &'a BTreeSet<CoveragePoint>) -> Vec<&'a CoveragePoint> {
     goals
         .iter()
         .filter(|point| summary.coverage.times(point) == 0)
@@ -42,7 +42,7 @@ pub(super) struct Document<'a> {
     not_reached: Vec<String>,
 }
 
-pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<Point>) -> Document<'a> {
+pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<CoveragePoint>) -> Document<'a> {
     let mut kinds: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
     for (point, count) in summary.coverage.iter() {
         kinds
@@ -62,7 +62,7 @@ pub(super) fn document<'a>(summary: &'a Summary, goals: &BTreeSet<Point>) -> Doc
 /// Prints the coverage points that the campaign missed: all of them with a coverage file, otherwise a one-line summary.
 pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -> io::Result<()> {
     let Some(file) = ledger.coverage() else {
-        return print_unreached(console, summary, ledger.to_reach());
+        return print_unreached(console, summary, ledger.coverage_targets());
     };
     let absent = file
         .iter()
@@ -83,10 +83,10 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
 fn print_unreached(
     console: &mut Console,
     summary: &Summary,
-    goals: &BTreeSet<Point>,
+    goals: &BTreeSet<CoveragePoint>,
 ) -> io::Result<()> {
     let unreached = unreached(summary, goals);
-    if unreached.is_empty() || summary.ran() < MIN_SEEDS_TO_REPORT {
+    if unreached.is_empty() || summary.seed_count() < MIN_SEEDS_TO_REPORT {
         return Ok(());
     }
     let labels = unreached.iter().take(MAX_LISTED);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Ended, SeedResult, Seeds, Summary, ViolationRecord};
+use campaign::{SeedResult, Seeds, StopReason, Summary, ViolationRecord};
 use scenario::action::QuorumKind;
 use serde::Serialize;
 
@@ -26,7 +26,7 @@ pub(super) struct Document<'a> {
     seeds: Seeds,
     ran: u64,
     interrupted: bool,
-    ended: Ended,
+    ended: StopReason,
     /// The older name of `passed_count`.
     held: u64,
     passed_count: u64,
@@ -49,7 +49,7 @@ pub(super) struct Document<'a> {
 pub(super) fn document<'a>(
     args: &'a ExploreArgs,
     summary: &'a Summary,
-    ended: Ended,
+    ended: StopReason,
 ) -> Document<'a> {
     let releases = args.kafka_releases();
     let failures = summary.failures.iter().map(|result| failure(args, result));
@@ -62,11 +62,11 @@ pub(super) fn document<'a>(
         with: &args.quirks.planted,
         without: &args.quirks.mended,
         seeds: args.seeds,
-        ran: summary.ran(),
-        interrupted: ended == Ended::Interrupted,
+        ran: summary.seed_count(),
+        interrupted: ended == StopReason::Interrupted,
         ended,
-        held: summary.ran() - summary.failed,
-        passed_count: summary.ran() - summary.failed,
+        held: summary.seed_count() - summary.failed,
+        passed_count: summary.seed_count() - summary.failed,
         failed: summary.failed,
         new: summary.new,
         new_only: args.new_only,
@@ -100,7 +100,7 @@ fn failure<'a>(args: &ExploreArgs, outcome: &'a SeedResult) -> FailedSeed<'a> {
     FailedSeed {
         seed: outcome.seed,
         hash: format!("{:016x}", outcome.hash),
-        drawn: &outcome.drawn,
+        drawn: &outcome.description,
         violations: &outcome.violations,
         faults: outcome.faults,
         command: args.repeat_command(outcome.seed),

@@ -11,7 +11,7 @@ use files::limits::MAX_CONFIG_BYTES;
 use files::new_folder::NewFolder;
 use invariants::known_failures::findings;
 use releases::KNOWN_BUGS;
-use search::{Given, Shrunk};
+use search::{InputFiles, ShrunkScenario};
 use serde::Serialize;
 use serde_json::Value;
 use terminal::Diagnosis;
@@ -61,7 +61,7 @@ pub(super) fn write_all(
         let distinct = group.worst;
         let (mut folder, mut written) = (None, None);
         // Check the deadline first, because writing a failure needs several reruns.
-        let is_out_of_time = runner.until.is_some_and(|until| Instant::now() >= until)
+        let is_out_of_time = runner.deadline.is_some_and(|until| Instant::now() >= until)
             && folders.iter().any(|failure| failure.written.is_some());
         if args.writes_failures() && !is_out_of_time {
             let (name, exists) = folder_for(args, distinct, &folders)?;
@@ -116,7 +116,7 @@ fn shrinker_for<'a>(
     Shrinker {
         jobs: &runner.jobs,
         max_events: if is_hang { 0 } else { effort },
-        deadline: runner.until.map(deadline_for),
+        deadline: runner.deadline.map(deadline_for),
         message,
     }
 }
@@ -157,7 +157,7 @@ fn contains_failure(folder: &Path, distinct: &DistinctFailure) -> Result<bool, D
     let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
         return Ok(false);
     };
-    format_version::of_json(&stored).map_err(|newer| newer.at(&file))?;
+    format_version::check_json(&stored).map_err(|newer| newer.at(&file))?;
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
         && stored["known_bugs"] == Value::from(&distinct.violation.known_bugs[..])
@@ -181,7 +181,7 @@ fn shrink_failure(
     campaign: &Campaign,
     distinct: &DistinctFailure,
     search: &Shrinker<'_>,
-) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
+) -> Result<(RunReport, ShrunkScenario, RunReport), Diagnosis> {
     let outcome = &campaign.replay(distinct.earliest);
     let names = KNOWN_BUGS
         .iter()
@@ -200,11 +200,11 @@ fn shrink_failure(
     });
     let shrunk = violation.and_then(|violation| {
         let end = if args.has_jars() {
-            engine::TrialEnd::like(violation)
+            engine::TrialEnd::at_signature(violation)
         } else {
             engine::TrialEnd::at(violation)
         };
-        let shrunk = search.run(&outcome.scenario, &Given::new(), (end, &bugs));
+        let shrunk = search.run(&outcome.scenario, &InputFiles::new(), (end, &bugs));
         shrunk.ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {
@@ -335,7 +335,11 @@ pub(super) struct FailureFile {
     pub(super) probably: Option<Vec<String>>,
 }
 
-fn document(args: &ExploreArgs, distinct: &DistinctFailure, shrunk: &Shrunk) -> FailureFile {
+fn document(
+    args: &ExploreArgs,
+    distinct: &DistinctFailure,
+    shrunk: &ShrunkScenario,
+) -> FailureFile {
     let again = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
@@ -353,7 +357,9 @@ fn document(args: &ExploreArgs, distinct: &DistinctFailure, shrunk: &Shrunk) -> 
         signature: args
             .has_jars()
             .then(|| distinct.violation.signature.clone()),
-        probably: args.has_jars().then(|| distinct.violation.probably.clone()),
+        probably: args
+            .has_jars()
+            .then(|| distinct.violation.likely_causes.clone()),
     }
 }
 
@@ -379,7 +385,7 @@ impl FailureFolder {
         let written = self.written.as_ref().filter(|_| earlier.is_none());
         Some(Entry {
             id: &failure.violation.id,
-            place: &failure.violation.place,
+            place: &failure.violation.normalized_message,
             seeds: failure.count,
             symptom: &failure.violation.symptom,
             first_seeds: &failure.seeds,

@@ -116,7 +116,7 @@ fn seeds_with_real_nodes(summary: &Summary) -> u64 {
 /// Fails if the campaign passed without ever starting a real node, because the jars were then not tested.
 pub(super) fn check_used(args: &ExploreArgs, summary: &Summary) -> Result<(), Diagnosis> {
     if args.has_jars()
-        && summary.ran() > 0
+        && summary.seed_count() > 0
         && summary.failed == 0
         && seeds_with_real_nodes(summary) == 0
     {
@@ -139,7 +139,7 @@ pub(super) fn print(
         let line = format!(
             "real nodes ran in {} of {}. {}",
             seeds_with_real_nodes(summary),
-            counted(summary.ran(), "seed"),
+            counted(summary.seed_count(), "seed"),
             jars_args::limitations().join(" ")
         );
         print_line(console, Tone::Faint, &line)?;

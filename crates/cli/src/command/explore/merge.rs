@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use campaign::jobs::MAX_JOBS;
-use campaign::shard::{ShardFile, ShardProblem, merged};
-use campaign::{Ended, Ledger, LedgerFiles, Runner};
+use campaign::shard::{ShardFile, ShardProblem};
+use campaign::{Ledger, LedgerFiles, Runner, StopReason};
 use clap::Args;
 use engine::describe::visible;
 use files::new_folder::{check_different, check_folder};
@@ -78,7 +78,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         .iter()
         .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
     let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
-    let combined = match merged(&files) {
+    let combined = match campaign::shard::merge(&files) {
         Ok(combined) => combined,
         Err(problems) => return report_problems(&problems, console),
     };
@@ -109,7 +109,7 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let mut runner = Runner::new(merge.jobs, None)?;
     runner.gate = args.gate()?;
     let same_build = runner.jobs.map(files.iter().collect(), |(_, file)| {
-        file.is_of_this_build(&campaign)
+        file.matches_current_build(&campaign)
     });
     if runner.jobs.interrupted() {
         return Ok(Exit::Interrupted);
@@ -129,8 +129,8 @@ pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     }
     let mut ledger_files = LedgerFiles::default();
     ledger_files.coverage.clone_from(&merge.coverage);
-    let mut ledger = Ledger::begin(ledger_files, campaign.to_reach())?;
+    let mut ledger = Ledger::open(ledger_files, campaign.coverage_targets())?;
     ledger.record_merged(&combined.summary);
-    let result = (combined.summary, Ended::AllRan, &[][..]);
+    let result = (combined.summary, StopReason::AllRan, &[][..]);
     report::conclude(&args, &campaign, &runner, ledger, result, console)
 }

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use campaign::{Ended, Runner, SeedResult, Summary, ViolationRecord};
+use campaign::{Runner, SeedResult, StopReason, Summary, ViolationRecord};
 use determinism::Time;
 use engine::describe::counted;
 use indicatif::ProgressBar;
@@ -19,7 +19,7 @@ const MAX_PRINTED: usize = 10;
 
 /// Creates the progress bar. If the campaign can stop early, only the number of completed seeds is shown.
 pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
-    let template = if runner.until.is_some() || runner.until_saturated {
+    let template = if runner.deadline.is_some() || runner.until_saturated {
         "{pos} seeds, {per_sec}, {elapsed} {wide_msg}"
     } else {
         "{bar:30} {pos}/{len} seeds, {per_sec}, {eta} left {wide_msg}"
@@ -51,7 +51,7 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
     let prefix = format!("found with seed {}", result.seed);
     let is_new = |violation: &&ViolationRecord| {
         result.path.is_none()
-            && !summary_so_far.has(violation)
+            && !summary_so_far.contains_failure(violation)
             && (args.verbose
                 || violation.known_bugs.is_empty() && result.predecessor_of(violation).is_none())
     };
@@ -62,7 +62,7 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         .map(|violation| {
             format!(
                 "{prefix} ({}): {violation}",
-                args.describe_causes(&violation.known_bugs, &violation.probably)
+                args.describe_causes(&violation.known_bugs, &violation.likely_causes)
             )
         })
         .collect();
@@ -74,7 +74,7 @@ fn new_findings(args: &ExploreArgs, result: &SeedResult, summary_so_far: &Summar
         lines.extend(new.map(|failure| {
             format!(
                 "{prefix} ({}): {}",
-                super::comparison::describe_likely_causes(&failure.probably)
+                super::comparison::describe_likely_causes(&failure.likely_causes)
                     .as_deref()
                     .unwrap_or("no known bug"),
                 failure.invariant.as_deref().unwrap_or("upgrade path")
@@ -113,12 +113,12 @@ pub(super) fn print_failures(
         for violation in &result.violations {
             writeln!(console.out, "{label}: {violation}")?;
             let time = Time::from_micros(violation.at_us);
-            let context = format!("  at {time}: {}", violation.says);
+            let context = format!("  at {time}: {}", violation.statement);
             print_line(console, Tone::Faint, &context)?;
-            let causes = args.describe_causes(&violation.known_bugs, &violation.probably);
+            let causes = args.describe_causes(&violation.known_bugs, &violation.likely_causes);
             writeln!(console.out, "  {causes}")?;
         }
-        let description = campaign::standard_description(&result.drawn);
+        let description = campaign::standard_description(&result.description);
         writeln!(
             console.out,
             "  generated: {description}\n  hash {:016x}",
@@ -151,10 +151,10 @@ pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
-    stop_reason: Ended,
+    stop_reason: StopReason,
 ) -> io::Result<()> {
     let failed = summary.failed;
-    let verdict = if summary.ran() == 0 {
+    let verdict = if summary.seed_count() == 0 {
         "nothing was checked".to_owned()
     } else if failed == 0 && args.baseline.is_some() {
         let tone = if summary.has_no_verdict() {
@@ -183,7 +183,7 @@ pub(super) fn print_verdict(
     let seeds = describe_seed_count(args, summary, stop_reason, "seed");
     let (profile, releases) = (&args.profile, args.kafka_argument());
     writeln!(console.out, "{profile}, {releases}: {seeds}: {verdict}")?;
-    if profile.leaves_contract() {
+    if profile.exceeds_fault_tolerance() {
         writeln!(
             console.out,
             "outside of the fault contract, so only safety was checked"
@@ -199,20 +199,20 @@ pub(super) fn print_verdict(
 pub(super) fn describe_seed_count(
     args: &ExploreArgs,
     summary: &Summary,
-    stop_reason: Ended,
+    stop_reason: StopReason,
     unit: &str,
 ) -> String {
     let is_bounded = !args.seeds.is_unbounded();
     let reason = match stop_reason {
-        Ended::Interrupted => ", then interrupted",
-        Ended::Time if is_bounded => ", then out of time",
+        StopReason::Interrupted => ", then interrupted",
+        StopReason::Time if is_bounded => ", then out of time",
         _ => "",
     };
     if is_bounded && !reason.is_empty() {
         let requested = counted(args.seeds.count(), unit);
-        format!("{} of {requested}{reason}", summary.ran())
+        format!("{} of {requested}{reason}", summary.seed_count())
     } else {
-        format!("{}{reason}", counted(summary.ran(), unit))
+        format!("{}{reason}", counted(summary.seed_count(), unit))
     }
 }
 

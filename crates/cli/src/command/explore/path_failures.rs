@@ -76,12 +76,12 @@ pub(super) fn shrink_all(
         |((failure, causes, seeds, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
             let now = Instant::now();
             let until = runner
-                .until
+                .deadline
                 .map(|until| now + until.saturating_duration_since(now) / remaining);
             let should_stop =
                 || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
             let signature = failure.and_then(|failure| failure.signature.as_deref());
-            let replay = campaign.shrunk_path((seed, signature), budget, &should_stop);
+            let replay = campaign.shrink_path((seed, signature), budget, &should_stop);
             FailedPath {
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
@@ -95,7 +95,7 @@ pub(super) fn shrink_all(
                 commands: None,
                 known_bugs: causes.to_vec(),
                 probably: failure
-                    .map(|failure| failure.probably.clone())
+                    .map(|failure| failure.likely_causes.clone())
                     .unwrap_or_default(),
                 steps: replay.steps.clone(),
                 cut_short: budget > 0 && should_stop(),

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::{Campaign, Ended, Ledger, Runner, SeedKind, Seeds, Summary};
+use campaign::{Campaign, Ledger, Runner, SeedKind, Seeds, StopReason, Summary};
 use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
@@ -12,7 +12,7 @@ use super::path_failures::{self, FailedPath};
 use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
 use crate::command::run::document::Trace;
 use crate::command::{checks, run};
-use crate::output_args::OutputForm;
+use crate::output_args::OutputFormat;
 
 /// Writes the failures and the report, and prints the result. `earlier_failures` has the failing seeds of earlier `--resume` runs.
 pub(super) fn conclude(
@@ -20,7 +20,7 @@ pub(super) fn conclude(
     campaign: &Campaign,
     runner: &Runner,
     mut ledger: Ledger,
-    (mut summary, mut stop_reason, earlier_failures): (Summary, Ended, &[Seeds]),
+    (mut summary, mut stop_reason, earlier_failures): (Summary, StopReason, &[Seeds]),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     if let Some(gate) = &runner.gate {
@@ -28,9 +28,9 @@ pub(super) fn conclude(
             console.err,
             "comparing the builds, which can take minutes for a rare failure"
         )?;
-        gate.conclude(campaign, &mut summary, (&runner.jobs, runner.until));
+        gate.conclude(campaign, &mut summary, (&runner.jobs, runner.deadline));
         if runner.jobs.interrupted() {
-            stop_reason = Ended::Interrupted;
+            stop_reason = StopReason::Interrupted;
         }
     }
     let summary = &summary;
@@ -81,12 +81,12 @@ pub(super) fn conclude(
     Ok(exit)
 }
 
-fn exit_status(summary: &Summary, stop_reason: Ended, earlier_failures: &[Seeds]) -> Exit {
-    if summary.has_no_verdict() && stop_reason != Ended::Interrupted {
+fn exit_status(summary: &Summary, stop_reason: StopReason, earlier_failures: &[Seeds]) -> Exit {
+    if summary.has_no_verdict() && stop_reason != StopReason::Interrupted {
         return Exit::BadInput;
     }
     Exit::failed_if(summary.failed + earlier_failures.len() as u64)
-        .max(Exit::interrupted_if(stop_reason == Ended::Interrupted))
+        .max(Exit::interrupted_if(stop_reason == StopReason::Interrupted))
 }
 
 /// The result as JSON. It has either `faults` or `paths`.
@@ -121,12 +121,12 @@ enum DistinctFailures<'a> {
 fn print(
     args: &ExploreArgs,
     campaign: &Campaign,
-    (summary, stop_reason, earlier_failures): (&Summary, Ended, &[Seeds]),
+    (summary, stop_reason, earlier_failures): (&Summary, StopReason, &[Seeds]),
     ledger: &Ledger,
     (failures, paths): (&[FailureFolder], &[FailedPath]),
     console: &mut Console,
 ) -> Result<(), CommandError> {
-    let is_text = args.output.form() == OutputForm::Text;
+    let is_text = args.output.format() == OutputFormat::Text;
     let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
     let single_run = summary
         .last_seed()
@@ -159,7 +159,7 @@ fn print(
             failed_earlier: earlier_failures,
             passed: exit == Exit::Held,
             distinct,
-            coverage: coverage::document(summary, ledger.to_reach()),
+            coverage: coverage::document(summary, ledger.coverage_targets()),
             trace: traced_run.map(|report| Trace(&report.outcome.journal)),
         };
         return files::json::print(console, &document);

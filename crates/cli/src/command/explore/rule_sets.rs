@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use campaign::{Campaign, Summary};
 use engine::describe::counted;
-use search::explore::{NOT_AS_FORMATTED, Reached};
+use search::explore::{CoverageEvent, NOT_AS_FORMATTED};
 use terminal::{CommandError, Console};
 
 use super::arguments::ExploreArgs;
@@ -33,8 +33,8 @@ pub(super) fn report(
         )?;
     }
     let releases = args.kafka_releases();
-    let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.quirks()?);
-    let seed_count = summary.ran().min(MAX_COMPARED);
+    let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.overrides()?);
+    let seed_count = summary.seed_count().min(MAX_COMPARED);
     let ids = outcomes::unused_rules(changes, |id| {
         let mut base = args.clone();
         base.quirks.mended.push(id);
@@ -53,7 +53,7 @@ pub(super) fn report(
 fn differs(summary: &Summary, base: &Campaign) -> bool {
     let mut rerun_summary = Summary::default();
     for (seed, hash) in summary.hashes().take(MAX_COMPARED as usize) {
-        let result = base.seed(seed, &[]);
+        let result = base.run_seed(seed, &[]);
         if result.hash != hash {
             return true;
         }
@@ -63,8 +63,8 @@ fn differs(summary: &Summary, base: &Campaign) -> bool {
     }
     // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
     let rules = base.rules().into_iter();
-    let ignored: BTreeSet<_> = rules.map(|rule| Reached::from(rule).kind).collect();
-    let is_complete = rerun_summary.ran() == summary.ran();
+    let ignored: BTreeSet<_> = rules.map(|rule| CoverageEvent::from(rule).kind).collect();
+    let is_complete = rerun_summary.seed_count() == summary.seed_count();
     let [original, rerun] = [summary, &rerun_summary].map(|runs| {
         let points = runs.coverage.iter().filter(|(point, count)| {
             Some(count.first_seed) <= rerun_summary.last_seed() && !ignored.contains(&*point.kind)

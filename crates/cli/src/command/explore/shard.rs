@@ -43,9 +43,9 @@ fn open_or_create(
     let difference = old
         .difference(&new)
         .or_else(|| (old.shard != shard).then(|| format!("shard {}", old.shard)));
-    match difference
-        .or_else(|| (!old.is_of_this_build(campaign)).then(|| "runs of another build".to_owned()))
-    {
+    match difference.or_else(|| {
+        (!old.matches_current_build(campaign)).then(|| "runs of another build".to_owned())
+    }) {
         None => Ok(old),
         Some(difference) => Err(Diagnosis::new("this file belongs to another shard")
             .at(path.display().to_string())
@@ -72,9 +72,9 @@ pub(super) fn run(
             .expect("only the rest of the seeds runs");
         file.write(path).map(|()| file)
     };
-    let remaining = Vec::from_iter(initial_file.rest());
-    if initial_file.summary.ran() > 0 {
-        let seeds = counted(initial_file.summary.ran(), "seed");
+    let remaining = Vec::from_iter(initial_file.remaining_seeds());
+    if initial_file.summary.seed_count() > 0 {
+        let seeds = counted(initial_file.summary.seed_count(), "seed");
         writeln!(console.err, "shard {shard}: {seeds} ran before")?;
     }
     let progress = page::progress(runner, remaining.iter().map(|seeds| seeds.count()).sum());
@@ -89,8 +89,8 @@ pub(super) fn run(
     });
     progress.finish_and_clear();
     let file = save(&summary)?;
-    let (range, Summary { failed, new, .. }) = (shard.of(args.seeds), &file.summary);
-    let state = if file.rest().is_some() {
+    let (range, Summary { failed, new, .. }) = (shard.seed_range(args.seeds), &file.summary);
+    let state = if file.remaining_seeds().is_some() {
         "unfinished, the same command continues it"
     } else {
         "finished"
@@ -99,7 +99,7 @@ pub(super) fn run(
         Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
         None => format!("{failed} failed, {new} with no known cause"),
     };
-    let (ran, path) = (file.summary.ran(), path.display().to_string());
+    let (ran, path) = (file.summary.seed_count(), path.display().to_string());
     writeln!(
         console.out,
         "shard {shard}: {ran} of {} seeds ran ({range}), {result}; {state}: {}",
@@ -107,7 +107,7 @@ pub(super) fn run(
         visible(&path)
     )?;
     // An unfinished shard exits as interrupted even if seeds failed, so that a scheduler reruns it.
-    Ok(if file.rest().is_some() {
+    Ok(if file.remaining_seeds().is_some() {
         Exit::Interrupted
     } else {
         Exit::failed_if(*failed)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, Instant};
 
-use campaign::{Campaign, Ended, Runner, Seeds, Summary};
+use campaign::{Campaign, Runner, Seeds, StopReason, Summary};
 use engine::describe::counted;
 use engine::judge::describe_causes;
 use files::json;
@@ -19,7 +19,7 @@ use super::document::by_invariant;
 use super::page;
 use super::release_set::ReleaseSet;
 use crate::output::{join, print_line};
-use crate::output_args::OutputForm;
+use crate::output_args::OutputFormat;
 
 /// How many voters are tried, unless a number is given.
 const VOTERS: [u64; 2] = [3, 5];
@@ -40,7 +40,7 @@ struct Cell {
 struct Row {
     cell: Cell,
     summary: Summary,
-    ended: Ended,
+    ended: StopReason,
     elapsed: Duration,
 }
 
@@ -54,12 +54,12 @@ pub(super) fn run(
     let progress = page::progress(runner, args.seeds.count() * cells.len() as u64);
     let started_at = Instant::now();
     let mut rows: Vec<Row> = Vec::new();
-    if args.output.form() == OutputForm::Text {
+    if args.output.format() == OutputFormat::Text {
         print_heading(console)?;
     }
     let planned = cells.len();
     for cell in cells {
-        if !rows.is_empty() && runner.is_over() {
+        if !rows.is_empty() && runner.is_time_up() {
             break;
         }
         let started_at = Instant::now();
@@ -72,19 +72,19 @@ pub(super) fn run(
             ended,
             elapsed: started_at.elapsed(),
         };
-        if args.output.form() == OutputForm::Text && row.summary.ran() > 0 {
+        if args.output.format() == OutputFormat::Text && row.summary.seed_count() > 0 {
             progress.suspend(|| print_row(console, args, &row))?;
         }
         rows.push(row);
-        if ended == Ended::Interrupted {
+        if ended == StopReason::Interrupted {
             break;
         }
     }
     progress.finish_and_clear();
     let total = Total::new(&rows, planned, started_at.elapsed());
-    match args.output.form() {
-        OutputForm::Json => json::print(console, &document(args, &rows, &total))?,
-        OutputForm::Text => total.print(console)?,
+    match args.output.format() {
+        OutputFormat::Json => json::print(console, &document(args, &rows, &total))?,
+        OutputFormat::Text => total.print(console)?,
     }
     Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(total.interrupted)))
 }
@@ -152,12 +152,12 @@ impl Total {
         Total {
             cells: rows.len(),
             planned,
-            ran: sum(Summary::ran),
+            ran: sum(Summary::seed_count),
             failed: sum(|summary| summary.failed),
             events: sum(|summary| summary.events),
             simulated_us: sum(|summary| summary.simulated_us),
             elapsed,
-            interrupted: rows.iter().any(|row| row.ended == Ended::Interrupted),
+            interrupted: rows.iter().any(|row| row.ended == StopReason::Interrupted),
         }
     }
 
@@ -205,7 +205,7 @@ fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result
         cell.voters,
         cell.quorum.name(),
         cell.situation.name(),
-        summary.ran(),
+        summary.seed_count(),
         summary.events,
         seconds(elapsed)
     )?;
@@ -285,7 +285,7 @@ fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
             voters: cell.voters,
             quorum: cell.quorum.name(),
             situation: cell.situation.name(),
-            ran: summary.ran(),
+            ran: summary.seed_count(),
             failed: summary.failed,
             violations: by_invariant(summary),
             events: summary.events,

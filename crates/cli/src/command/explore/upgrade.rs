@@ -5,7 +5,7 @@ mod grid;
 use std::collections::BTreeSet;
 use std::io;
 
-use campaign::{Campaign, Ended, PathEnd, Replay, Seeds, Summary, Transition};
+use campaign::{Campaign, PathOutcome, Replay, Seeds, StopReason, Summary, Transition};
 use rehearse::upgrade::{OutcomeKind, Table, UnsupportedOperation};
 use releases::Release;
 use serde::Serialize;
@@ -20,11 +20,11 @@ use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
 use crate::output::{join, print_line};
 
-const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
-    (PathEnd::AsAsked, "as requested"),
-    (PathEnd::Stated, "with another expected outcome"),
-    (PathEnd::KnownCause, "for a known cause"),
-    (PathEnd::Unknown, "for no known cause"),
+const OUTCOME_LABELS: [(PathOutcome, &str); 4] = [
+    (PathOutcome::Completed, "as requested"),
+    (PathOutcome::Documented, "with another expected outcome"),
+    (PathOutcome::KnownCause, "for a known cause"),
+    (PathOutcome::Unknown, "for no known cause"),
 ];
 
 fn table(summary: &Summary) -> Table {
@@ -47,14 +47,14 @@ pub(super) fn print_tables(
     args: &ExploreArgs,
     summary: &Summary,
 ) -> io::Result<()> {
-    if summary.ran() > 1 && summary.failed > 0 {
+    if summary.seed_count() > 1 && summary.failed > 0 {
         let seeds = summary.failures.iter().map(|result| result.seed);
         writeln!(console.out, "failing seeds: {}\n", join(seeds, " "))?;
     }
     if args.upgrade.sources_and_targets().is_some() {
         return Ok(());
     }
-    if summary.ran() > 1 {
+    if summary.seed_count() > 1 {
         grid::print(console, &summary.transitions)?;
     }
     if args.beyond {
@@ -71,10 +71,10 @@ pub(super) fn print_tables(
 }
 
 /// The first line of the result.
-fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
+fn headline(args: &ExploreArgs, summary: &Summary, ended: StopReason) -> String {
     let paths = super::page::describe_seed_count(args, summary, ended, "path");
     let failed = summary.failed;
-    let result = if summary.ran() == 0 {
+    let result = if summary.seed_count() == 0 {
         "nothing was checked".to_owned()
     } else if args.baseline.is_some() && failed == 0 {
         super::comparison::headline(summary)
@@ -112,7 +112,7 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
         let table = UpgradeTable::new(summary);
         sections.push(args.upgrade.untested_notes(args.quorum));
         sections.push(table.hazard_lines());
-        sections.extend((summary.ran() > 1).then(|| table.rollback_lines()));
+        sections.extend((summary.seed_count() > 1).then(|| table.rollback_lines()));
     }
     sections.push(FaultCounts::new(summary).line().into_iter().collect());
     sections.retain(|lines| !lines.is_empty());
@@ -122,7 +122,7 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
 pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
-    (summary, ended): (&Summary, Ended),
+    (summary, ended): (&Summary, StopReason),
     failures: &[FailedPath],
 ) -> io::Result<()> {
     let tone = if summary.failed > 0 {
@@ -146,13 +146,13 @@ pub(super) fn print_verdict(
 /// The banner of the HTML report. A known hazard is a warning, so that the page is green only if every path has passed.
 pub(super) fn page_verdict(
     args: &ExploreArgs,
-    (summary, ended): (&Summary, Ended),
+    (summary, ended): (&Summary, StopReason),
     failures: &[FailedPath],
 ) -> viewer::Verdict {
     let status = match summary.failed {
         0 if summary.has_no_verdict()
-            || ended == Ended::Interrupted
-            || summary.ends.times(&PathEnd::KnownCause) > 0 =>
+            || ended == StopReason::Interrupted
+            || summary.ends.times(&PathOutcome::KnownCause) > 0 =>
         {
             viewer::Status::Warning
         }
@@ -253,7 +253,7 @@ pub(super) struct Document<'a> {
     seeds: Seeds,
     ran: u64,
     interrupted: bool,
-    ended: Ended,
+    ended: StopReason,
     #[serde(flatten)]
     ends: Option<ResultCounts>,
     failed: u64,
@@ -270,7 +270,7 @@ pub(super) struct Document<'a> {
 pub(super) fn document<'a>(
     args: &'a ExploreArgs,
     summary: &'a Summary,
-    ended: Ended,
+    ended: StopReason,
 ) -> Document<'a> {
     let table = table(summary);
     let outcomes = table.cells().map(|(beyond, ending, count)| OutcomeCount {
@@ -309,10 +309,10 @@ pub(super) fn document<'a>(
         });
     let is_profile = upgrade.is_none();
     let ends = ResultCounts {
-        as_asked: summary.ends.times(&PathEnd::AsAsked),
-        as_requested: summary.ends.times(&PathEnd::AsAsked),
-        stated: summary.ends.times(&PathEnd::Stated),
-        known_cause: summary.ends.times(&PathEnd::KnownCause),
+        as_asked: summary.ends.times(&PathOutcome::Completed),
+        as_requested: summary.ends.times(&PathOutcome::Completed),
+        stated: summary.ends.times(&PathOutcome::Documented),
+        known_cause: summary.ends.times(&PathOutcome::KnownCause),
     };
     let tables = Tables {
         causes: causes.collect(),
@@ -326,8 +326,8 @@ pub(super) fn document<'a>(
         with: &args.quirks.planted,
         without: &args.quirks.mended,
         seeds: args.seeds,
-        ran: summary.ran(),
-        interrupted: ended == Ended::Interrupted,
+        ran: summary.seed_count(),
+        interrupted: ended == StopReason::Interrupted,
         ended,
         ends: is_profile.then_some(ends),
         failed: summary.failed,

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use campaign::{PathEnd, PathEvent, Summary};
+use campaign::{PathEvent, PathOutcome, Summary};
 use engine::describe::counted;
 use search::upgrade::{Hazard, Outcome, Stage};
 use serde::Serialize;
@@ -124,10 +124,10 @@ impl UpgradeTable {
             .filter(|row| row.is_standard_stage() && row.total() > 0);
         let reversible = tried
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
-        let passed_count = summary.ends.times(&PathEnd::AsAsked);
+        let passed_count = summary.ends.times(&PathOutcome::Completed);
         UpgradeTable {
             passed_count,
-            hazard_count: summary.ran() - passed_count - summary.failed,
+            hazard_count: summary.seed_count() - passed_count - summary.failed,
             hazards,
             last_reversible_step: reversible.last().map(|row| row.after),
             rollbacks,

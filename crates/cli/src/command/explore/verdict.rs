@@ -73,7 +73,7 @@ fn entries<'a>(
             invariant_ids: ids.filter(|id| seen_ids.insert(*id)).collect(),
             seeds: group.seeds,
             causes: &first.known_bugs,
-            likely_causes: &first.probably,
+            likely_causes: &first.likely_causes,
             example: first.known_bugs.is_empty().then_some(&first.what),
             worst: (worst != first).then_some(worst),
             rerun_command: folders

@@ -5,7 +5,7 @@
 
 use std::collections::VecDeque;
 
-use files::config_file::read_named;
+use files::config_file::read_referenced_file;
 
 /// An option that Kafka's storage tool knows.
 struct ToolOption {
@@ -256,7 +256,7 @@ impl Parser {
             if file.is_empty() {
                 break;
             }
-            let content = read_named(&file);
+            let content = read_referenced_file(&file);
             self.bytes += content.as_ref().map_or(0, Vec::len);
             let content = content.filter(|_| self.bytes <= MAX_BYTES);
             let content =

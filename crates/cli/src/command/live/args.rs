@@ -6,7 +6,7 @@ use clap::Args;
 use releases::Release;
 use tracing::level_filters::LevelFilter;
 
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::release_args::{OverrideArgs, release_parser};
 
 const AFTER_HELP: &str = "\
 This is a laboratory tool: PLAINTEXT only, no authorization, and only a part of Kafka's requests. The directory must be formatted, \
@@ -35,7 +35,7 @@ pub struct LiveArgs {
     pub kafka: Option<Release>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// Listen on and connect to other addresses than loopback; anyone who reaches the port can change the metadata
     #[arg(long)]
     pub allow_remote: bool,

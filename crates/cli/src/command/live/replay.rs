@@ -9,9 +9,9 @@ use determinism::Digest;
 use engine::describe::{counted, visible};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
 use engine::run::BugOverrides;
-use files::new_folder::{new_file, not_completed};
+use files::new_folder::{discard_partial_file, new_file};
 use live::recording::{Reader, RecordedStep, RecordingError, Start};
-use node::{Ended, NodeStart};
+use node::{NodeStart, Termination};
 use scenario::Scenario;
 use server::{Input, Server};
 use terminal::console::Tone;
@@ -27,7 +27,7 @@ const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a r
 struct ReplayResult {
     steps: u64,
     hash: Digest,
-    ended: Option<Ended>,
+    ended: Option<Termination>,
     /// The line number and content of the first step whose output differs from the recording.
     difference: Option<(u64, RecordedStep)>,
 }
@@ -50,7 +50,7 @@ pub(super) fn run(
         .file;
     let (start, mut reader) = Reader::open(BufReader::new(file)).map_err(corruption_error)?;
     let files = start.files().map_err(corruption_error)?;
-    let node = node_start(args, &args.quirks.quirks()?, &start).map_err(read_error)?;
+    let node = node_start(args, &args.quirks.overrides()?, &start).map_err(read_error)?;
     let (id, release) = (node.config.node_id(), node.rules.release);
     let mut run = ExternalRun::start(node, &files);
     let result = replay(&mut run, start.server(), &mut reader, args.report.is_some())
@@ -58,7 +58,7 @@ pub(super) fn run(
     if result.steps == 0 && result.difference.is_none() {
         let reason = run
             .machine()
-            .down()
+            .down_reason()
             .map(|down| format!(", because the node does not start: {down}"));
         return Err(read_error(format!("no step{}", reason.unwrap_or_default())).into());
     }
@@ -142,7 +142,7 @@ fn replay(
 ) -> Result<ReplayResult, RecordingError> {
     let mut result = ReplayResult::default();
     if records_states {
-        run.look();
+        run.observe();
     }
     while let Some(recorded) = reader.next_step()? {
         let step = match result.ended {
@@ -153,7 +153,7 @@ fn replay(
         };
         if records_states && let Some(step) = &step {
             if matches!(recorded.input, Input::Run(_)) {
-                run.look();
+                run.observe();
             }
             for message in &step.traffic {
                 let peer = message.peer.unwrap_or(world::ADMINISTRATOR);
@@ -198,5 +198,5 @@ fn write_report(
     report
         .write(&mut out, &[run])
         .and_then(|()| out.flush())
-        .map_err(|error| not_completed(page, &error))
+        .map_err(|error| discard_partial_file(page, &error))
 }

@@ -6,7 +6,7 @@ use determinism::{Rng, Time};
 use disk::{Disk as _, DiskError};
 use invariants::SourceKind;
 use node::NodeConfig;
-use node::external::{Driver, Format, Moment, Output, Runner};
+use node::external::{CommandContext, Driver, FormatCommand, Output, Runner};
 use raft_log::batch::read_batches;
 use releases::{Release, Rules};
 use scenario::action::QuorumKind;
@@ -148,7 +148,7 @@ impl Fixture {
         // All disks have the same directory id, so that a zero checkpoint can be copied to another disk.
         let mut id_source = SeededDraws::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
-        if let Some(driver) = Runner::of(formatter) {
+        if let Some(driver) = Runner::for_release(formatter) {
             let directory_id = id_source.directory_id(DIRECTORY);
             format_with(driver, &config, &request, directory_id, &mut disk)
                 .map_err(format_error)?;
@@ -158,7 +158,7 @@ impl Fixture {
             plan.write(&mut disk, &mut id_source)
                 .expect("a disk without faults can be formatted");
         }
-        disk.settle();
+        disk.sync_all();
         let source = if disk.has_entry(LEGACY_FILE) {
             SourceKind::LegacyFile
         } else {
@@ -187,7 +187,7 @@ impl Fixture {
         fixture.expected_source = state.expected_source();
         let result = fixture.write_state(state, quorum, versions(server));
         result.expect("a write to a disk without faults succeeds");
-        fixture.disk.settle();
+        fixture.disk.sync_all();
         fixture
     }
 
@@ -241,8 +241,8 @@ fn format_with(
     if let Some(name) = &request.release_version {
         arguments.push(format!("--release-version={name}"));
     }
-    let format = Format {
-        moment: Moment {
+    let format = FormatCommand {
+        moment: CommandContext {
             now: Time::ZERO,
             wall_ms: NOW_MS,
             seed: 1,

@@ -179,9 +179,9 @@ impl CellScenario<'_> {
             .found(actual)
             .advice("this is a bug in kraftsim: please report it")
         };
-        let loader = files::loader::Loader::beside(&source.path);
+        let loader = files::loader::Loader::for_scenario(&source.path);
         let report = run::report_on(source, jars, &viewer::options(), loader)
-            .map_err(|problem| mismatch_error(problem.rendered(terminal::Style::Plain)))?;
+            .map_err(|problem| mismatch_error(problem.render(terminal::Style::Plain)))?;
         let actual = outcome_of(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (

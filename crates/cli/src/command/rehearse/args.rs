@@ -11,7 +11,7 @@ use rehearse::verdict;
 use super::assignment::Assignment;
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
-use crate::release_args::QuirkArgs;
+use crate::release_args::OverrideArgs;
 
 /// The upper limit of `--seeds`.
 const MAX_SEEDS: u64 = 10_000;
@@ -44,7 +44,7 @@ pub struct CopiesArgs {
     pub on: Vec<Assignment>,
     /// The bug and rule overrides.
     #[command(flatten)]
-    pub quirks: QuirkArgs,
+    pub quirks: OverrideArgs,
     /// The first seed: it decides delays, elections and pauses between starts
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,

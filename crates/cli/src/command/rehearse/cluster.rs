@@ -1,8 +1,8 @@
 //! Builds the inputs of a verdict from the arguments and the user's files.
 
-use files::collect::Unread;
+use files::collect::UnreadReason;
 use files::given::node_files::NodeFile;
-use files::given::{EntryPointExit, Moment, NotChecked, Subject};
+use files::given::{EntryPointExit, InputNode, Timestamp, UncheckedInput};
 use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
@@ -16,7 +16,7 @@ use super::step_arg::StepArg;
 /// The nodes that the user has supplied, and the plans to rehearse on them.
 pub(in crate::command) struct LoadedCluster {
     /// The configuration and files of each node.
-    pub(in crate::command) sources: Vec<Subject>,
+    pub(in crate::command) sources: Vec<InputNode>,
     pub(in crate::command) inputs: Inputs,
     /// Whether the directories were copied from running nodes.
     pub(super) is_live: bool,
@@ -37,7 +37,7 @@ impl LoadedCluster {
         let plans = plans(copies, steps, &mut sources, &releases)?;
         let not_checked = sources.iter().flat_map(|source| &source.not_checked);
         let unverified_services = not_checked.filter_map(|gap| match gap {
-            NotChecked::HostName { service, .. } => Some(service.clone()),
+            UncheckedInput::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
         let unverified_services: Vec<String> = unverified_services.collect();
@@ -75,7 +75,7 @@ impl LoadedCluster {
 }
 
 /// Returns `copies` with `--now` and `--live-copies` defaulted from the archives of `kraftsim collect`.
-fn with_archive_defaults(copies: &CopiesArgs, sources: &[Subject]) -> CopiesArgs {
+fn with_archive_defaults(copies: &CopiesArgs, sources: &[InputNode]) -> CopiesArgs {
     let collections = || sources.iter().filter_map(|source| source.collection);
     let last_ms = collections().map(|collection| collection.time_ms).max();
     let mut copies = copies.clone();
@@ -83,24 +83,24 @@ fn with_archive_defaults(copies: &CopiesArgs, sources: &[Subject]) -> CopiesArgs
     copies.nodes.now = copies
         .nodes
         .now
-        .or(last_ms.map(|ms| Moment((ms + 999) / 1000 * 1000)));
+        .or(last_ms.map(|ms| Timestamp((ms + 999) / 1000 * 1000)));
     copies.live_copies |= collections().any(|collection| collection.was_running);
     copies
 }
 
-fn unread_folder(reason: Unread) -> UnreadFolder {
+fn unread_folder(reason: UnreadReason) -> UnreadFolder {
     match reason {
-        Unread::SwapFile => UnreadFolder::SwapFile,
-        Unread::OldFormat => UnreadFolder::OldFormat,
-        Unread::WrongChecksum => UnreadFolder::WrongChecksum,
-        Unread::WrongIndex => UnreadFolder::WrongIndex,
+        UnreadReason::SwapFile => UnreadFolder::SwapFile,
+        UnreadReason::OldFormat => UnreadFolder::OldFormat,
+        UnreadReason::WrongChecksum => UnreadFolder::WrongChecksum,
+        UnreadReason::WrongIndex => UnreadFolder::WrongIndex,
         _ => UnreadFolder::Unreadable,
     }
 }
 
 /// Converts a node's files to input for the verdict. `unverified_services` are the Compose services whose host name may not match
 /// their address in the quorum configuration.
-fn node_input(source: &mut Subject, unverified_services: &[String]) -> NodeInput {
+fn node_input(source: &mut InputNode, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut source.segments);
     let unread = std::mem::take(&mut source.unread_folders).into_iter();
@@ -122,14 +122,14 @@ fn node_input(source: &mut Subject, unverified_services: &[String]) -> NodeInput
         node.not_checked.push((gap.name(), gap.to_string()));
         node.assumed
             .extend(gap.is_assumption().then(|| gap.to_string()));
-        if let NotChecked::NoVolume { dir } = gap {
+        if let UncheckedInput::NoVolume { dir } = gap {
             node.without_volume.push(dir.clone());
         }
-        if let NotChecked::UnknownHost { host, service } = gap {
+        if let UncheckedInput::UnknownHost { host, service } = gap {
             node.unknown_hosts.push((host.clone(), service.clone()));
         }
         // The controller of a combined node exits with its broker.
-        node.is_vote_assumed |= matches!(gap, NotChecked::LogDirEntries { .. });
+        node.is_vote_assumed |= matches!(gap, UncheckedInput::LogDirEntries { .. });
     }
     node.exit = source.exit.as_ref().map(early_exit);
     node.cluster_id_variable = source.cluster_id_variable();

@@ -2,7 +2,7 @@
 
 use engine::describe::nodes;
 use rehearse::{
-    CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, level_name, sequence,
+    CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, join_ids, level_name,
 };
 
 /// Describes a phase by its step. `None` is the first start.
@@ -68,8 +68,8 @@ pub(in crate::command) fn facts(
     }
     push_change(
         "voters",
-        previous.map(|facts| sequence(&facts.voters)),
-        sequence(&current.voters),
+        previous.map(|facts| join_ids(&facts.voters)),
+        join_ids(&current.voters),
     );
     Some(parts.join("; "))
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use files::given::node_files::{indexed_log, list, shown_batches};
-use files::given::subject::Subject;
+use files::given::subject::InputNode;
 use files::json;
 use files::json::Secrets;
 use records::NodeId;
@@ -259,7 +259,7 @@ struct InputFiles {
     notes: Vec<String>,
 }
 
-fn input_files(source: &Subject) -> (NodeId, InputFiles) {
+fn input_files(source: &InputNode) -> (NodeId, InputFiles) {
     let files = InputFiles {
         config: source.config_path.clone(),
         files: source
@@ -287,7 +287,7 @@ struct Phase {
     files: ByNode<Vec<File>>,
 }
 
-fn phase(sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
+fn phase(sources: &[InputNode], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
     Phase {
         release: release(phase),
         outcome: phase.verdict.name(),
@@ -324,9 +324,9 @@ fn phase(sources: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
 
 /// A value for each node that has started in this phase.
 fn by_node<T>(
-    sources: &[Subject],
+    sources: &[InputNode],
     phase: &PhaseOutcome,
-    value: impl Fn(&Subject, &NodeOutcome) -> T,
+    value: impl Fn(&InputNode, &NodeOutcome) -> T,
 ) -> ByNode<T> {
     let entries = sources.iter().filter_map(|source| {
         let id = source.node();

@@ -127,7 +127,7 @@ fn write_final_states(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result
                 disk: node.disk.clone(),
             };
             keep::write_node(&state, folder, &format!("ending-{number}/node-{id}"))
-                .map_err(|error| error.of_option("--keep"))?;
+                .map_err(|error| error.to_diagnosis("--keep"))?;
         }
     }
     Ok(())
@@ -142,7 +142,7 @@ pub(super) fn write(
     page: &Page<'_>,
     console: &mut Console,
 ) -> Result<(), Diagnosis> {
-    let write_error = |error: WriteError| error.of_option("--write");
+    let write_error = |error: WriteError| error.to_diagnosis("--write");
     let (reports, verdict) = replays(plans, runs, page, console);
     create_private_folder(dir, "--write", console, |folder| {
         for (node, name, directory) in directories(&plans[0]) {
@@ -226,7 +226,7 @@ fn replays(
             name,
             text: as_scenario(plan, &group.example, &loads),
         };
-        let mut loader = Loader::of_files(&source.path, input_files.clone());
+        let mut loader = Loader::with_files(&source.path, input_files.clone());
         loader.shared = shared.clone();
         let reason = match run::report_on(source, page.jars, &viewer::options(), loader) {
             Ok(report) if report.outcome.hash == group.example.hash => {
@@ -236,7 +236,7 @@ fn replays(
             Ok(_) => "it depends on input that scenarios leave out, such \
                  as a password or an empty directory"
                 .to_owned(),
-            Err(problem) => problem.rendered(terminal::Style::Plain),
+            Err(problem) => problem.render(terminal::Style::Plain),
         };
         let note = format!("outcome {number} cannot be shown as a scenario: {reason}");
         // A closed standard error must not keep the result from being printed.
@@ -248,8 +248,8 @@ fn replays(
 
 fn load(id: NodeId, from: &str, into: &str) -> Command {
     let action = DiskAction::Load {
-        node: Spanned::made(id),
-        path: Spanned::made(from.to_owned()),
+        node: Spanned::unspanned(id),
+        path: Spanned::unspanned(from.to_owned()),
         into: Some(into.to_owned()),
     };
     Command::Action(action.into())
@@ -260,7 +260,7 @@ fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
     let count = run.script.iter().take_while(is_declaration).count();
     let (declarations, actions) = run.script.split_at(count);
     let commands = declarations.iter().chain(loads).chain(actions).cloned();
-    let lines = commands.map(|command| ScenarioLine::Statement(Statement::made(command)));
+    let lines = commands.map(|command| ScenarioLine::Statement(Statement::new(command)));
     let scenario = Scenario {
         lines: lines.collect(),
     };

@@ -5,23 +5,23 @@ use std::io;
 use engine::describe;
 use engine::observer::LogBatches;
 use files::given::node_files::{indexed_log, shown_batches};
-use files::given::subject::Subject;
+use files::given::subject::InputNode;
 use rehearse::PhaseOutcome;
 use terminal::Console;
 
 /// A node's log at the end of a phase, and what it was before.
 struct Log<'a> {
-    source: &'a Subject,
+    source: &'a InputNode,
     batches: LogBatches,
     before: LogBatches,
 }
 
 fn logs<'a>(
-    sources: &'a [Subject],
+    sources: &'a [InputNode],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> Vec<Log<'a>> {
-    let log_of = |source: &'a Subject| {
+    let log_of = |source: &'a InputNode| {
         let id = source.node();
         let earlier = before.and_then(|before| before.nodes.get(&id));
         let old_disk = earlier.map_or(&source.loaded.disk, |node| &node.disk);
@@ -37,7 +37,7 @@ fn logs<'a>(
 /// Prints the leader's log, or the longest, from the first batch that changed in this phase.
 pub(super) fn print(
     console: &mut Console,
-    sources: &[Subject],
+    sources: &[InputNode],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {

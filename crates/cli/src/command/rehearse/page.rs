@@ -5,7 +5,7 @@ use std::io;
 use engine::describe;
 use engine::describe::visible;
 use files::given::node_files::{NodeFile, files};
-use files::given::subject::Subject;
+use files::given::subject::InputNode;
 use invariants::SourceKind;
 use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
@@ -17,7 +17,7 @@ use super::{logs, tool_outputs};
 /// Prints the files that were found, and then the result of each phase.
 pub(super) fn print(
     console: &mut Console,
-    sources: &[Subject],
+    sources: &[InputNode],
     rehearsal: &Rehearsal,
 ) -> io::Result<()> {
     let phases = &rehearsal.phases;
@@ -42,7 +42,7 @@ pub(super) fn print(
     Ok(())
 }
 
-fn print_inputs(console: &mut Console, source: &Subject) -> io::Result<()> {
+fn print_inputs(console: &mut Console, source: &InputNode) -> io::Result<()> {
     let title = console.paint(Tone::Strong, &format!("node {}", source.node()));
     writeln!(console.out, "{title}: {}", visible(&source.config_path))?;
     if source.found.is_empty() {
@@ -83,7 +83,7 @@ fn folder(name: &str) -> &str {
 
 fn print_phase(
     console: &mut Console,
-    sources: &[Subject],
+    sources: &[InputNode],
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
@@ -142,7 +142,7 @@ fn timeout_note(phase: &PhaseOutcome) -> String {
 
 fn print_node(
     console: &mut Console,
-    source: &Subject,
+    source: &InputNode,
     phase: &PhaseOutcome,
     node: &NodeOutcome,
 ) -> io::Result<()> {
@@ -209,7 +209,7 @@ fn describe_bootstrap(activation: &ActivationOutcome) -> String {
 /// Prints the files that the rehearsal created or changed.
 fn print_changed_files(
     console: &mut Console,
-    source: &Subject,
+    source: &InputNode,
     node: &NodeOutcome,
 ) -> io::Result<()> {
     let mut disk = node.disk.clone();

@@ -102,7 +102,7 @@ fn options_in(
     };
     let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(read_error)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
-    let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
+    let lines = files::format_version::content_lines(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
     let node_options = CopiesArgs::augment_args(Command::new("diagnose"));
     let (option_names, node_options) = (long_names(&command), long_names(&node_options));

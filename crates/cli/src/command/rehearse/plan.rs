@@ -5,12 +5,12 @@ mod groups;
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
-use files::given::{Image, Subject, no_such_node};
-use node::{Advertised, NodeConfig};
+use files::given::{Image, InputNode, no_such_node};
+use node::{AdvertisedRouting, NodeConfig};
 use records::NodeId;
 use rehearse::{NodeChanges, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
 use releases::{Release, Rules};
-use scenario::action::{Change, RELEASE_VERSION};
+use scenario::action::{RELEASE_VERSION, UpgradeType};
 use scenario::{Spanned, feature_level, known_feature};
 use terminal::Diagnosis;
 
@@ -25,14 +25,14 @@ const MAX_PERMUTED: usize = 5;
 pub(super) fn plans(
     args: &CopiesArgs,
     step_args: &[StepArg],
-    sources: &mut [Subject],
+    sources: &mut [InputNode],
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
     let nodes = distinct_ids(sources)?;
     let controllers: Vec<NodeId> = sources
         .iter()
         .filter(|source| source.server().has_role(ProcessRole::Controller))
-        .map(Subject::node)
+        .map(InputNode::node)
         .collect();
     if controllers.is_empty() {
         return Err(Diagnosis::new("no node is a controller")
@@ -43,7 +43,7 @@ pub(super) fn plans(
     let mut plan = Plan::new(planned_nodes(args, sources, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
-    plan.quirks = args.quirks.quirks()?;
+    plan.quirks = args.quirks.overrides()?;
     let mut builder = StepBuilder {
         first_start: &plan,
         releases_before_roll: None,
@@ -92,8 +92,8 @@ pub(super) fn plans(
 }
 
 /// The node ids. Fails if two configurations have the same id.
-fn distinct_ids(sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
-    let nodes: Vec<NodeId> = sources.iter().map(Subject::node).collect();
+fn distinct_ids(sources: &[InputNode]) -> Result<Vec<NodeId>, Diagnosis> {
+    let nodes: Vec<NodeId> = sources.iter().map(InputNode::node).collect();
     for (at, node) in nodes.iter().enumerate() {
         if let Some(first) = nodes[..at].iter().position(|other| other == node) {
             return Err(
@@ -112,7 +112,7 @@ fn distinct_ids(sources: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
 /// The nodes with their initial releases.
 fn planned_nodes(
     args: &CopiesArgs,
-    sources: &[Subject],
+    sources: &[InputNode],
     nodes: &[NodeId],
 ) -> Result<Vec<PlannedNode>, Diagnosis> {
     let releases = assign(nodes, &BTreeMap::new(), &args.on)?;
@@ -137,7 +137,7 @@ struct StepBuilder<'a> {
     first_start: &'a Plan,
     nodes: &'a [NodeId],
     controllers: &'a [NodeId],
-    sources: &'a mut [Subject],
+    sources: &'a mut [InputNode],
     image: Option<Image>,
     rules: &'a [Rules],
     /// The release of each node after the steps so far.
@@ -219,12 +219,14 @@ impl StepBuilder<'_> {
                     .expected(format!("node.id={id}"))
                     .found(format!("node.id={}", config.node_id)));
                 }
-                let config = NodeConfig::new(config).with_advertised(Advertised::AlsoMapped);
+                let config = NodeConfig::new(config).with_advertised(AdvertisedRouting::AlsoMapped);
                 self.pending_configs.insert(*id, config);
                 return Ok(());
             }
-            StepArg::Upgrade(feature, level) => feature_step(feature, level, Change::Upgrade)?,
-            StepArg::Downgrade(feature, level) => feature_step(feature, level, Change::Downgrade)?,
+            StepArg::Upgrade(feature, level) => feature_step(feature, level, UpgradeType::Upgrade)?,
+            StepArg::Downgrade(feature, level) => {
+                feature_step(feature, level, UpgradeType::Downgrade)?
+            }
             StepArg::Location(_) => return Ok(()),
             StepArg::Unsafe => return self.unsafe_downgrade(),
             StepArg::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
@@ -351,8 +353,8 @@ impl StepBuilder<'_> {
 
     fn unsafe_downgrade(&mut self) -> Result<(), Diagnosis> {
         match self.steps.last_mut() {
-            Some(Step::UpdateFeature { change, .. }) if *change == Change::Downgrade => {
-                *change = Change::UnsafeDowngrade;
+            Some(Step::UpdateFeature { change, .. }) if *change == UpgradeType::Downgrade => {
+                *change = UpgradeType::UnsafeDowngrade;
                 Ok(())
             }
             _ => Err(Diagnosis::new("--unsafe must follow a downgrade")
@@ -382,13 +384,13 @@ impl StepBuilder<'_> {
     }
 }
 
-fn feature_step(feature: &str, level: &str, change: Change) -> Result<Step, Diagnosis> {
+fn feature_step(feature: &str, level: &str, change: UpgradeType) -> Result<Step, Diagnosis> {
     let name_check = match feature {
         RELEASE_VERSION => Ok(()),
         _ => known_feature(feature, &(0..0)),
     };
     let parsed_level =
-        name_check.and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
+        name_check.and_then(|()| feature_level(feature, &Spanned::unspanned(level.to_owned())));
     let level = parsed_level.map_err(|problem| {
         let error = Diagnosis::new(problem.message);
         match problem.suggestion {

@@ -7,7 +7,7 @@ use engine::describe::counted;
 use indicatif::ProgressBar;
 use records::NodeId;
 use rehearse::{
-    Inventory, Plan, Rehearsal, RollbackCheck, RunKey, Timings, crash_points, first_leader,
+    Inventory, Plan, Rehearsal, RollbackCheck, RunKey, RunResults, crash_points, first_leader,
     rehearse_against,
 };
 use terminal::{Diagnosis, progress_bar, until_interrupted};
@@ -25,7 +25,7 @@ pub(in crate::command) struct Runs {
     /// The run under the first seed.
     pub(in crate::command) first: Rehearsal,
     /// The results of each plan that started before Ctrl-C.
-    pub(in crate::command) per_plan: Vec<Timings>,
+    pub(in crate::command) per_plan: Vec<RunResults>,
     /// The number of seeds, if it is lower than the default.
     pub(in crate::command) reduced_seeds: Option<u64>,
 }
@@ -142,7 +142,7 @@ impl<'a> Runner<'a> {
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|reduced| *reduced < keys.len() as u64);
         let per_plan = groups.iter().enumerate().map(|(at, (plan, keys))| {
-            let mut results = Timings::of((at == 0).then(|| first.clone()));
+            let mut results = RunResults::of((at == 0).then(|| first.clone()));
             let end = reduced_seeds.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
             self.run_all(plan, &keys[results.count()..end], &mut results);
             results
@@ -156,7 +156,7 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs the keys in batches of one per job, to bound memory, and adds the results in order.
-    fn run_all(&self, plan: &Plan, keys: &[RunKey], results: &mut Timings) {
+    fn run_all(&self, plan: &Plan, keys: &[RunKey], results: &mut RunResults) {
         for keys in keys.chunks(self.jobs.count()) {
             let runs = self.jobs.map(keys.to_vec(), |key| {
                 self.run_once(plan, key, RollbackCheck::NotTried)
@@ -210,9 +210,9 @@ impl<'a> Runner<'a> {
 }
 
 impl rehearse::recovery::Runner for Runner<'_> {
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<RunResults> {
         self.bar.inc_length(count);
-        let mut results = Timings::default();
+        let mut results = RunResults::default();
         for chunk in (0..count).collect::<Vec<_>>().chunks(self.jobs.count()) {
             let runs = self.jobs.map(chunk.to_vec(), run);
             runs.into_iter().flatten().for_each(|run| results.add(run));

@@ -3,8 +3,8 @@
 use protocol::controller::Execution;
 use records::NodeId;
 use scenario::action::{
-    Change, ClientAction, DiskAction, Format, FormatVoters, Formatted, MetadataRequest,
-    NodeSelector, Nodes, ProcessAction,
+    ClientAction, DiskAction, Format, FormatVoters, MetadataRequest, NodeSelector, Nodes,
+    ProcessAction, ReformatPolicy, UpgradeType,
 };
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Spanned, parse_command};
@@ -82,10 +82,10 @@ fn disk_step(action: &DiskAction) -> Result<StepArg, String> {
     let plain = Format {
         nodes: format.nodes.clone(),
         formatted: format.formatted,
-        ..Format::plain([], format.release, voters)
+        ..Format::new([], format.release, voters)
     };
     match (*format == plain, format.formatted, format.release) {
-        (true, Some(Formatted::Again), None) => Ok(StepArg::Reformat(id)),
+        (true, Some(ReformatPolicy::Again), None) => Ok(StepArg::Reformat(id)),
         (true, None, release) => Ok(StepArg::Format(id, release)),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }
@@ -110,9 +110,9 @@ fn request_steps(request: ClientAction) -> Result<Vec<StepArg>, String> {
             change,
             execution: Execution::Apply,
         } => match change {
-            Change::Upgrade => vec![StepArg::Upgrade(feature.value, level.value)],
-            Change::Downgrade => vec![StepArg::Downgrade(feature.value, level.value)],
-            Change::UnsafeDowngrade => vec![
+            UpgradeType::Upgrade => vec![StepArg::Upgrade(feature.value, level.value)],
+            UpgradeType::Downgrade => vec![StepArg::Downgrade(feature.value, level.value)],
+            UpgradeType::UnsafeDowngrade => vec![
                 StepArg::Downgrade(feature.value, level.value),
                 StepArg::Unsafe,
             ],

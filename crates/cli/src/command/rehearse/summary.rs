@@ -4,11 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, visible};
 use files::given::node_files::NodeFile;
-use files::given::subject::Subject;
+use files::given::subject::InputNode;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
-use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
-use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, Timings};
+use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, run_noun};
+use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, RunResults};
 use terminal::console::Tone;
 
 use super::cluster::LoadedCluster;
@@ -154,7 +154,7 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     let mut problems: Vec<&Problem> = verdict
         .problems
         .iter()
-        .filter(|problem| problem.kind.is_on_top())
+        .filter(|problem| problem.kind.is_top_level())
         .collect();
     problems.sort_by_key(|problem| !is_fault(&problem.kind));
     let (mut lines, mut damaged) = (Vec::new(), 0);
@@ -203,7 +203,7 @@ pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
 }
 
 /// A note about `bootstrap.checkpoint` files that no activation has used, because the log was not empty.
-fn unused_bootstrap_files(sources: &[Subject], results: &Timings) -> Option<SummaryLine> {
+fn unused_bootstrap_files(sources: &[InputNode], results: &RunResults) -> Option<SummaryLine> {
     let examples = results.endings.iter().map(|group| &group.example);
     let nodes = examples
         .flat_map(|run| &run.phases)
@@ -213,8 +213,12 @@ fn unused_bootstrap_files(sources: &[Subject], results: &Timings) -> Option<Summ
     if activations.any(|activation| !activation.records.is_empty()) {
         return None;
     }
-    let has_file = |source: &&Subject| source.found.iter().any(NodeFile::is_legacy_file);
-    let nodes: Vec<NodeId> = sources.iter().filter(has_file).map(Subject::node).collect();
+    let has_file = |source: &&InputNode| source.found.iter().any(NodeFile::is_legacy_file);
+    let nodes: Vec<NodeId> = sources
+        .iter()
+        .filter(has_file)
+        .map(InputNode::node)
+        .collect();
     let text = format!(
         "bootstrap.checkpoint of {} is unused, since the metadata log has content",
         describe::nodes(&nodes)
@@ -252,7 +256,7 @@ impl PhaseSummary {
         };
         lines.extend(
             problems()
-                .filter(|problem| !problem.kind.is_on_top())
+                .filter(|problem| !problem.kind.is_top_level())
                 .flat_map(lines_of),
         );
         if index > 0 && problems().any(|problem| problem.kind.is_loss()) {
@@ -287,7 +291,7 @@ impl PhaseSummary {
 }
 
 /// The faults and error responses of a phase. Each line appears once, with the number of runs that have it.
-fn faults(results: &Timings, index: usize) -> Vec<SummaryLine> {
+fn faults(results: &RunResults, index: usize) -> Vec<SummaryLine> {
     let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
     for group in &results.endings {
         for new in phase_problems(&group.example.phases[index]) {
@@ -365,8 +369,8 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
 }
 
 /// Describes which controller is active, with the number of runs for each if the runs differ.
-fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) -> String {
-    let (total, unit) = (results.count(), unit(results));
+fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &RunResults) -> String {
+    let (total, unit) = (results.count(), run_noun(results));
     let name = |id: Option<NodeId>| match id {
         Some(id) => format!("node {id}"),
         None => "no controller".to_owned(),
@@ -389,7 +393,7 @@ fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) 
 }
 
 /// If there are several kinds of outcome, lists each with its count and a way to reproduce it.
-fn outcomes(results: &Timings) -> Vec<String> {
+fn outcomes(results: &RunResults) -> Vec<String> {
     let mut kinds: Vec<(&str, usize, &RunGroup)> = Vec::new();
     for group in &results.endings {
         let (text, count) = (describe_outcome(&group.example), group.runs.len());

@@ -77,7 +77,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
             if report.inserted.is_some() || !report.scenario.has_transcript() {
                 outcome.ignore_transcript();
             }
-            outcome.excuse_timing(&baseline_scenario, &mut |path| {
+            outcome.remove_timing_mismatches(&baseline_scenario, &mut |path| {
                 report.loaded.get(path).cloned().ok_or_else(String::new)
             });
             failures(&outcome)

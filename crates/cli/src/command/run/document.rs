@@ -3,7 +3,7 @@
 use engine::judge::{JudgedViolation, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
 use files::json;
-use scenario::{Place, Problem};
+use scenario::{LineColumn, Problem};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
@@ -149,7 +149,7 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         .iter()
         .map(|command| locate(&command.problem, text, Some(command.is_refusal())));
     let mismatches = outcome.mismatches.iter().map(|mismatch| Mismatch {
-        line: Place::of(text, mismatch.span.start).line,
+        line: LineColumn::from_offset(text, mismatch.span.start).line,
         command: text[mismatch.span.clone()].to_owned(),
         expected: &mismatch.expected,
         printed: &mismatch.printed,
@@ -234,7 +234,7 @@ struct ProblemDocument {
 }
 
 fn locate(problem: &Problem, text: &str, refused: Option<bool>) -> ProblemDocument {
-    let Place { line, column } = problem.place(text);
+    let LineColumn { line, column } = problem.position(text);
     ProblemDocument {
         line,
         column,

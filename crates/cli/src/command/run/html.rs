@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use files::json::Secrets;
-use files::new_folder::{Access, not_completed};
+use files::new_folder::{Access, discard_partial_file};
 use terminal::{Diagnosis, Exit};
 use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
 
@@ -51,7 +51,7 @@ impl PageOptions<'_> {
         };
         let mut out = BufWriter::new(access.new_file(path, "--report")?);
         let result = write(&mut out, reports, self).and_then(|()| out.flush());
-        result.map_err(|error| not_completed(path, &error))?;
+        result.map_err(|error| discard_partial_file(path, &error))?;
         Ok(access)
     }
 
@@ -91,7 +91,7 @@ fn repeat_command(command_line: &[String]) -> String {
 fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>) -> io::Result<()> {
     let texts = reports.iter().map(|report| match options.secrets {
         Secrets::Shown => report.source.text.clone(),
-        Secrets::Redacted => report.source.shown(),
+        Secrets::Redacted => report.source.masked_text(),
     });
     let texts: Vec<String> = texts.collect();
     let recordings = reports.iter().zip(&texts).map(|(report, text)| Recording {

@@ -88,7 +88,7 @@ fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
     let name = stem
         .to_str()
         .ok_or_else(|| invalid("its name is not UTF-8".to_owned()))?;
-    disk::path::below(name)
+    disk::path::sanitize_relative(name)
         .map_err(|problem| invalid(format!("its folder would have {problem}")))?;
     if name.contains(',') {
         return Err(invalid(format!("its folder would have {COMMA_PROBLEM}")));
@@ -158,7 +158,7 @@ fn names(directories: &[String]) -> BTreeMap<String, String> {
             .trim_matches('/')
             .replace('/', "-");
         let is_usable = |name: &str| {
-            disk::path::below(name).is_ok_and(|path| path == name)
+            disk::path::sanitize_relative(name).is_ok_and(|path| path == name)
                 && name != CONFIG_FILE
                 && !name.contains(',')
                 && !names.values().any(|taken| taken == name)

@@ -7,10 +7,10 @@ use engine::describe::{counted, visible};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::observer::{ActivationRow, JournalEvent};
 use engine::playback::Mismatch;
-use files::problems::rendered;
+use files::problems::render;
 use files::scenarios::ScenarioText;
 use invariants::SourceKind;
-use scenario::{Place, Problem};
+use scenario::{LineColumn, Problem};
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
@@ -213,9 +213,10 @@ pub(crate) fn print_warnings(
     source: &ScenarioText,
     warnings: &[Problem],
 ) -> std::io::Result<()> {
-    let (name, text) = (visible(&source.name), source.shown());
+    let (name, text) = (visible(&source.name), source.masked_text());
     warnings.iter().try_for_each(|warning| {
-        let (Place { line, .. }, message) = (warning.place(&text), visible(&warning.message));
+        let (LineColumn { line, .. }, message) =
+            (warning.position(&text), visible(&warning.message));
         writeln!(console.err, "{name}:{line}: warning: {message}")
     })
 }
@@ -256,7 +257,7 @@ pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result
     print_warnings(console, &report.source, &report.outcome.warnings)?;
     print_seed_warnings(console, report)?;
     for failure in &report.outcome.failures {
-        let failure = rendered(name, text, failure, console.style);
+        let failure = render(name, text, failure, console.style);
         write!(console.out, "{failure}")?;
     }
     print_violations(console, report)?;
@@ -428,7 +429,7 @@ fn print_diff(
     text: &str,
     mismatch: &Mismatch,
 ) -> Result<(), CommandError> {
-    let Place { line, .. } = Place::of(text, mismatch.span.start);
+    let LineColumn { line, .. } = LineColumn::from_offset(text, mismatch.span.start);
     let command = visible(&text[mismatch.span.clone()]);
     let message = if mismatch.expected.is_empty() {
         "printed lines that are not in the scenario"

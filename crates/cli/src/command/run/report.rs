@@ -6,10 +6,10 @@ use campaign::runs_hash::RunsHash;
 use engine::describe::{shell, visible};
 use engine::judge::Checks;
 use engine::observer::JournalEntry;
-use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, converted};
+use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, convert_scenario};
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
-use scenario::{Problem, Scenario, versioned};
+use scenario::{Problem, Scenario, with_version_line};
 
 use crate::command::outcomes::{self, Row, Tally};
 
@@ -116,7 +116,7 @@ impl RunReport {
     pub(crate) fn file_text(&self) -> String {
         let text = &self.source.text;
         to_current_version(text, &self.options, &self.loaded, Refusals::Allowed)
-            .unwrap_or_else(|| versioned(&self.blessed()))
+            .unwrap_or_else(|| with_version_line(&self.blessed()))
     }
 
     /// The command that repeats the run with one seed of `--seeds`.
@@ -153,7 +153,7 @@ impl RunReport {
     /// An entry of the journal in the wording of the scenario's version.
     pub(crate) fn describe(&self, entry: &JournalEntry) -> String {
         entry
-            .worded(self.scenario.demands_effects())
+            .transcript_line(self.scenario.requires_effects())
             .unwrap_or_else(|| entry.to_string())
     }
 
@@ -162,7 +162,7 @@ impl RunReport {
         if self.secrets == Secrets::Shown {
             self.source.text.clone()
         } else {
-            self.source.shown()
+            self.source.masked_text()
         }
     }
 
@@ -241,12 +241,12 @@ fn to_current_version(
     refusals: Refusals,
 ) -> Option<String> {
     let options = Options {
-        detail: world::Detail::default(),
+        detail: world::TraceOptions::default(),
         states: States::Ignored,
         ..options.clone()
     };
     let mut load = |path: &str| loaded.get(path).cloned().ok_or_else(String::new);
-    converted(text, &options, refusals, &mut load).ok()
+    convert_scenario(text, &options, refusals, &mut load).ok()
 }
 
 /// The hash of one or several scenarios.
@@ -266,12 +266,12 @@ pub(crate) fn reproducer(
     options: &Options,
     loaded: &BTreeMap<String, Files>,
 ) -> String {
-    let refusals = if original.demands_effects() {
+    let refusals = if original.requires_effects() {
         Refusals::OfRequestsFail
     } else {
         Refusals::Allowed
     };
-    to_current_version(text, options, loaded, refusals).unwrap_or_else(|| versioned(text))
+    to_current_version(text, options, loaded, refusals).unwrap_or_else(|| with_version_line(text))
 }
 
 /// A copy of `source` with its text replaced.

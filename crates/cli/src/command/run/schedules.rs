@@ -6,7 +6,7 @@ use campaign::Seeds;
 use campaign::jobs::Jobs;
 use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::{Problem, Scenario};
-use search::Repeatable;
+use search::ScenarioInputs;
 use terminal::Diagnosis;
 
 use super::report::{RunReport, SeedFailure, SeedRuns};
@@ -119,7 +119,7 @@ pub(super) fn rerun(
 
 /// Runs one seed. Returns its failure, if any, and its outcome, which is `None` if a command cannot be executed.
 fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<ScenarioOutcome>) {
-    let describe = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
+    let describe = |problem: &Problem| problem.clone().with_line(&report.source.text).to_string();
     let scenario = report.scenario.with_schedule(seed);
     let mut outcome = match rerun(report, &scenario, &report.options) {
         Ok(outcome) => outcome,
@@ -131,7 +131,7 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     // Drop the large fields, because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     let judgement = &mut outcome.judgement;
-    Repeatable::new(&scenario, &report.options, &report.loaded)
+    ScenarioInputs::new(&scenario, &report.options, &report.loaded)
         .attribute(judgement, outcome.events);
     let violation = judgement
         .first_failure()
@@ -147,9 +147,11 @@ pub(super) fn ignore_timing_mismatches(report: &mut RunReport) {
         return;
     }
     let mut load = |path: &str| report.loaded.get(path).cloned().ok_or_else(String::new);
-    let mismatches = report.outcome.excuse_timing(&report.scenario, &mut load);
-    let lines = mismatches
-        .iter()
-        .map(|mismatch| scenario::Place::of(&report.source.text, mismatch.span.start).line);
+    let mismatches = report
+        .outcome
+        .remove_timing_mismatches(&report.scenario, &mut load);
+    let lines = mismatches.iter().map(|mismatch| {
+        scenario::LineColumn::from_offset(&report.source.text, mismatch.span.start).line
+    });
     report.timing_lines = lines.collect();
 }

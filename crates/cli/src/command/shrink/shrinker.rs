@@ -6,7 +6,9 @@ use campaign::jobs::Jobs;
 use engine::TrialEnd;
 use engine::playback::Options;
 use scenario::{Problem, Scenario};
-use search::{FirstOf, Given, Repeatable, Shrunk, one_by_one, shrink_until};
+use search::{
+    FindFirst, InputFiles, ScenarioInputs, ShrunkScenario, find_sequentially, shrink_until,
+};
 use terminal::progress_bar;
 
 /// A search for a shorter scenario. It stops after `max_events` simulated events, at Ctrl-C, or at `deadline`.
@@ -27,13 +29,13 @@ impl Shrinker<'_> {
     }
 
     /// Runs `search` with a progress bar, and gives it a function that tests candidates in parallel.
-    pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FirstOf<'_>) -> T) -> T {
+    pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FindFirst<'_>) -> T) -> T {
         let progress = progress_bar(0, "{msg}, {elapsed}");
         progress.set_message(self.message.clone());
         let result = search(&|count, fails| {
             progress.tick();
             self.jobs
-                .first_of(count, &|at| !self.should_stop() && fails(at))
+                .find_first(count, &|at| !self.should_stop() && fails(at))
         });
         progress.finish_and_clear();
         result
@@ -43,22 +45,22 @@ impl Shrinker<'_> {
     pub(crate) fn run(
         &self,
         scenario: &Scenario,
-        loaded: &Given,
+        loaded: &InputFiles,
         (target, bugs): (TrialEnd, &[&str]),
-    ) -> Result<Option<Shrunk>, Problem> {
+    ) -> Result<Option<ShrunkScenario>, Problem> {
         let shrunk = self.with_progress(|first_of| {
             shrink_until(scenario, target, loaded, first_of, self.max_events)
         });
-        let has_same_cause = |shrunk: &Shrunk| {
-            let causes =
-                Repeatable::new(&shrunk.scenario, &Options::default(), loaded).causes_of(target);
+        let has_same_cause = |shrunk: &ShrunkScenario| {
+            let causes = ScenarioInputs::new(&shrunk.scenario, &Options::default(), loaded)
+                .causes_of(target);
             causes.is_some_and(|causes| {
                 causes.len() == bugs.len() && causes.iter().all(|bug| bugs.contains(bug))
             })
         };
         match shrunk? {
             Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_until(scenario, target, loaded, &one_by_one, 0)
+                shrink_until(scenario, target, loaded, &find_sequentially, 0)
             }
             shrunk => Ok(shrunk),
         }

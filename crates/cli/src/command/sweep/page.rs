@@ -35,7 +35,7 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
     if results.planned == 0 {
         let reason = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
         print_line(console, Tone::Bad, reason)?;
-    } else if let Some(id) = results.sweep.unreached() {
+    } else if let Some(id) = results.sweep.unmet_liveness_property() {
         let note = &format!(
             "the cluster does not recover even without a fault ({id}), so that is not checked"
         );
@@ -128,7 +128,7 @@ pub(super) fn document(
     Document {
         file: &results.source.name,
         without_fault: &results.sweep.without.text,
-        unreached_without_fault: results.sweep.unreached(),
+        unreached_without_fault: results.sweep.unmet_liveness_property(),
         endings: rows.collect(),
         outcomes: results.outcome_rows(),
         checks: checks::document(&results.outcomes.checks),

@@ -7,7 +7,7 @@ use engine::describe::visible;
 use engine::judge::Status;
 use files::scenarios::ScenarioText;
 use releases::Release;
-use scenario::{Place, Problem, Scenario};
+use scenario::{LineColumn, Problem, Scenario};
 use search::{Sweep, SweepPoint, SweepTrial};
 use terminal::progress_bar;
 
@@ -138,7 +138,7 @@ impl<'a> Results<'a> {
     /// The command that repeats a run.
     pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
-        let line = |position| Place::of(text, position).line;
+        let line = |position| LineColumn::from_offset(text, position).line;
         let end = trial
             .recovery_position
             .map_or(text.lines().count() + 1, line);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::{Digest, Rng, Time};
 use records::NodeId;
 use scenario::action::ClientAction;
-use scenario::verbs::judging::Judging;
+use scenario::verbs::judging::Assertion;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Problem, parse, parse_command};
 
@@ -127,7 +127,7 @@ struct Sample {
 
 fn condition(text: &str) -> Condition {
     match parse_command(&format!("never {text}")) {
-        Ok(Command::Judging(Judging::Never(condition))) => condition,
+        Ok(Command::Judging(Assertion::Never(condition))) => condition,
         other => panic!("{text}: {other:?}"),
     }
 }
@@ -206,7 +206,7 @@ impl Comparison {
             };
             if actual != expected || run.holds(condition) != (expected == Some(true)) {
                 self.mismatches.entry(template).or_insert_with(|| {
-                    let (now, state) = (run.now(), run.found(condition));
+                    let (now, state) = (run.now(), run.explain(condition));
                     format!(
                         "seed {seed} at {now}: `{text}` is {actual:?} and not {expected:?}: {state}"
                     )
@@ -279,7 +279,7 @@ impl Watcher<'_> {
 
     fn watch(&mut self, run: &mut Run, condition: Condition) {
         let span = self.never.len()..usize::MAX;
-        let command = Command::Judging(Judging::Never(condition.clone()));
+        let command = Command::Judging(Assertion::Never(condition.clone()));
         self.agent.command(run, &command, &span).unwrap();
         self.never.push((condition, None));
     }
@@ -299,14 +299,17 @@ impl Watcher<'_> {
             }
             // The journal could not tell the responses to two equal requests apart.
             Command::Action(Action::Client(request))
-                if run.world().unanswered() > 0 && self.requests.contains(request) => {}
+                if run.world().pending_admin_requests() > 0 && self.requests.contains(request) => {}
             Command::Action(Action::Client(request)) => {
                 self.requests.push(request.clone());
-                let (open, entries) = (run.world().unanswered(), run.observer().journal().len());
+                let (open, entries) = (
+                    run.world().pending_admin_requests(),
+                    run.observer().journal().len(),
+                );
                 self.last_request = Some((request.to_string(), entries));
                 self.agent.command(run, command, span)?;
                 self.last_request
-                    .take_if(|_| run.world().unanswered() == open);
+                    .take_if(|_| run.world().pending_admin_requests() == open);
             }
             Command::Action(_) => self.agent.command(run, command, span)?,
             // Other commands are skipped, because they could advance time without a comparison.

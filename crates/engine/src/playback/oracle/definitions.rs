@@ -3,14 +3,14 @@
 
 use config::ProcessRole::{Broker, Controller};
 use image::MetadataImage;
-use node::{BrokerState, Ended, Node, RegistrationState, Thread};
+use node::{BrokerState, Node, RegistrationState, Termination, Thread};
 use raft::Role;
 use raft_log::batch::Batch;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Condition, Count, Fact, On, Quantifier, Sense};
-use world::{Down, Machine};
+use scenario::condition::{Condition, Count, Fact, OnNode, Polarity, Quantifier};
+use world::{DownReason, Machine};
 
 use super::contents::{
     admits, batches, feature_level, has_entity, is_in_isrs, is_in_transaction, loaded_image,
@@ -68,7 +68,9 @@ fn is_registered(node: &Node) -> bool {
 }
 
 fn has_exited(machine: &Machine, text: Option<&str>) -> bool {
-    let Some(exit @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) = machine.down() else {
+    let Some(exit @ (DownReason::Refused(_) | DownReason::Ended(Termination::Fault { .. }))) =
+        machine.down_reason()
+    else {
         return false;
     };
     exit.to_string().contains(text.unwrap_or_default())
@@ -84,8 +86,8 @@ pub(super) struct Reference<'a> {
 impl<'a> Reference<'a> {
     pub(super) fn value(&self, condition: &Condition) -> Value {
         and(condition.clauses.iter().map(|clause| match clause.sense {
-            Sense::Holds => self.fact(&clause.fact),
-            Sense::HoldsNot => not(self.fact(&clause.fact)),
+            Polarity::Holds => self.fact(&clause.fact),
+            Polarity::HoldsNot => not(self.fact(&clause.fact)),
         }))
     }
 
@@ -137,16 +139,20 @@ impl<'a> Reference<'a> {
             Fact::Partitions(state, count) => {
                 Some(admits(*count, partitions(self.loaded_image()?, *state)))
             }
-            Fact::Answered => Some(self.run.world().unanswered() == 0),
+            Fact::Answered => Some(self.run.world().pending_admin_requests() == 0),
             Fact::Response(code) => Some(self.response()? == code),
             Fact::Epoch(count) => Some(admits(
                 *count,
                 self.running().map(Node::epoch).max()?.into(),
             )),
-            Fact::Quantified(Quantifier::Any, fact) => not(self
-                .each(&scenario::group::nodes_of(fact)?, |machine| {
-                    not(self.fact(&scenario::group::about(fact, Nodes::one(machine.id()))))
-                })),
+            Fact::Quantified(Quantifier::Any, fact) => {
+                not(self.each(&scenario::group::nodes_of(fact)?, |machine| {
+                    not(self.fact(&scenario::group::with_nodes(
+                        fact,
+                        Nodes::single(machine.id()),
+                    )))
+                }))
+            }
             Fact::Quantified(_, fact) => self.fact(fact),
             Fact::LeaderUnchanged => self.is_leader_unchanged(),
             other => self.content(other),
@@ -188,7 +194,7 @@ impl<'a> Reference<'a> {
                 let mut disk = machine.disk().clone();
                 disk.disarm();
                 disk.recover();
-                Some(disk.look(&path).is_some() || disk::Disk::list(&mut disk, &path).is_ok())
+                Some(disk.peek(&path).is_some() || disk::Disk::list(&mut disk, &path).is_ok())
             }),
             Fact::SameLog(nodes) => self.all_equal(nodes, |machine| Some(batches(machine))),
             Fact::SameImage(nodes) => {
@@ -293,7 +299,7 @@ impl<'a> Reference<'a> {
     }
 
     /// Tests the selected nodes, or the leader if there is no selector.
-    fn on(&self, on: &On, test: impl Fn(&'a Machine) -> Value) -> Value {
+    fn on(&self, on: &OnNode, test: impl Fn(&'a Machine) -> Value) -> Value {
         self.all(
             &[on.as_ref()
                 .map_or(NodeSelector::Leader, |selector| selector.value)],
@@ -302,7 +308,7 @@ impl<'a> Reference<'a> {
     }
 
     /// Tests the selected nodes, or every running node if there is no selector.
-    fn on_running(&self, on: &On, test: impl Fn(&Node) -> Value) -> Value {
+    fn on_running(&self, on: &OnNode, test: impl Fn(&Node) -> Value) -> Value {
         if on.is_some() {
             return self.on(on, |machine| test(machine.node()?));
         }
@@ -310,14 +316,14 @@ impl<'a> Reference<'a> {
         and(self.running().map(test))
     }
 
-    fn selected_or_any(&self, on: &On, test: fn(&Node) -> bool) -> Value {
+    fn selected_or_any(&self, on: &OnNode, test: fn(&Node) -> bool) -> Value {
         match on {
             Some(_) => self.on(on, |machine| Some(machine.node().is_some_and(test))),
             None => Some(self.running().any(test)),
         }
     }
 
-    fn activation(&self, on: &On, test: impl Fn(&ActivationRow) -> bool) -> Value {
+    fn activation(&self, on: &OnNode, test: impl Fn(&ActivationRow) -> bool) -> Value {
         let machines = self.select(
             on.as_ref()
                 .map_or(NodeSelector::All, |selector| selector.value),
@@ -348,7 +354,7 @@ impl<'a> Reference<'a> {
         }
     }
 
-    fn metadata_version(&self, expected: Option<&String>, on: &On) -> Value {
+    fn metadata_version(&self, expected: Option<&String>, on: &OnNode) -> Value {
         self.on_running(on, |node| {
             let level = node
                 .image()
@@ -356,14 +362,17 @@ impl<'a> Reference<'a> {
                 .metadata_version()
                 .map(|version| version.0);
             let named = |name: &String| {
-                scenario::feature_level("metadata.version", &scenario::Spanned::made(name.clone()))
-                    .ok()
+                scenario::feature_level(
+                    "metadata.version",
+                    &scenario::Spanned::unspanned(name.clone()),
+                )
+                .ok()
             };
             Some(level.is_some() && expected.is_none_or(|name| named(name) == level))
         })
     }
 
-    fn records(&self, name: &str, count: Count, on: &On) -> Value {
+    fn records(&self, name: &str, count: Count, on: &OnNode) -> Value {
         self.on(on, |machine| {
             let end = machine
                 .node()

@@ -7,7 +7,7 @@ use scenario::action::{
     Declaration, DiskAction, MachineAction, MessageKind, NetworkAction, PowerLoss, ProcessAction,
 };
 use scenario::{Action, Command, Problem, parse, parse_command};
-use world::{Detail, Direction, DiskState, Machine, TraceEvent};
+use world::{Direction, DiskState, Machine, TraceEvent, TraceOptions};
 
 use super::generator::{ROUND_ROBIN_COUNT, round_robin_lines, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
@@ -36,17 +36,17 @@ struct Observations {
 /// Fingerprints the disk and network state, which commands can change without causing an event.
 fn state(run: &Run) -> u128 {
     let (mut hasher, network) = (Fingerprint::default(), run.world().network());
-    hasher.add(&network.is_whole());
+    hasher.add(&network.is_healthy());
     for machine in run.world().machines() {
         let (disk, from) = (machine.disk(), machine.id());
-        hasher.add(&(disk.armed(), disk.disk_state()));
+        hasher.add(&(disk.armed_faults(), disk.disk_state()));
         for file in disk.files_in("") {
             hasher.add_bytes(file.name.as_bytes());
             hasher.add_bytes(&file.content());
         }
         for to in run.world().machines().map(Machine::id) {
             let link = Direction { from, to };
-            hasher.add(&(network.is_impaired(link), network.resolved(link)));
+            hasher.add(&(network.is_impaired(link), network.dns_result(link)));
         }
     }
     hasher.value()
@@ -57,7 +57,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
     let text = format!("{header}{}\n", lines.join("\n"));
     let index = |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
     let scenario = parse(&text).unwrap();
-    let detail = Detail {
+    let detail = TraceOptions {
         messages: is_traced,
         disk: is_traced,
         progress: false,
@@ -104,7 +104,7 @@ fn run_lines(header: &str, lines: &[String], is_traced: bool) -> Result<Observat
         observed.states.push(state(run));
         let disks = run.world().machines().map(Machine::disk);
         observed.faults.extend(
-            disks.map(|disk| disk.faults_that_happened().len() as u64 + disk.hindered_operations()),
+            disks.map(|disk| disk.fired_faults().len() as u64 + disk.degraded_operations()),
         );
     }
     let outcome = executor.finish(&scenario, &options, Vec::new(), Vec::new());

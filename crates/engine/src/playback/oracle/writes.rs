@@ -21,13 +21,13 @@ fn commit_time(run: &Run) -> Option<Time> {
         trial.world_mut().disk_mut(id)?.disarm();
     }
     let record = VersionedRecord::new(0, NoOpRecord::default());
-    trial.ask_quietly(
+    trial.send_unrecorded(
         run.active()?,
         AdminRequest::Controller(ControllerRequest::WriteRecords(vec![record])),
     );
     let response = (0..100).find_map(|_| {
         trial.run_for(Time::from_millis(10));
-        trial.take_quiet_answers().pop()
+        trial.take_unrecorded_responses().pop()
     });
     matches!(response?, AdminResponse::Controller(Ok(_))).then(|| trial.now().since(run.now()))
 }
@@ -92,7 +92,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
             executor.execute(statement).ok();
             let run = &executor.run;
             // A pending request can change the voters before the write arrives.
-            if run.world().unanswered() > 0 {
+            if run.world().pending_admin_requests() > 0 {
                 continue;
             }
             let (is_writable, time) = (run.holds(&writable), commit_time(run));
@@ -105,7 +105,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
                 mismatches.push(format!(
                     "seed {seed}, after `{}`: {time:?}, {}\n{scenario}",
                     statement.command,
-                    run.found(&writable)
+                    run.explain(&writable)
                 ));
             }
         }

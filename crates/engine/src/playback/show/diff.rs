@@ -71,7 +71,7 @@ fn files(a: &Machine, b: &Machine) -> Vec<String> {
         let description = |machine: &Machine| {
             let content = machine
                 .disk()
-                .look(&path::join(machine.metadata_dir(), name))?;
+                .peek(&path::join(machine.metadata_dir(), name))?;
             Some(describe::file(name, &content))
         };
         let (id_a, id_b) = (a.id(), b.id());

@@ -26,7 +26,7 @@ impl Run {
             None if broker.registration().is_none() => {
                 "it has not read its own registration: check its voters or bootstrap servers, and its cluster id".to_owned()
             }
-            None => format!("it {}", broker.state().words()),
+            None => format!("it {}", broker.state().description()),
         })
     }
 

@@ -7,7 +7,7 @@ use invariants::one_line::joined;
 use node::NodeView;
 use records::NodeId;
 use records::metadata::PartitionRecord;
-use scenario::condition::{Entity, On};
+use scenario::condition::{Entity, OnNode};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
@@ -31,7 +31,12 @@ fn in_image(
 }
 
 impl Run {
-    pub(super) fn exists(&self, entity: &Entity, on: &On, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn exists(
+        &self,
+        entity: &Entity,
+        on: &OnNode,
+        report: &mut Explanation<'_>,
+    ) -> Truth {
         let check =
             |image: &MetadataImage, report: &mut Explanation<'_>| contains(image, entity, report);
         match on {
@@ -67,10 +72,10 @@ impl Run {
 fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>) -> Truth {
     report.set("it does not exist");
     Truth::from(match entity {
-        Entity::Topic { name, partitions } => image.topics().named(name).is_some_and(|topic| {
+        Entity::Topic { name, partitions } => image.topics().by_name(name).is_some_and(|topic| {
             let actual = || topic.partitions().count() as i64;
             report.describe(|| format!("it exists; partitions: {}", actual()));
-            partitions.is_none_or(|count| count.admits(actual()))
+            partitions.is_none_or(|count| count.matches(actual()))
         }),
         Entity::Partition {
             topic,
@@ -80,7 +85,7 @@ fn contains(image: &MetadataImage, entity: &Entity, report: &mut Explanation<'_>
         } => {
             match image
                 .topics()
-                .named(topic)
+                .by_name(topic)
                 .and_then(|topic| topic.partition(*index))
             {
                 Some(partition) => has_state(partition, *leader, isr.as_deref(), report),

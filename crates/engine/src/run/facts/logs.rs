@@ -6,7 +6,7 @@ use records::NodeId;
 use records::metadata::MetadataRecord;
 use scenario::Spanned;
 use scenario::action::{FileRef, NodeSelector, Nodes};
-use scenario::condition::{Count, On};
+use scenario::condition::{Count, OnNode};
 use world::Machine;
 
 use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNNING};
@@ -16,7 +16,7 @@ use crate::run::Run;
 
 const NO_LEADER: Truth = Truth::Unknown("there is no leader");
 
-fn selector_or_leader(on: &On) -> NodeSelector {
+fn selector_or_leader(on: &OnNode) -> NodeSelector {
     on.as_ref().map_or(NodeSelector::Leader, |on| on.value)
 }
 
@@ -46,7 +46,7 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
         .scan()
         .filter(|batch| batch.last_offset() < end && !batch.is_control());
     data.flat_map(|batch| records(&batch))
-        .filter(|record| match record.carried() {
+        .filter(|record| match record.as_opaque() {
             Some(carried) => carried.type_name == name,
             None => [record.record.name(), record.record.type_name()].contains(&name),
         })
@@ -58,7 +58,7 @@ impl Run {
     fn check_count_on(
         &self,
         (label, count): (&str, Count),
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
@@ -72,7 +72,7 @@ impl Run {
     }
 
     /// Checks the log end offset, which is read from disk if the node is down.
-    pub(super) fn log_end(&self, count: Count, on: &On, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn log_end(&self, count: Count, on: &OnNode, report: &mut Explanation<'_>) -> Truth {
         self.check_count_on(("log end", count), on, report, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
@@ -81,7 +81,12 @@ impl Run {
         })
     }
 
-    pub(super) fn committed(&self, count: Count, on: &On, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn committed(
+        &self,
+        count: Count,
+        on: &OnNode,
+        report: &mut Explanation<'_>,
+    ) -> Truth {
         // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_below = on.is_some() && matches!(count, Count::AtLeast(1..));
         self.check_count_on(
@@ -99,22 +104,22 @@ impl Run {
         &self,
         name: &str,
         count: Count,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
     ) -> Truth {
         self.check_count_on((name, count), on, report, |machine| {
-            if machine.down().is_none() {
+            if machine.down_reason().is_none() {
                 return Ok(count_records(machine, name, high_watermark(machine)?));
             }
             // The high watermark was lost with the process, so any prefix of the log may be committed.
             let total = count_records(machine, name, i64::MAX);
-            let is_decided = (0..total).all(|fewer| count.admits(fewer) == count.admits(total));
+            let is_decided = (0..total).all(|fewer| count.matches(fewer) == count.matches(total));
             if is_decided { Ok(total) } else { Err(IS_DOWN) }
         })
     }
 
     /// A node whose log prefix was deleted, if the deleted records could change the result of the `records` condition.
-    pub(crate) fn trimmed_log(&self, name: &str, count: Count, on: &On) -> Option<NodeId> {
+    pub(crate) fn trimmed_log(&self, name: &str, count: Count, on: &OnNode) -> Option<NodeId> {
         let threshold = match count {
             Count::AtLeast(min) => min,
             Count::Exactly(max) | Count::AtMost(max) => max.saturating_add(1),
@@ -129,7 +134,7 @@ impl Run {
     }
 
     /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
-    pub(super) fn open_transaction(&self, on: &On, report: &mut Explanation<'_>) -> Truth {
+    pub(super) fn open_transaction(&self, on: &OnNode, report: &mut Explanation<'_>) -> Truth {
         let Some(machines) = self.machines_of(selector_or_leader(on)) else {
             report.set("there is no such node");
             return NO_SUCH_NODE;

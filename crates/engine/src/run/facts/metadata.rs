@@ -3,7 +3,7 @@
 use invariants::SourceKind;
 use node::NodeView;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use scenario::condition::{Count, On};
+use scenario::condition::{Count, OnNode};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::{Explanation, Truth, all_nodes, check_count};
@@ -15,12 +15,12 @@ impl Run {
     /// Checks the given nodes, or else all running nodes. A dead process has no image.
     pub(super) fn on_each(
         &self,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
         check: impl Fn(NodeView<'_>, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let machines = self.machines().filter(|machine| match on {
-            Some(on) => self.means(on.value, machine.id()),
+            Some(on) => self.selector_matches(on.value, machine.id()),
             None => machine.process().is_some(),
         });
         let mut machines = machines.peekable();
@@ -43,7 +43,7 @@ impl Run {
     pub(super) fn metadata_version(
         &self,
         expected: Option<&str>,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
     ) -> Truth {
         self.on_each(on, report, |node, report| {
@@ -60,7 +60,7 @@ impl Run {
         &self,
         name: &str,
         level: i16,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
     ) -> Truth {
         self.on_each(on, report, |node, report| {
@@ -82,16 +82,19 @@ impl Run {
     }
 
     /// The last activation on the given nodes, or on any node.
-    fn last_activation(&self, on: &On) -> Result<&ActivationRow, Truth> {
+    fn last_activation(&self, on: &OnNode) -> Result<&ActivationRow, Truth> {
         let mut rows = self.observer.activations().iter();
-        let last = rows.rfind(|row| on.as_ref().is_none_or(|on| self.means(on.value, row.node)));
+        let last = rows.rfind(|row| {
+            on.as_ref()
+                .is_none_or(|on| self.selector_matches(on.value, row.node))
+        });
         last.ok_or(Truth::Unknown("there was no activation"))
     }
 
     pub(super) fn source(
         &self,
         expected: SourceKind,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
     ) -> Truth {
         let last = self.last_activation(on);
@@ -105,7 +108,7 @@ impl Run {
     pub(super) fn bootstrap_records(
         &self,
         count: Count,
-        on: &On,
+        on: &OnNode,
         report: &mut Explanation<'_>,
     ) -> Truth {
         let last = self

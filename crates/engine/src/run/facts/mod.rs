@@ -12,7 +12,7 @@ mod writable;
 use node::{NodeView, RegistrationState};
 use records::NodeId;
 use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Clause, Condition, Count, Fact, Quantifier, Sense};
+use scenario::condition::{Clause, Condition, Count, Fact, Polarity, Quantifier};
 use scenario::{Spanned, group};
 use world::Machine;
 
@@ -73,8 +73,7 @@ impl Run {
     }
 
     /// Describes the actual state for the first clause that is not true, or else for the last clause.
-    #[deprecated = "RENAME explain"]
-    pub fn found(&self, condition: &Condition) -> String {
+    pub fn explain(&self, condition: &Condition) -> String {
         self.explain_with(condition, Wording::Standard)
     }
 
@@ -91,8 +90,8 @@ impl Run {
 
     fn clause(&self, clause: &Clause, report: &mut Explanation<'_>) -> Truth {
         match clause.sense {
-            Sense::Holds => self.fact(&clause.fact, report),
-            Sense::HoldsNot => !self.fact(&clause.fact, report),
+            Polarity::Holds => self.fact(&clause.fact, report),
+            Polarity::HoldsNot => !self.fact(&clause.fact, report),
         }
     }
 
@@ -134,7 +133,7 @@ impl Run {
             }),
             Fact::Down(nodes) => self.check_each(nodes, report, |machine, report| {
                 report.phrase(Phrase::Running);
-                machine.down().is_some().into()
+                machine.down_reason().is_some().into()
             }),
             Fact::Exited(nodes, text) => self.check_each(nodes, report, |machine, report| {
                 exited(machine, text.as_deref(), report).into()
@@ -184,7 +183,7 @@ impl Run {
         let mut none = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
             let truth = self.fact(
-                &group::about(fact, Nodes::one(id)),
+                &group::with_nodes(fact, Nodes::single(id)),
                 &mut Explanation::Discard,
             );
             if truth == Truth::True {
@@ -224,7 +223,7 @@ impl Run {
     }
 
     fn answered(&self, report: &mut Explanation<'_>) -> bool {
-        let unanswered = self.world.unanswered();
+        let unanswered = self.world.pending_admin_requests();
         report.phrase(Phrase::OpenRequests(unanswered));
         unanswered == 0
     }
@@ -283,7 +282,7 @@ impl Run {
             nodes
                 .0
                 .iter()
-                .any(|selector| self.means(selector.value, machine.id()))
+                .any(|selector| self.selector_matches(selector.value, machine.id()))
         };
         let truth = all_nodes(self.machines().filter(is_selected), report, check);
         if truth != Truth::True {
@@ -302,7 +301,7 @@ impl Run {
     fn machines_of(&self, selector: NodeSelector) -> Option<impl Iterator<Item = &Machine>> {
         let machines = self.machines();
         let mut matching = machines
-            .filter(move |machine| self.means(selector, machine.id()))
+            .filter(move |machine| self.selector_matches(selector, machine.id()))
             .peekable();
         matching.peek().is_some().then_some(matching)
     }
@@ -393,7 +392,7 @@ fn check_count(
         Ok(value) => format!("{label}: {value}"),
         Err(_) => format!("{label}: unknown"),
     });
-    value.map_or_else(|unknown| unknown, |value| expected.admits(value).into())
+    value.map_or_else(|unknown| unknown, |value| expected.matches(value).into())
 }
 
 fn has_loaded(node: NodeView<'_>) -> bool {
@@ -401,17 +400,17 @@ fn has_loaded(node: NodeView<'_>) -> bool {
 }
 
 fn is_running(machine: &Machine, report: &mut Explanation<'_>) -> bool {
-    let down = machine.down();
+    let down = machine.down_reason();
     report.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
 fn exited(machine: &Machine, text: Option<&str>, report: &mut Explanation<'_>) -> bool {
-    let Some(down) = machine.down() else {
+    let Some(down) = machine.down_reason() else {
         report.phrase(Phrase::Running);
         return false;
     };
-    if !down.by_itself() {
+    if !down.is_error_exit() {
         report.phrase(Phrase::StoppedExternally(down));
         return false;
     }

@@ -84,7 +84,7 @@ impl Run {
             return format!("node {id} is active, and no metadata.version is committed");
         }
         let down = machines().filter_map(|machine| {
-            let why = machine.down()?;
+            let why = machine.down_reason()?;
             Some(format!("node {}: {why}", machine.id()))
         });
         let down: Vec<String> = down.collect();
@@ -196,7 +196,9 @@ impl Run {
         }
         // No-op records are written all the time, so they do not count.
         let logs = self.observer.invariants().logs();
-        let end = logs.of(active).map_or(0, |log| log.end_before(is_no_op));
+        let end = logs
+            .replica(active)
+            .map_or(0, |log| log.end_before(is_no_op));
         let now = self.now();
         let is_behind = |node: &NodeView<'_>| {
             let committed = node.high_watermark();

@@ -16,7 +16,7 @@ use records::feature::{
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
+use scenario::action::{self, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::{Problem, Span, Spanned, feature_level};
 use world::AdminRequest;
 
@@ -84,7 +84,7 @@ impl Run {
     fn send_requests(&mut self, action: &ClientAction, span: &Span) -> Result<(), Problem> {
         if let ClientAction::DescribeFeatures(node) = action {
             if let Some(id) = self.select_one(node, span) {
-                self.ask(id, AdminRequest::Features, action.to_string());
+                self.send_request(id, AdminRequest::Features, action.to_string());
             }
             return Ok(());
         }
@@ -115,7 +115,7 @@ impl Run {
             }
             ClientAction::DescribeQuorum => self.describe_quorum(leader),
             ClientAction::Metadata(request) => {
-                let before = self.observer.invariants().exact_checks();
+                let before = self.observer.invariants().effect_check_counts();
                 self.first_metadata_request
                     .get_or_insert((span.clone(), before));
                 self.metadata_request(leader, request)
@@ -145,7 +145,7 @@ impl Run {
             } else {
                 self.setting.echo(action)
             };
-            self.ask(leader, admin_request, text);
+            self.send_request(leader, admin_request, text);
         }
         Ok(())
     }
@@ -212,7 +212,7 @@ impl Run {
         id.parse().map_err(|_| {
             let problem = format!("`{}` is not the id of a directory", text.value);
             Problem::new(text.span.clone(), problem)
-                .suggesting("write an id, or its placeholder, such as \"<dir 3>\"")
+                .with_suggestion("write an id, or its placeholder, such as \"<dir 3>\"")
         })
     }
 
@@ -262,7 +262,7 @@ impl Run {
             };
             let request = ControllerRequest::RegisterBroker(registration);
             let command = format!("register broker {id} on {release}");
-            self.ask(leader, AdminRequest::Controller(request), command);
+            self.send_request(leader, AdminRequest::Controller(request), command);
         }
     }
 
@@ -281,7 +281,7 @@ impl Run {
                 cordoned_log_dirs: None,
             })
         } else {
-            let mut ids = self.world.stream(&format!("broker {broker}"));
+            let mut ids = self.world.fork_rng(&format!("broker {broker}"));
             ControllerRequest::RegisterBroker(BrokerRegistration {
                 broker_id: broker,
                 incarnation_id: Uuid::from_bytes(ids.bytes16()),
@@ -375,7 +375,7 @@ fn requested_levels(
     table: &FeatureTable,
     feature: &str,
     level: &Spanned<String>,
-    change: Change,
+    change: action::UpgradeType,
 ) -> Result<Vec<(String, i16)>, Problem> {
     // A build can give a name another level than the published releases do.
     let named = table
@@ -386,7 +386,8 @@ fn requested_levels(
         return Ok(vec![(feature.to_owned(), level)]);
     }
     let others = table.default_levels(MetadataVersion(level));
-    let requested = others.filter(|(_, level)| change != Change::Upgrade || *level > 0);
+    let requested =
+        others.filter(|(_, level)| change != action::UpgradeType::Upgrade || *level > 0);
     Ok([(METADATA_VERSION, level)]
         .into_iter()
         .chain(requested)
@@ -396,13 +397,13 @@ fn requested_levels(
 
 fn update_features(
     levels: Vec<(String, i16)>,
-    change: Change,
+    change: action::UpgradeType,
     execution: Execution,
 ) -> AdminRequest {
     let upgrade_type = match change {
-        Change::Upgrade => UpgradeType::Upgrade,
-        Change::Downgrade => UpgradeType::SafeDowngrade,
-        Change::UnsafeDowngrade => UpgradeType::UnsafeDowngrade,
+        action::UpgradeType::Upgrade => UpgradeType::Upgrade,
+        action::UpgradeType::Downgrade => UpgradeType::SafeDowngrade,
+        action::UpgradeType::UnsafeDowngrade => UpgradeType::UnsafeDowngrade,
     };
     let updates = levels.into_iter().map(|(feature, level)| FeatureUpdate {
         feature,

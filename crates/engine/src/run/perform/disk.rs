@@ -9,7 +9,7 @@ use invariants::one_line::joined;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
-use scenario::action::{DiskAction, FileRef, Keep};
+use scenario::action::{DiskAction, FileRef, TruncateTo};
 use scenario::{Problem, Span, Spanned, nearest};
 use world::{DiskState, Machine, SimDisk};
 
@@ -43,7 +43,7 @@ impl Run {
         let is_same = |(machine, old): (&Machine, SimDisk)| {
             let [new_files, old_files] = [machine.disk(), &old].map(|disk| {
                 disk.files_in("")
-                    .map(move |file| (file.name, disk.look(file.name)))
+                    .map(move |file| (file.name, disk.peek(file.name)))
             });
             new_files.eq(old_files)
         };
@@ -159,7 +159,7 @@ impl Run {
         if self.is_up(id) {
             return Err(
                 Problem::new(span.clone(), format!("node {id} is running on this disk"))
-                    .suggesting(format!("add `stop {id}` or `crash {id}` before this line")),
+                    .with_suggestion(format!("add `stop {id}` or `crash {id}` before this line")),
             );
         }
         Ok(())
@@ -212,7 +212,7 @@ impl Run {
     fn content(&self, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
         let id = self.owner(file)?;
         let machine = self.machine(id);
-        let content = machine.and_then(|machine| machine.disk().look(&self.path_of(id, file)));
+        let content = machine.and_then(|machine| machine.disk().peek(&self.path_of(id, file)));
         content.ok_or_else(|| {
             let existing = machine.into_iter();
             let existing =
@@ -220,7 +220,7 @@ impl Run {
             let problem = Problem::new(file.span.clone(), format!("{} does not exist", file.value));
             match nearest(&file.value.path, existing.map(|file| file.name)) {
                 Some(near) => {
-                    problem.suggesting(format!("did you mean `{}:{near}`?", file.value.node))
+                    problem.with_suggestion(format!("did you mean `{}:{near}`?", file.value.node))
                 }
                 None => problem,
             }
@@ -251,7 +251,7 @@ impl Run {
             return Ok(());
         };
         let is_empty = disk.files_in(&path).next().is_none();
-        if disk.look(&path).is_none() && is_empty {
+        if disk.peek(&path).is_none() && is_empty {
             self.warn(span, format!("{} does not exist", file.value));
             return Ok(());
         }
@@ -265,7 +265,7 @@ impl Run {
         if let Err(error) = result {
             return Err(Problem::new(span.clone(), error.to_string()));
         }
-        disk.settle();
+        disk.sync_all();
         self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
     }
@@ -309,7 +309,7 @@ impl Run {
 /// The content of a machine's `meta.properties`, if it can be read.
 pub(super) fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
     let path = path::join(machine.metadata_dir(), meta_properties::FILE_NAME);
-    let file = machine.disk().look(&path)?;
+    let file = machine.disk().peek(&path)?;
     MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()
 }
 
@@ -337,16 +337,18 @@ fn find_metadata_directory(
             dir => format!("`{}`", dir.trim_end_matches('/')),
         }));
         let message = format!("{path} contains several log directories: {names}");
-        return Err(Problem::new(path.span.clone(), message).suggesting("name the one to load"));
+        return Err(
+            Problem::new(path.span.clone(), message).with_suggestion("name the one to load")
+        );
     }
     Ok(candidates.pop_first().unwrap_or_default())
 }
 
 /// The part of a file that remains after a truncation.
-fn truncate(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
+fn truncate(content: &Bytes, keep: TruncateTo, file: &Spanned<FileRef>) -> Result<Bytes, Problem> {
     let too_short =
         |size: String| Problem::new(file.span.clone(), format!("{} has only {size}", file.value));
-    if let Keep::Bytes(bytes) = keep {
+    if let TruncateTo::Bytes(bytes) = keep {
         let bytes = usize::try_from(bytes)
             .ok()
             .filter(|bytes| *bytes <= content.len());
@@ -355,9 +357,9 @@ fn truncate(content: &Bytes, keep: Keep, file: &Spanned<FileRef>) -> Result<Byte
     }
     let batches: Vec<Batch> = read_batches("", content, 0).map_while(Result::ok).collect();
     let (count, records) = match keep {
-        Keep::Batches(batches) => (batches as usize, 0),
-        Keep::Records { batches, records } => (batches as usize, records),
-        Keep::Bytes(_) | Keep::ControlBatches => {
+        TruncateTo::Batches(batches) => (batches as usize, 0),
+        TruncateTo::Records { batches, records } => (batches as usize, records),
+        TruncateTo::Bytes(_) | TruncateTo::ControlBatches => {
             let control = batches.iter().filter(|batch| batch.is_control());
             return Ok(control.flat_map(|batch| batch.bytes().to_vec()).collect());
         }

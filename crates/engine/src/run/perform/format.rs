@@ -6,7 +6,7 @@ use determinism::Rng;
 use node::NodeConfig;
 use records::{NodeId, Uuid};
 use releases::Release;
-use scenario::action::{Format, FormatVoters, Formatted};
+use scenario::action::{Format, FormatVoters, ReformatPolicy};
 use scenario::{Problem, Span};
 use storage_tool::{AlreadyFormatted, FormatRequest, QuorumFlag};
 use world::{Machine, SimDisk};
@@ -40,7 +40,7 @@ impl Run {
             if !is_controller {
                 request.quorum = QuorumFlag::None;
             }
-            if format.formatted == Some(Formatted::Again) {
+            if format.formatted == Some(ReformatPolicy::Again) {
                 self.replace_disk(id, SimDisk::new(), span)?;
             }
             self.formats += 1;
@@ -69,7 +69,7 @@ impl Run {
                 ToolResult::AlreadyFormatted | ToolResult::Failed(_) => (None, None),
             };
             disk.recover();
-            disk.settle();
+            disk.sync_all();
             let change = match outcome {
                 Some(Ok(())) => DiskChange::Formatted,
                 Some(Err(_)) => DiskChange::LeftUnformatted,
@@ -100,7 +100,7 @@ impl Run {
     fn format_stream(&self, purpose: &str) -> Rng {
         match self.setting.format_seed {
             Some(seed) => Rng::from_seed(seed).fork(purpose),
-            None => self.world.stream(purpose),
+            None => self.world.fork_rng(purpose),
         }
     }
 
@@ -122,8 +122,8 @@ impl Run {
                 .collect(),
             scram: format.scram.iter().map(|user| credential(user)).collect(),
             already_formatted: match format.formatted {
-                Some(Formatted::IgnoreFormatted) => AlreadyFormatted::Skipped,
-                Some(Formatted::Again) | None => AlreadyFormatted::Refused,
+                Some(ReformatPolicy::IgnoreFormatted) => AlreadyFormatted::Skipped,
+                Some(ReformatPolicy::Again) | None => AlreadyFormatted::Refused,
             },
             ..FormatRequest::new(
                 format

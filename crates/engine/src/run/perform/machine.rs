@@ -61,7 +61,7 @@ impl Run {
         let now = self.now();
         let has_gain = |run: &Run, id| {
             let clock = run.machine(id).map(world::Machine::wall_clock);
-            clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
+            clock.is_some_and(|clock| clock.with_drift(gain, now) == clock)
         };
         self.report_unaffected(nodes, selected, has_gain, "already has this clock drift");
         for &id in selected {
@@ -73,7 +73,7 @@ impl Run {
                     self.expect_on(nodes, id, Expectation::Drift(id, now));
                 }
             }
-            self.world.set_clock_gain(id, gain);
+            self.world.set_clock_drift(id, gain);
         }
     }
 }

@@ -39,7 +39,7 @@ fn epoch_of(image: &MetadataImage, broker: NodeId) -> i64 {
 fn topic_id(image: &MetadataImage, name: &str) -> Uuid {
     image
         .topics()
-        .named(name)
+        .by_name(name)
         .map_or(Uuid::ZERO, image::parts::topics::TopicImage::id)
 }
 
@@ -136,7 +136,7 @@ impl Run {
     }
 
     pub(super) fn seeded_id(&self, purpose: &str) -> Uuid {
-        Uuid::from_bytes(self.world.stream(purpose).bytes16())
+        Uuid::from_bytes(self.world.fork_rng(purpose).bytes16())
     }
 }
 
@@ -154,7 +154,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     };
     let record = image
         .topics()
-        .named(topic)
+        .by_name(topic)
         .and_then(|topic| topic.partition(*partition));
     let leader = record
         .map(|record| NodeId(record.leader))

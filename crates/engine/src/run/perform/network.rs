@@ -7,10 +7,10 @@ use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
 use scenario::action::{
-    LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
+    LinkEnds, MessageFate, MessageKind, MessageRange, NetworkAction, NodeSelector, Nodes,
 };
 use scenario::{Span, Spanned};
-use world::{Direction, LinkState, Machine, MessageRule, Resolved};
+use world::{Direction, DnsResult, LinkState, Machine, MessageRule};
 
 use crate::run::Run;
 use crate::run::effects::{Expectation, Impairment};
@@ -36,7 +36,7 @@ impl Run {
                 .any(|link| self.world.network().is_impaired(link))
         };
         let is_heal = *action == NetworkAction::Heal;
-        if is_heal && self.world.network().is_whole()
+        if is_heal && self.world.network().is_healthy()
             || !repaired.is_empty() && !repaired.iter().any(is_impaired)
         {
             self.effects.no_effect("there is no fault to remove");
@@ -125,7 +125,7 @@ impl Run {
                 self.expect_impairment(&directions, Impairment::Limit(*bytes_per_second));
                 for direction in directions {
                     let network = self.world.network_mut();
-                    network.limit(direction, *bytes_per_second);
+                    network.set_bandwidth(direction, *bytes_per_second);
                 }
             }
             NetworkAction::Single {
@@ -177,15 +177,16 @@ impl Run {
     /// Changes how a name resolves. Kafka resolves a name only when it connects, so the open connections are closed.
     fn resolve(&mut self, name: NodeId, to: Option<&[NodeId]>, clients: &[NodeId]) {
         let resolved = match to {
-            None => Some(Resolved::Nothing),
+            None => Some(DnsResult::Nothing),
             Some([to]) if *to == name => None,
-            Some([to, ..]) => Some(Resolved::Machine(*to)),
+            Some([to, ..]) => Some(DnsResult::Machine(*to)),
             // The empty selection has already caused a warning.
             Some([]) => return,
         };
         let directions = links_between(clients, &[name]);
         let is_unchanged = |direction: &Direction| {
-            self.world.network().resolved(*direction) == resolved.unwrap_or(Resolved::Machine(name))
+            self.world.network().dns_result(*direction)
+                == resolved.unwrap_or(DnsResult::Machine(name))
         };
         match resolved {
             _ if directions.iter().all(is_unchanged) => {
@@ -199,7 +200,7 @@ impl Run {
         }
         for direction in directions {
             self.world.break_connections(direction.from, name);
-            self.world.network_mut().resolve(direction, resolved);
+            self.world.network_mut().override_dns(direction, resolved);
         }
     }
 
@@ -243,7 +244,7 @@ impl Run {
     /// Resets a link to its initial state.
     fn repair(&mut self, link: &LinkEnds, span: &Span) {
         for direction in self.directions(link, span) {
-            self.world.network_mut().mend(direction);
+            self.world.network_mut().repair(direction);
         }
     }
 
@@ -285,7 +286,7 @@ impl Run {
         fate: MessageFate,
         kind: MessageKind,
         link: Option<&LinkEnds>,
-        which: Which,
+        which: MessageRange,
         span: &Span,
     ) {
         let is_registration = kind == MessageKind::ControllerRegistrationRequest;
@@ -294,8 +295,8 @@ impl Run {
             named => Some(named.name()),
         };
         let (after, count) = match which {
-            Which::All => (0, u64::MAX),
-            Which::Next { count, after } => (u64::from(after), u64::from(count)),
+            MessageRange::All => (0, u64::MAX),
+            MessageRange::Next { count, after } => (u64::from(after), u64::from(count)),
         };
         if count == 0 || fate == MessageFate::Delayed(Time::ZERO) {
             let warning = match fate {

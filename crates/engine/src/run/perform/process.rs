@@ -5,7 +5,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::Span;
 use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
-use world::{DiskFault, Down, FaultEffect, Machine, NamePattern, STOP_LIMIT};
+use world::{DiskFault, DownReason, FaultEffect, Machine, NamePattern, STOP_TIMEOUT};
 
 use crate::run::Run;
 use crate::run::effects::{Effect, Expectation, Refusal};
@@ -36,14 +36,14 @@ impl Run {
                             format!("node {id} is paused, and does not stop")
                         });
                     }
-                    self.world.stop_within(id, limit.unwrap_or(STOP_LIMIT));
-                    self.look(id);
+                    self.world.stop_within(id, limit.unwrap_or(STOP_TIMEOUT));
+                    self.observe(id);
                 }
             }
             ProcessAction::Crash(nodes) => {
                 for id in self.running(nodes, span) {
                     self.world.crash(id);
-                    self.look(id);
+                    self.observe(id);
                 }
             }
             ProcessAction::CrashAt(nodes, point) => {
@@ -76,7 +76,7 @@ impl Run {
                     .filter(|_| !ids.iter().any(|id| self.is_up(*id)));
                 for id in ids {
                     self.world.power_loss(id, *torn);
-                    self.look(id);
+                    self.observe(id);
                 }
                 self.report_if_unchanged(before);
             }
@@ -85,7 +85,7 @@ impl Run {
                 let reason = ("is not paused", PrintWarning::InVersion1);
                 for id in self.select_except(nodes, span, |run, id| !run.is_paused(id), reason) {
                     self.world.resume(id);
-                    self.look(id);
+                    self.observe(id);
                 }
             }
         }
@@ -94,7 +94,7 @@ impl Run {
     fn disarm(&mut self, nodes: &Nodes, span: &Span) {
         let is_disarmed = |run: &Run, id| {
             run.machine(id)
-                .is_some_and(|machine| machine.disk().armed().is_empty())
+                .is_some_and(|machine| machine.disk().armed_faults().is_empty())
         };
         for id in self.select_except(
             nodes,
@@ -211,10 +211,10 @@ impl Run {
         }
         self.world.start(id);
         self.register_ids(id);
-        self.look(id);
+        self.observe(id);
         self.effects.read_settings(id, release);
-        match self.world.machine(id).and_then(Machine::down) {
-            Some(Down::Refused(why)) => {
+        match self.world.machine(id).and_then(Machine::down_reason) {
+            Some(DownReason::Refused(why)) => {
                 self.effects
                     .record(Effect::Refused(Refusal::Start(id)), || {
                         format!("node {id} does not start: {why}")

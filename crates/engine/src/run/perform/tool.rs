@@ -5,14 +5,14 @@ use std::fmt;
 use config::ServerConfig;
 use determinism::{Rng, Time};
 use disk::path;
-use node::external::{DriverError, Format, Moment, Output, Runner};
+use node::external::{CommandContext, DriverError, FormatCommand, Output, Runner};
 use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, snapshot_file_name};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::Uuid;
 use records::feature::MetadataVersionInfo;
 use releases::Rules;
 use storage_tool::{
-    AlreadyFormatted, Draws as _, FormatRequest, Prescribed, QuorumFlag, SeededDraws,
+    AlreadyFormatted, Draws as _, FormatRequest, PresetValues, QuorumFlag, SeededDraws,
 };
 use world::{EPOCH_MS, SimDisk};
 
@@ -39,11 +39,11 @@ pub(super) enum ToolResult {
 
 impl Tool<'_> {
     pub(super) fn run(mut self, disk: &mut SimDisk) -> ToolResult {
-        let Some(driver) = Runner::of(self.rules.release) else {
+        let Some(driver) = Runner::for_release(self.rules.release) else {
             return self.run_model(disk);
         };
-        let format = Format {
-            moment: Moment {
+        let format = FormatCommand {
+            moment: CommandContext {
                 now: Time::ZERO,
                 wall_ms: EPOCH_MS,
                 seed: self.rng.next_u64(),
@@ -67,9 +67,9 @@ impl Tool<'_> {
     }
 
     fn run_model(self, disk: &mut SimDisk) -> ToolResult {
-        let mut ids = Prescribed::over(SeededDraws::new(self.rng, EPOCH_MS));
+        let mut ids = PresetValues::with_fallback(SeededDraws::new(self.rng, EPOCH_MS));
         if let Some(id) = self.directory {
-            ids.next_directory(id);
+            ids.push_directory_id(id);
         }
         match storage_tool::plan(self.rules, self.config, self.request, disk, &mut ids) {
             Ok(plan) if plan.directories.is_empty() => ToolResult::AlreadyFormatted,
@@ -106,7 +106,7 @@ impl Tool<'_> {
                 .map(|name| path::join(dir, name))
         });
         let mut records = paths
-            .filter_map(|path| disk.look(&path))
+            .filter_map(|path| disk.peek(&path))
             .flat_map(|file| data_records(&file));
         let level = records.find_map(|entry| entry.record.metadata_version());
         // A tool that writes no bootstrap records for a node has still formatted it.

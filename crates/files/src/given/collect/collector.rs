@@ -10,7 +10,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::{fs, panic, thread};
 
 use config::providers::resolve_available;
-use disk::tree::NotRead;
+use disk::tree::SkippedEntry;
 use disk::{Disk as _, DiskError, Entry, EntryKind, StdDisk, path};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -29,7 +29,7 @@ use crate::given::collect_format::{
 };
 use crate::given::directories::Directories;
 use crate::given::{formats, redaction, validation};
-use crate::system_draws::SystemDraws;
+use crate::system_draws::SystemEntropy;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
 const FOLDERS_PER_PAGE: usize = 512;
@@ -55,7 +55,7 @@ pub struct Report {
     /// The configured directories that do not exist.
     pub missing: Vec<String>,
     /// The files and folders that could not be read.
-    pub unknown: Vec<NotRead>,
+    pub unknown: Vec<SkippedEntry>,
 }
 
 impl Collector {
@@ -150,7 +150,7 @@ impl Collector {
         }
         let collection = Collection {
             was_running: activity.has_run_since(&self.dirs),
-            time_ms: SystemDraws.now_ms(),
+            time_ms: SystemEntropy.now_ms(),
         };
         writer.finish(self, collection)
     }
@@ -179,7 +179,7 @@ struct Writer<'a> {
     tar: tar::Builder<GzEncoder<&'a mut dyn Write>>,
     directories: Vec<Directory>,
     replicas: usize,
-    unknown: Vec<NotRead>,
+    unknown: Vec<SkippedEntry>,
 }
 
 /// A hash that identifies a directory on one host. The boot id tells cloned hosts apart, and the creation time tells reused
@@ -249,7 +249,7 @@ impl<'a> Writer<'a> {
             let folder = scan.folder;
             self.replicas += usize::from(folder.log.is_some());
             if let Some(Log::Unknown(reason)) = folder.log {
-                self.unknown.push(NotRead {
+                self.unknown.push(SkippedEntry {
                     path: path::join(&directory.path, &folder.name),
                     why: reason.to_string(),
                 });
@@ -292,7 +292,7 @@ impl<'a> Writer<'a> {
         header.set_mode(0o600);
         header.set_uid(0);
         header.set_gid(0);
-        header.set_mtime(SystemDraws.now_ms().unsigned_abs() / 1000);
+        header.set_mtime(SystemEntropy.now_ms().unsigned_abs() / 1000);
         self.tar.append_data(&mut header, name, content.take(size))
     }
 

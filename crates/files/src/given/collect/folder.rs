@@ -9,7 +9,7 @@ use disk::regular;
 use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::segment_end::Unread;
+use crate::segment_end::UnreadReason;
 
 /// The number of attempts to read a changing folder before it is reported as unreadable.
 pub(super) const ATTEMPTS: usize = 5;
@@ -76,7 +76,7 @@ fn scan_with(
         previous = scan;
     }
     name.clone_into(&mut previous.folder.name);
-    previous.folder.log = Some(Log::Unknown(Unread::Unreadable));
+    previous.folder.log = Some(Log::Unknown(UnreadReason::Unreadable));
     previous
 }
 
@@ -137,7 +137,7 @@ mod tests {
     /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
     fn scan_while_changing(
         change: impl Fn(&Path, usize),
-    ) -> Result<(i64, i64, Option<i64>), Unread> {
+    ) -> Result<(i64, i64, Option<i64>), UnreadReason> {
         let (temp, mut listings) = (tempfile::tempdir().unwrap(), 0);
         write_segment(temp.path(), 0, 200);
         let scan = scan_with(temp.path(), "orders-0", true, || {
@@ -167,7 +167,7 @@ mod tests {
         );
         assert_eq!(
             scan_while_changing(|path, listing| write_segment(path, 0, 250 + 100 * listing)),
-            Err(Unread::Unreadable)
+            Err(UnreadReason::Unreadable)
         );
     }
 
@@ -197,7 +197,7 @@ mod tests {
         ];
         assert_eq!(
             changes.map(scan_while_changing),
-            [Err(Unread::Unreadable); 3]
+            [Err(UnreadReason::Unreadable); 3]
         );
     }
 }

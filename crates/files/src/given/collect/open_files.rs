@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
 
-use disk::regular::{self, MAX_FILE_BYTES, Regular};
+use disk::regular::{self, MAX_FILE_BYTES, RegularFile};
 use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -17,7 +17,7 @@ const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 /// The files of one folder, by their paths in the log directory.
 #[derive(Default)]
 pub(super) struct OpenFiles {
-    pub(super) copied: Vec<(String, Regular)>,
+    pub(super) copied: Vec<(String, RegularFile)>,
     /// The sizes of the files whose content is not copied.
     pub(super) listed: BTreeMap<String, u64>,
     /// The error message for each file that could not be opened.
@@ -38,7 +38,7 @@ impl OpenFiles {
                     .any(|prefix| name.starts_with(prefix))
                     || name == METADATA_LOG_DIR_NAME
                         && !matches!(entry.kind, EntryKind::File { .. })
-                    || FileKind::of_name(name) == FileKind::Text;
+                    || FileKind::from_name(name) == FileKind::Text;
                 // A server renames its temporary files at any moment.
                 files.add(
                     dir,
@@ -77,11 +77,11 @@ impl OpenFiles {
             // `quorum-state` is sorted after the segments, so its epoch is never older than theirs.
             for entry in entries.iter().filter(|entry| {
                 entry.kind != EntryKind::Directory
-                    || FileKind::of_name(&entry.name) != FileKind::Unknown
+                    || FileKind::from_name(&entry.name) != FileKind::Unknown
             }) {
                 use FileKind::{Index, Lock, Properties, Unknown};
                 let is_copied = !matches!(
-                    FileKind::of_name(&entry.name),
+                    FileKind::from_name(&entry.name),
                     Index | Lock | Properties | Unknown
                 );
                 files.has_links |= entry.via == Via::Link;
@@ -119,7 +119,7 @@ fn is_temporary(name: &str) -> bool {
     name.rsplit('.').next() == Some("tmp")
 }
 
-fn open(path: &Path) -> io::Result<Regular> {
+fn open(path: &Path) -> io::Result<RegularFile> {
     let file = regular::open(path)?;
     match file.metadata.len() {
         ..=MAX_FILE_BYTES => Ok(file),
@@ -142,7 +142,7 @@ pub(super) fn is_metadata_log(dir: &str, folder: &str) -> bool {
         id == METADATA_TOPIC_ID
     }) || files.any(|file| {
         matches!(
-            FileKind::of_name(&file.file_name().to_string_lossy()),
+            FileKind::from_name(&file.file_name().to_string_lossy()),
             FileKind::QuorumState | FileKind::Checkpoint
         )
     })

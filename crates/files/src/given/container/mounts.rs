@@ -28,7 +28,7 @@ pub(crate) struct Mounts(pub(crate) BTreeMap<String, Mount>);
 impl Mounts {
     /// The target of the innermost mount that contains a path of the container.
     pub(crate) fn target(&self, container_path: &str) -> Option<&String> {
-        let container_path = path::without_dots(container_path);
+        let container_path = path::normalize(container_path);
         let contains = |target: &&String| {
             container_path
                 .strip_prefix(*target)
@@ -40,7 +40,7 @@ impl Mounts {
     /// Where a path of the container is stored.
     pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
         let target = self.target(container_path)?;
-        let rest = &path::without_dots(container_path)[target.len()..];
+        let rest = &path::normalize(container_path)[target.len()..];
         Some(match &self.0[target] {
             Mount::Bind(source) => Mount::Bind(format!("{source}{rest}")),
             Mount::Volume { name, path } => Mount::Volume {

@@ -11,7 +11,7 @@ use rehearse::diagnose::{ProcedureKind, Trial};
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
 use rehearse::{
-    Edit, Entity, MessageState, Plan, PlannedNode, Timings, UnknownReason, rehearse_against,
+    Edit, Entity, MessageState, Plan, PlannedNode, RunResults, UnknownReason, rehearse_against,
 };
 use terminal::{Console, Style};
 
@@ -141,7 +141,7 @@ impl IncidentInput {
             seed,
             ..inputs.plans()[0].clone()
         });
-        let timings = Timings::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
+        let timings = RunResults::of(plans.map(|plan| rehearse_against(&plan, inputs.inventory())));
         let files: BTreeMap<_, _> = nodes
             .keys()
             .map(|id| (*id, format!("{id}.properties")))

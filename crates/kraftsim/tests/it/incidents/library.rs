@@ -28,7 +28,7 @@ fn load_node(folder: &std::path::Path, release: Release) -> PlannedNode {
             disk.put(name, std::fs::read(&path).unwrap().into());
         }
     }
-    disk.settle();
+    disk.sync_all();
     PlannedNode {
         config: node::NodeConfig::new(server.unwrap()),
         disk,

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use disk::tree::{Budget, Want};
+use disk::tree::{Budget, ReadPolicy};
 use kraftsim::archive;
 use raft_log::batch::read_batches;
 
@@ -37,12 +37,12 @@ fn sparse_files_and_hard_links_have_their_content() {
         for names in ["a", "b", "ab"] {
             let result = archive::open(&case.path("t"), &mut Budget::default(), &mut |entry| {
                 if names.contains(entry.path) {
-                    Want::File
+                    ReadPolicy::File
                 } else {
-                    Want::Nothing
+                    ReadPolicy::Nothing
                 }
             });
-            let files = result.unwrap().unwrap().1.whole().unwrap();
+            let files = result.unwrap().unwrap().1.into_complete_files().unwrap();
             assert_eq!(files.len(), names.len());
             assert!(
                 files
@@ -125,7 +125,7 @@ fn a_nested_or_renamed_metadata_log_is_checked_for_losses() {
 fn five_nodes_with_full_segments_fit_the_size_budget() {
     let mut budget = Budget::default();
     for size in [1 << 30, 400 << 20, 400 << 20, 400 << 20].repeat(5) {
-        assert_eq!(budget.file(size), Ok(()));
+        assert_eq!(budget.charge_file(size), Ok(()));
     }
 }
 

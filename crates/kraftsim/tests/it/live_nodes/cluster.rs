@@ -205,7 +205,7 @@ pub(super) fn try_write(stream: &mut TcpStream, value: &str) -> bool {
         values: vec![("log.retention.ms".to_owned(), value.to_owned())],
     });
     let api = ControllerApi::IncrementalAlterConfigs.into();
-    let message = ControllerMessage::of_request(&request, 1).unwrap();
+    let message = ControllerMessage::from_request(&request, 1).unwrap();
     let request = request_frame(api, 1, 7, Message::Controller(message)).unwrap();
     exchange(stream, &request).is_some_and(|frame| {
         match Frame::<ResponseHeader>::decode(api, 1, &frame)

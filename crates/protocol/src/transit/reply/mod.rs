@@ -30,8 +30,7 @@ use crate::wire::{Api, DecodeError, Message};
 ///
 /// Unknown tagged fields, results that do not match the parts of the request, and codes or content that the types cannot express
 /// are faults.
-#[deprecated = "RENAME decode_reply"]
-pub fn reply(
+pub fn decode_reply(
     request: &Payload,
     api: Api,
     version: i16,
@@ -119,7 +118,7 @@ fn payload(
 /// Reads the frame again, because raft's type for this response does not keep the finalized features.
 fn finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeatures> {
     let api = Api::from(ApiKey::ApiVersions);
-    let layout = Layout::of(version, api.first_flexible_version());
+    let layout = Layout::for_version(version, api.first_flexible_version());
     // In every version of this API, the header is only the correlation id.
     let mut input = Reader::shared(frame, size_of::<i32>());
     let root = Path::Root(api.response().name());

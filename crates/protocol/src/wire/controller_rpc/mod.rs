@@ -1,6 +1,6 @@
 //! The RPCs that the active controller serves, in the form of Kafka's schemas.
 //!
-//! [`ControllerMessage::into_request`] and [`ControllerMessage::of_request`] convert between a wire struct (a *form*) and the typed
+//! [`ControllerMessage::into_request`] and [`ControllerMessage::from_request`] convert between a wire struct (a *form*) and the typed
 //! [request](crate::controller::ControllerRequest). A valid request with
 //! content that the model does not implement, such as a rack, is an error and is never dropped silently.
 

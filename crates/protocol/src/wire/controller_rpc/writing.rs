@@ -23,8 +23,7 @@ use crate::message::{RegisteredFeature, RegisteredListener};
 
 impl ControllerApi {
     /// The RPC that carries a request; `None` for the registration of a controller, and for requests that only a simulation makes.
-    #[deprecated = "RENAME for_request"]
-    pub fn of(request: &ControllerRequest) -> Option<Self> {
+    pub fn for_request(request: &ControllerRequest) -> Option<Self> {
         Some(match request {
             ControllerRequest::UpdateFeatures(_) => Self::UpdateFeatures,
             ControllerRequest::RegisterBroker(_) => Self::BrokerRegistration,
@@ -58,8 +57,7 @@ impl ControllerApi {
 impl ControllerMessage {
     /// The wire message for `request` in `version`; `None` if it has no [`ControllerApi`], or if the version cannot represent it. The
     /// cluster id of a broker's registration is left empty.
-    #[deprecated = "RENAME from_request"]
-    pub fn of_request(request: &ControllerRequest, version: i16) -> Option<Self> {
+    pub fn from_request(request: &ControllerRequest, version: i16) -> Option<Self> {
         let mut message = match request {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
             ControllerRequest::RegisterBroker(body) => register_broker(body),

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use disk::path;
 use engine::observer::LogBatches;
-use invariants::logs::identity;
+use invariants::logs::batch_hash;
 use raft_log::batch::Batch;
 use world::Machine;
 
@@ -97,7 +97,7 @@ fn origin<'a>(
     let candidates = sources.iter().map(|log| {
         let snapshots = log.intact_snapshots().filter(|(_, snapshot)| {
             let file = path::join(leader.partition_dir(), path::file_name(&snapshot.file));
-            let content = leader.disk().look(&file);
+            let content = leader.disk().peek(&file);
             content.is_some_and(|bytes| bytes == snapshot.bytes)
         });
         let snapshot_end = snapshots.map(|(id, _)| id.offset).max().unwrap_or(0);
@@ -122,7 +122,7 @@ fn identical_end(log: &StoredLog, batches: &LogBatches) -> i64 {
             .filter(|batch| batch.base_offset() == offset)
     };
     let content = log.batches.iter().rev().find_map(|(offset, local)| {
-        batch_at(*offset).filter(|batch| identity(batch) == identity(local))
+        batch_at(*offset).filter(|batch| batch_hash(batch) == batch_hash(local))
     });
     let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
         batch_at(*offset).filter(|batch| {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError};
 
-use invariants::logs::identity;
+use invariants::logs::batch_hash;
 use raft_log::batch::BATCH_OVERHEAD;
 use records::build::Schemas;
 
@@ -73,7 +73,7 @@ fn relate(log: &StoredLog, other: &StoredLog) -> Relation {
 /// The first batch or epoch of `log` that `other` cannot have.
 fn first_contradiction(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let batch = log.batches.iter().find(|(offset, batch)| {
-        other.batches.get(offset).map(identity) != Some(identity(batch)) && other.has(**offset)
+        other.batches.get(offset).map(batch_hash) != Some(batch_hash(batch)) && other.has(**offset)
     });
     // Epochs never decrease along a log.
     let epochs = log.known_epochs().filter(|(newer, high)| {
@@ -125,7 +125,7 @@ fn has_unknown_type(log: &StoredLog) -> bool {
     Schemas::Declared.has_new_records()
         && data
             .flat_map(invariants::records)
-            .any(|record| record.carried().is_some())
+            .any(|record| record.as_opaque().is_some())
 }
 
 /// Compares the records below `end` by the metadata that they lead to.

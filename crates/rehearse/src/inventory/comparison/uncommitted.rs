@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use invariants::logs::identity;
+use invariants::logs::batch_hash;
 use raft_log::batch::Batch;
 use records::NodeId;
 use records::metadata::MetadataRecord;
@@ -54,7 +54,7 @@ impl UncommittedBatches {
                 && no_ops.count() <= MAX_TAIL_NO_OPS
                 && tail.iter().copied().all(changes_only_liveness)
             {
-                result.batches.extend(tail.into_iter().map(identity));
+                result.batches.extend(tail.into_iter().map(batch_hash));
                 result.held_by.push(log.node);
             }
         }
@@ -62,7 +62,7 @@ impl UncommittedBatches {
     }
 
     pub(crate) fn has(&self, batch: &Batch) -> bool {
-        self.batches.contains(&identity(batch))
+        self.batches.contains(&batch_hash(batch))
     }
 }
 
@@ -78,7 +78,7 @@ fn changes_only_liveness(batch: &Batch) -> bool {
                 MetadataRecord::BrokerRegistrationChange(_)
                 | MetadataRecord::FenceBroker(_)
                 | MetadataRecord::UnfenceBroker(_) => true,
-                MetadataRecord::NoOp(_) => versioned.carried().is_none(),
+                MetadataRecord::NoOp(_) => versioned.as_opaque().is_none(),
                 _ => false,
             })
 }

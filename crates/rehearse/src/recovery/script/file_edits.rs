@@ -33,7 +33,7 @@ impl Script<'_> {
                 .input_node(id)
                 .filter(|_| is_real)
                 .map(|node| &node.disk);
-            disk.is_some_and(|disk| disk.look(path).is_some() || disk.clone().list(path).is_ok())
+            disk.is_some_and(|disk| disk.peek(path).is_some() || disk.clone().list(path).is_ok())
         })
     }
 

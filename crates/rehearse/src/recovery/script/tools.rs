@@ -133,7 +133,7 @@ fn client_address(server: &config::ServerConfig) -> Option<String> {
     let all = all.filter(|listener| !server.controller_listener_names.contains(&listener.name));
     let listener = all.min_by_key(|listener| listener.security_protocol != "PLAINTEXT")?;
     let host = listener.host.as_deref();
-    Some(match host.filter(|_| !listener.binds_everywhere()) {
+    Some(match host.filter(|_| !listener.binds_all_interfaces()) {
         Some(host) if host.contains(':') => format!("[{host}]:{}", listener.port),
         host => format!("{}:{}", host.unwrap_or("localhost"), listener.port),
     })

@@ -1,7 +1,7 @@
 //! The steps that stop, start, restart or roll a group of nodes.
 
 use config::ProcessRole;
-use files::given::Subject;
+use files::given::InputNode;
 use records::NodeId;
 use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
@@ -21,7 +21,7 @@ impl StepBuilder<'_> {
                     .sources
                     .iter()
                     .filter(|source| source.server().has_role(ProcessRole::Broker));
-                Ok(brokers.map(Subject::node).collect())
+                Ok(brokers.map(InputNode::node).collect())
             }
             Group::Ids(ids) => ids.iter().map(|id| self.check_known(*id)).collect(),
         }

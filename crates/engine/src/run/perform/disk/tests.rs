@@ -4,7 +4,7 @@ use scenario::action::NodeSelector;
 use super::*;
 
 fn name() -> Spanned<FileRef> {
-    Spanned::made(FileRef {
+    Spanned::unspanned(FileRef {
         node: NodeSelector::Number(NodeId(1)),
         path: "x.log".to_owned(),
     })
@@ -33,27 +33,27 @@ fn file() -> Bytes {
         .collect()
 }
 
-fn truncated(keep: Keep) -> Result<Vec<Batch>, String> {
+fn truncated(keep: TruncateTo) -> Result<Vec<Batch>, String> {
     let kept = truncate(&file(), keep, &name()).map_err(|problem| problem.message)?;
     Ok(read_batches("", &kept, 0).map(Result::unwrap).collect())
 }
 
-fn counts(keep: Keep) -> Vec<i32> {
+fn counts(keep: TruncateTo) -> Vec<i32> {
     truncated(keep).unwrap().iter().map(Batch::count).collect()
 }
 
 #[test]
 fn truncates_to_whole_batches() {
-    assert_eq!(counts(Keep::Batches(0)), [] as [i32; 0]);
-    assert_eq!(counts(Keep::Batches(1)), [1]);
-    assert_eq!(counts(Keep::Batches(3)), [1, 2, 3]);
-    let error = truncated(Keep::Batches(4)).unwrap_err();
+    assert_eq!(counts(TruncateTo::Batches(0)), [] as [i32; 0]);
+    assert_eq!(counts(TruncateTo::Batches(1)), [1]);
+    assert_eq!(counts(TruncateTo::Batches(3)), [1, 2, 3]);
+    let error = truncated(TruncateTo::Batches(4)).unwrap_err();
     assert!(error.ends_with("has only 3 batches"), "{error}");
 }
 
 #[test]
 fn the_first_records_of_the_next_batch_become_a_batch() {
-    let keep = |batches, records| Keep::Records { batches, records };
+    let keep = |batches, records| TruncateTo::Records { batches, records };
     assert_eq!(counts(keep(2, 2)), [1, 2, 2]);
     assert_eq!(counts(keep(2, 3)), [1, 2, 3]);
     let last = truncated(keep(2, 2)).unwrap().pop().unwrap();
@@ -77,7 +77,7 @@ fn the_first_records_of_the_next_batch_become_a_batch() {
 
 #[test]
 fn keeps_only_control_batches() {
-    let kept = truncated(Keep::ControlBatches).unwrap();
+    let kept = truncated(TruncateTo::ControlBatches).unwrap();
     assert!(kept.len() == 1 && kept[0].is_control());
 }
 
@@ -85,8 +85,8 @@ fn keeps_only_control_batches() {
 fn truncates_to_at_most_the_file_size() {
     let size = file().len() as u64;
     for bytes in [0, 5, size] {
-        let kept = truncate(&file(), Keep::Bytes(bytes), &name()).unwrap();
+        let kept = truncate(&file(), TruncateTo::Bytes(bytes), &name()).unwrap();
         assert_eq!(kept, file().slice(..bytes as usize));
     }
-    assert!(truncate(&file(), Keep::Bytes(size + 1), &name()).is_err());
+    assert!(truncate(&file(), TruncateTo::Bytes(size + 1), &name()).is_err());
 }

@@ -127,7 +127,7 @@ impl<'a> Project<'a> {
         let (file, dir) = (self.file, path::parent(self.file));
         let sibling = |name: &str| Path::new(dir).join(name).to_string_lossy().into_owned();
         let exists = |file: &String| Path::new(file).is_file();
-        let is_main_file = |other: &String| path::without_dots(other) == path::without_dots(file);
+        let is_main_file = |other: &String| path::normalize(other) == path::normalize(file);
         let settings = ["COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"].into_iter();
         let settings = settings.filter(|name| (self.outer)(name).is_some());
         self.unread.extend(settings.map(str::to_owned));
@@ -170,7 +170,7 @@ impl<'a> Project<'a> {
             return Ok(String::new());
         }
         let file = std::path::absolute(self.file).unwrap_or_default();
-        let file = path::without_dots(&file.to_string_lossy());
+        let file = path::normalize(&file.to_string_lossy());
         let name = declared
             .as_ref()
             .and_then(Node::text)
@@ -330,7 +330,7 @@ impl<'a> Project<'a> {
             _ if raw_path.starts_with('/') => raw_path.to_owned(),
             _ => path::join(&node.origin.dir, raw_path),
         };
-        Some(path::without_dots(&full_path))
+        Some(path::normalize(&full_path))
             .filter(|clean| !clean.is_empty())
             .unwrap_or_else(|| ".".to_owned())
     }

@@ -53,7 +53,7 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
 
 impl Reader<'_> {
     fn mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
-        let target = path::without_dots(raw_target);
+        let target = path::normalize(raw_target);
         // A mount overrides another only if both use the same key and a normalized target. Otherwise Compose rejects them or
         // picks by file. It also drops a mount that repeats an overridden one.
         let normalized_key = format!("{key} {target}");
@@ -128,9 +128,8 @@ impl Reader<'_> {
         if subpath.is_some() {
             self.report_unsupported("subpath", node);
         }
-        let with_subpath = |root: &str| {
-            path::without_dots(&path::join(root, subpath.as_deref().unwrap_or_default()))
-        };
+        let with_subpath =
+            |root: &str| path::normalize(&path::join(root, subpath.as_deref().unwrap_or_default()));
         if let Some(options) = declaration.and_then(|node| node.get("driver_opts")) {
             let flags = self.field(options, "o").unwrap_or_default();
             let is_bind = flags

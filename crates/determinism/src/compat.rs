@@ -1,0 +1,24 @@
+//! Deprecated aliases, kept for compatibility with earlier releases.
+
+use crate::Draws;
+use crate::Time;
+#[doc(hidden)]
+impl Draws {
+    #[deprecated = "use `from_java_seed`"]
+    pub fn like_java(seed: i64) -> Self {
+        Self::from_java_seed(seed)
+    }
+
+    #[deprecated = "use `enable_log`"]
+    pub fn keep_log(&mut self) {
+        self.enable_log();
+    }
+}
+
+#[doc(hidden)]
+impl Time {
+    #[deprecated = "use `format_with_unit`"]
+    pub fn with_unit(self) -> String {
+        self.format_with_unit()
+    }
+}
