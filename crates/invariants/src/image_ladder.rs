@@ -13,7 +13,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 #[doc(hidden)]
 pub use self::ImageChecker as ImageLadder;
 
-// The values of the type parameter of `ImageLadder`. They are part of the public API.
+// The values of the type parameter of `ImageChecker`. They are part of the public API.
 const TXN_1: u8 = 1;
 const BOOT_2: u8 = 2;
 const SNAP_3: u8 = 3;

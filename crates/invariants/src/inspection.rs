@@ -28,7 +28,6 @@ pub enum Inspection<'a> {
         now: Time,
         node: NodeView<'a>,
         /// The epoch in which its controller was active before the event.
-        #[deprecated = "RENAME "]
         claimed: Option<i32>,
         /// Its latest durable snapshot.
         snapshot: Option<OffsetAndEpoch>,

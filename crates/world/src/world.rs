@@ -28,7 +28,7 @@ const LINK_DELAY: Time = Time::from_millis(5);
 /// the calls.
 ///
 /// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *changes* ([`Self::start`],
-/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::pass_to`]; or [`Self::enabled`] and [`Self::apply`])
+/// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::advance_to`]; or [`Self::enabled`] and [`Self::apply`])
 /// and *inspection* ([`Self::machine`], [`Self::hash`], …).
 #[derive(Clone, Debug)]
 pub struct World {

@@ -53,7 +53,7 @@ impl From<ErrorCode> for ModelError {
 
 pub(super) type Outcome<T = Response> = Result<T, ModelError>;
 
-/// Returns the error `error` unless the condition holds.
+/// Returns `error` unless the condition holds.
 pub(super) fn require(condition: bool, error: impl Into<ModelError>) -> Outcome<()> {
     if condition { Ok(()) } else { Err(error.into()) }
 }

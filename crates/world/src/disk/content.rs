@@ -70,12 +70,12 @@ impl FileContent {
         concat(self.read_extents(shared))
     }
 
-    /// Up to `length` bytes from position `position`. Bytes are copied only if the range covers several byte strings.
+    /// Up to `length` bytes from `position`. Bytes are copied only if the range covers several byte strings.
     pub(super) fn read_at(&self, position: u64, length: u64) -> Bytes {
         concat(&self.extents_at(position, length))
     }
 
-    /// Up to `length` bytes from position `position`, without a copy.
+    /// Up to `length` bytes from `position`, without a copy.
     pub(super) fn extents_at(&self, position: u64, length: u64) -> Vec<Bytes> {
         let end = position.saturating_add(length).min(self.size);
         let mut from = position.min(end);

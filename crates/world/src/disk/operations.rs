@@ -191,11 +191,11 @@ impl Disk for SimDisk {
         self.shared.clone()
     }
 
-    fn read_at(&mut self, path: &str, ancestor: u64, length: u64) -> Result<Bytes> {
+    fn read_at(&mut self, path: &str, position: u64, length: u64) -> Result<Bytes> {
         let path = &*normalize(path);
         self.check(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
-        let bytes = self.file_mut(id).written.read_at(ancestor, length);
+        let bytes = self.file_mut(id).written.read_at(position, length);
         Ok(self.apply_flip(bytes))
     }
 

@@ -45,7 +45,7 @@ pub struct SimDisk {
     pub(super) changes: Changes,
     /// The files that were truncated since the last sync of any file.
     pub(super) truncated: Vec<FileId>,
-    /// The recorded operations since the last call of `take_kept`, if recording is enabled.
+    /// The recorded operations since the last call of `take_recorded_operations`, if recording is enabled.
     pub(super) operation_log: Option<Vec<(Operation, Arc<str>)>>,
     pub(super) crash_at_operation: Option<u64>,
     pub(super) state: CrashState,
@@ -54,7 +54,7 @@ pub struct SimDisk {
     /// The bit that the current read flips.
     pub(super) pending_flip: Option<u64>,
     pub(super) disk_state: DiskState,
-    /// How long the operations since the last call of `take_lag` took.
+    /// How long the operations since the last call of `take_latency` took.
     pub(super) lag: Time,
 }
 
