@@ -100,17 +100,17 @@ impl Directory {
 
     /// The marker is written before the log grows, so that `kill -9` cannot leave the log ahead of it. It is not synced: after a power
     /// loss, the log may be mistaken for one that Kafka wrote.
-    fn write_marker(&mut self, log_position: &str) -> disk::Result<()> {
+    fn write_marker(&mut self, position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
             let file = if let Some(file) = &mut self.marker {
                 file
             } else {
                 let file = open(&self.marker_path)?;
-                file.set_len(log_position.len() as u64)?;
+                file.set_len(position.len() as u64)?;
                 self.marker.insert(file)
             };
             file.rewind()?;
-            file.write_all(log_position.as_bytes())
+            file.write_all(position.as_bytes())
         };
         write().map_err(|error| DiskError::Failed {
             operation: Operation::Append,

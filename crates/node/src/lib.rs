@@ -20,7 +20,7 @@
 //! use bytes::Bytes;
 //! use determinism::{Rng, Time};
 //! use disk::{Disk, MemDisk};
-//! use node::{Node, NodeRng, NodeConfig, NodeStart, Parts, RaftEvent, Thread};
+//! use node::{Components, Node, NodeRng, NodeConfig, NodeStart, RaftEvent, Thread};
 //! use raft::WallClock;
 //! use config::ServerConfig;
 //! use records::NodeId;
@@ -42,7 +42,7 @@
 //! let start = NodeStart {
 //!     config: Arc::new(config),
 //!     rules: Arc::new(Release::V4_4_0.rules()),
-//!     parts: Parts::Server,
+//!     parts: Components::Server,
 //!     chance: NodeRng::from_rng(Rng::from_seed(1)),
 //!     wall_clock: WallClock::starting_at(1_700_000_000_000),
 //! };

@@ -1,11 +1,19 @@
-//! Holds the results of controller writes until their offsets are committed (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
+//! Holds the results of controller writes until their offsets are stable (`4.4:server-common/…/deferred/DeferredEventQueue.java`).
 
 use std::collections::BTreeMap;
 
 /// Waiting results, sorted by their offset.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct DeferredEvents<E> {
     pending: BTreeMap<i64, Vec<E>>,
+}
+
+impl<E> Default for DeferredEvents<E> {
+    fn default() -> Self {
+        DeferredEvents {
+            pending: BTreeMap::new(),
+        }
+    }
 }
 
 /// A result would wait for a lower offset than an earlier result.

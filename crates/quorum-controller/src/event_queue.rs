@@ -122,6 +122,16 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         self.deferred.clear();
         self.deadlines.clear();
     }
+
+    /// Number of waiting events, without deferred ones.
+    pub fn len(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Whether there are no waiting events.
+    pub fn is_empty(&self) -> bool {
+        self.waiting.is_empty()
+    }
 }
 
 #[cfg(test)]

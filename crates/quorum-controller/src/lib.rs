@@ -100,3 +100,7 @@ pub use request::{
 pub use result::Atomicity;
 pub use rng::{ControllerRng, IdSource};
 pub use topic_config::is_valid_config;
+
+// Aliases for backward compatibility.
+#[doc(hidden)]
+pub use self::{Atomicity as Shape, IdSource as Ids};

@@ -116,7 +116,7 @@ macro_rules! mutants {
             /// The category of the mutant.
             pub fn damage(self) -> MutantCategory {
                 match self {
-                    $($(Mutant::$variant => Damage::$category,)*)*
+                    $($(Mutant::$variant => MutantCategory::$category,)*)*
                 }
             }
         }

@@ -39,6 +39,8 @@ pub use world::{
 
 /// The verdict on a finished run.
 pub mod judge {
+    #[doc(hidden)]
+    pub use self::ExitJustification as ExitExcuse;
     pub use ::invariants::{ExitJustification, ProcessExit, Skip};
     pub use engine::judge::{
         Accepted, AddedFaults, CheckResult, Checks, Exits, JudgedViolation, Judgement, NotChecked,

@@ -88,7 +88,7 @@ fn nothing_is_published_before_the_high_watermark_is_reached() {
     fixture.raft.high_watermark = Some(3);
     assert_eq!(fixture.commit(1, &[no_op()]), Ok(vec![]));
     let published = fixture.commit(2, &[no_op()]).unwrap();
-    assert_eq!(published.len(), 1, "the full image, as subscribers are new");
+    assert_eq!(published.len(), 1, "the full image, as publishers are new");
     assert_eq!(published[0].manifest, Manifest::Snapshot);
     assert_eq!(published[0].provenance.last_contained_offset, 2);
     let published = fixture.commit(3, &[feature(1)]).unwrap();
@@ -110,7 +110,7 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        // The flush resets the loader to an image, which counts as a record in 3.9. The subscribers check again every
+        // The flush resets the loader to an image, which counts as a record in 3.9. The publishers check again every
         // 100 ms, and receive an empty image.
         let published = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
         assert_eq!(published.len(), expected_count, "{release}");

@@ -1,4 +1,4 @@
-//! Encoding a response and decoding it with `reply` restores the payload, in every API and version.
+//! Encoding a response and decoding it with `decode_reply` restores the payload, in every API and version.
 
 use std::collections::BTreeMap;
 

@@ -128,7 +128,7 @@ impl Controller {
     }
 
     /// Handles an event of raft. Most events go into the queue. Two are handled immediately, as on Kafka's raft
-    /// thread: the shutdown, and a bootstrap checkpoint that the release ignores.
+    /// thread: the shutdown, and a zero checkpoint that the release ignores.
     pub fn handle_listener_event(&mut self, now: Time, event: Event) {
         match event {
             Event::BeginShutdown => self.queue.begin_shutdown(),
