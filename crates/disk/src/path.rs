@@ -52,9 +52,9 @@ impl std::error::Error for PathError {}
 /// of the directory are refused.
 ///
 /// ```
-/// use disk::path::{PathError, below};
-/// assert_eq!(below("./node-1//meta.properties").as_deref(), Ok("node-1/meta.properties"));
-/// assert_eq!(below("node-1/../../secret"), Err(PathError::Upwards));
+/// use disk::path::{PathError, sanitize_relative};
+/// assert_eq!(sanitize_relative("./node-1//meta.properties").as_deref(), Ok("node-1/meta.properties"));
+/// assert_eq!(sanitize_relative("node-1/../../secret"), Err(PathError::Upwards));
 /// ```
 pub fn sanitize_relative(name: &str) -> Result<String, PathError> {
     if name.starts_with('/') {

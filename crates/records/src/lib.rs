@@ -29,8 +29,8 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-pub mod build;
 #[doc(hidden)]
+pub mod build;
 mod compat;
 pub mod control;
 #[doc(hidden)]
