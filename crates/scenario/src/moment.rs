@@ -15,13 +15,13 @@ pub const FORMAT_HINT: &str =
 /// Reads a time and returns it in ms since 1970.
 ///
 /// ```
-/// use scenario::moment::{parse, shown};
+/// use scenario::moment::{format, parse};
 ///
 /// assert_eq!(parse("2026-12-17"), Some(1_797_465_600_000));
 /// assert_eq!(parse("2026-12-17T01:00:00+01:00"), parse("2026-12-17"));
 /// assert_eq!(parse("1969-12-31"), None);
 /// assert!(parse("9999-12-30").is_some() && parse("9999-12-31").is_none());
-/// assert_eq!(shown(1_797_465_600_000), "2026-12-17T00:00:00Z");
+/// assert_eq!(format(1_797_465_600_000), "2026-12-17T00:00:00Z");
 /// ```
 pub fn parse(word: &str) -> Option<i64> {
     let midnight = |date: Date| date.to_zoned_datetime(TimeZone::UTC).ok();
