@@ -10,7 +10,7 @@ use crate::misplaced_secret::{has_secret, masked_name};
 
 const REDACTED: &str = "redacted";
 /// Replaces a secret that contains an unresolved reference. The preflight checks report such a value as unchecked.
-const UNRESOLVED: &str = "${redact}";
+const UNRESOLVED: &str = "${redacted}";
 const CHECKSUM_PREFIX: &str = "redacted-checksum-";
 const JAAS_CONFIG: &str = "sasl.jaas.config";
 /// The PBKDF2 iteration count, which equals Kafka's default for SCRAM credentials.
