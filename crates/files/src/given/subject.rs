@@ -196,7 +196,7 @@ impl InputNode {
         let id = self.id();
         let index = sources
             .iter()
-            .position(|source| source.properties.get("node.id") == Some(&id));
+            .position(|source| source.node_id() == Some(self.node()));
         let mut source = sources.swap_remove(index.unwrap_or(0));
         if source.participation == Participation::NoContainer {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
