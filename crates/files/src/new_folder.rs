@@ -1,7 +1,7 @@
 //! Writes files only below a new folder, or in place of an existing one. Only this module joins names from archives,
 //! scenarios and configurations to a real folder.
 //!
-//! The folder itself must not exist. Every name is checked with [`disk::path::below`]. Links are not followed, and
+//! The folder itself must not exist. Every name is checked with [`disk::path::sanitize_relative`]. Links are not followed, and
 //! existing files are not opened.
 
 use std::collections::BTreeMap;

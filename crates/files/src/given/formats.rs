@@ -205,7 +205,7 @@ fn services(
     Ok(nodes)
 }
 
-/// Keeps the nodes that run, and the brokers that are `is_requested`. The others are reported as not checked.
+/// Keeps the nodes that run, and the brokers for which `is_requested` holds. The others are reported as not checked.
 pub(super) fn select(
     all: Vec<NodeSource>,
     is_requested: impl Fn(&NodeSource) -> bool,

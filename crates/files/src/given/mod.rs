@@ -2,7 +2,7 @@
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `node_properties` and
 //! `setting` (the properties in them), `validation`, `directories`, `collect_archive`, `host_copy` and `metadata_logs` (where the data
-//! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data), [`node_files`] (the
+//! is), `entry_point` and `storage` (what an image or a start script does to it), `InputNode` (a node with its data), [`node_files`] (the
 //! content of the directories). `collect` writes what `collect_archive` reads, with `collect_format` and `redaction`.
 
 pub(crate) mod collect;

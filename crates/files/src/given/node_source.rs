@@ -118,7 +118,7 @@ impl NodeSource {
         })
     }
 
-    /// Applies the rules of the `image_override` image, or else of the one that the service names or suggests.
+    /// Applies the rules of `image_override`, or else of the image that the service names or suggests.
     pub(super) fn from_service(
         mut service: Service,
         image_override: Option<Image>,

@@ -96,8 +96,8 @@ fn print_file(
         }
     }
     for damage in &file.damage {
-        let (at, expected, entry) = (damage.position, &damage.expected, &damage.found);
-        let line = format!("damage at byte {at}: expected {expected}, found {entry}");
+        let (at, expected, found) = (damage.position, &damage.expected, &damage.found);
+        let line = format!("damage at byte {at}: expected {expected}, found {found}");
         let line = console.paint(Tone::Bad, &visible(&line));
         writeln!(console.out, "  {line}")?;
     }

@@ -99,10 +99,13 @@ pub fn resolve_placeholders(value: &Value, volatile: &Value) -> Value {
             Value::Null => Value::String(replace_ids(text, &volatile["ids"])),
             port => port.clone(),
         },
-        Value::Array(items) => items.iter().map(|item| filled_in(item, volatile)).collect(),
+        Value::Array(items) => items
+            .iter()
+            .map(|item| resolve_placeholders(item, volatile))
+            .collect(),
         Value::Object(fields) => fields
             .iter()
-            .map(|(name, value)| (name.clone(), filled_in(value, volatile)))
+            .map(|(name, value)| (name.clone(), resolve_placeholders(value, volatile)))
             .collect(),
         other => other.clone(),
     }

@@ -25,7 +25,7 @@ use crate::plan::{Plan, Step};
 pub struct Audit {
     /// Whether an active controller had loaded its metadata. If not, an empty `missing` does not rule out a loss.
     pub is_compared: bool,
-    /// The entities that the input holds and the active controller lacks, unless an earlier phase lost it.
+    /// The entities that the input holds and the active controller lacks, unless an earlier phase lost them.
     pub missing: BTreeSet<Entity>,
     /// Nodes that the step takes down although the other voters are not a majority.
     pub no_quorum_without: BTreeSet<NodeId>,

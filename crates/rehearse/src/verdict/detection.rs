@@ -150,7 +150,7 @@ fn loss(results: &RunResults, index: usize) -> Option<Problem> {
     let runs = results.count_where(|run| run.phases[index].loses_metadata());
     let phases = || results.phase_outcomes(index);
     let mut ranges = Vec::new();
-    // Runs with the same outcome can have different leaders, which only `Timings::losses` records.
+    // Runs with the same outcome can have different leaders, which only `RunResults::losses` records.
     for loss in &results.losses {
         let mut losses = phases().flat_map(|phase| &phase.losses);
         if losses.any(|other| (other.offsets, &other.held_by) == (loss.offsets, &loss.held_by)) {
