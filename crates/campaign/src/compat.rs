@@ -1,8 +1,9 @@
-//! Handles the strings that cannot change because stored files contain them.
+//! Handles the strings that cannot change because stored files contain them, and keeps older method names.
 
 use search::explore::{FaultContract, Recipe};
 
 use crate::profile::SeedKind;
+use crate::seeds::Seeds;
 
 /// Phrases of the frozen descriptions, each with its replacement.
 const PHRASES: [(&str, &str); 6] = [
@@ -66,6 +67,18 @@ impl SeedKind {
              longest_pause_ms: {longest_pause_ms}, at_activations: {at_activations}, changes: {changes}, clients: {clients}, \
              contract: {contract}, faults: {{{faults}}} }} }}"
         )
+    }
+}
+
+#[doc(hidden)]
+impl Seeds {
+    pub fn are_without_end(self) -> bool {
+        self.is_unbounded()
+    }
+
+    #[deprecated = "use `doubling_batches`"]
+    pub fn growing(self, max: u64) -> impl Iterator<Item = Seeds> {
+        self.doubling_batches(max)
     }
 }
 

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn growing_ranges_contain_every_seed_once() {
+    fn doubling_batches_contain_every_seed_once() {
         let ranges = |from, to| {
             let ranges = Seeds { from, to }.doubling_batches(4);
             ranges.map(|range| range.to_string()).collect::<Vec<_>>()

@@ -1,7 +1,15 @@
-//! Reads the folder names and recordings that older kraftsim versions wrote.
+//! Reads the folder names and recordings that older kraftsim versions wrote, and keeps older method names.
 
+#[cfg(test)]
+mod tests;
+
+use campaign::ViolationRecord;
 use engine::run::BugOverrides;
 use terminal::Diagnosis;
+
+use crate::output_args::{OutputArgs, OutputFormat};
+use crate::release_args::OverrideArgs;
+
 #[doc(hidden)]
 impl OutputArgs {
     #[deprecated = "use `format`"]
@@ -17,14 +25,6 @@ impl OverrideArgs {
         self.overrides()
     }
 }
-
-#[cfg(test)]
-mod tests;
-
-use crate::output_args::OutputArgs;
-use crate::output_args::OutputFormat;
-use crate::release_args::OverrideArgs;
-use campaign::ViolationRecord;
 
 /// The name that earlier releases gave to a failure folder: `Q-1-the-voter-set-at-offset-has-new-members`.
 pub(crate) fn long_folder_name(violation: &ViolationRecord) -> String {

@@ -28,7 +28,7 @@ pub(super) struct Evidence {
 }
 
 impl Evidence {
-    /// Returns [`Change::Introduced`] if the failure is specific to the suspected build. `round(schedule, is_needed)` runs both
+    /// Returns [`Change::Introduced`] if the failure is specific to the suspected build. `round(schedule, is_mandatory)` runs both
     /// builds and returns whether each failed, or `None` if it cannot run. A mandatory round ignores the time limit.
     pub(super) fn decide(
         self,

@@ -48,8 +48,8 @@ impl Shrinker<'_> {
         loaded: &InputFiles,
         (target, bugs): (TrialEnd, &[&str]),
     ) -> Result<Option<ShrunkScenario>, Problem> {
-        let shrunk = self.with_progress(|first_of| {
-            shrink_until(scenario, target, loaded, first_of, self.max_events)
+        let shrunk = self.with_progress(|find_first| {
+            shrink_until(scenario, target, loaded, find_first, self.max_events)
         });
         let has_same_cause = |shrunk: &ShrunkScenario| {
             let causes = ScenarioInputs::new(&shrunk.scenario, &Options::default(), loaded)
