@@ -244,3 +244,19 @@ impl ClusterSpec {
         self.apply(declaration, span);
     }
 }
+
+#[doc(hidden)]
+impl crate::judge::Judgement {
+    #[deprecated = "use `output_mismatches`"]
+    pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
+        self.output_mismatches()
+    }
+}
+
+#[doc(hidden)]
+impl crate::run::RollingRestart {
+    #[deprecated = "use `broker_recovery_facts`"]
+    pub fn broker_is_back(run: &Run, id: NodeId) -> Vec<scenario::condition::Fact> {
+        Self::broker_recovery_facts(run, id)
+    }
+}

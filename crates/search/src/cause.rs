@@ -25,7 +25,7 @@ struct Message {
 /// These are process starts and exits, new leaders, activations, truncations, and the messages that informed a node of another
 /// node's change, if a chain of messages leads from them to the violation. The triggering event is always included: what the node
 /// did at that moment, the last message that it received, and the last change of its role and of that message's sender. The journal
-/// must contain messages ([`Detail`](world::Detail)); otherwise only events of the node that violated the invariant are found.
+/// must contain messages ([`TraceOptions`](world::TraceOptions)); otherwise only events of the node that violated the invariant are found.
 ///
 /// A fault acts through the messages that it prevents, so it needs no such chain: the result includes every earlier process exit,
 /// every command that causes or ends a fault, if the journal has commands, and the first loss on each link of a node that had an

@@ -66,6 +66,21 @@ impl Director {
     pub fn begin_strikes(&mut self, faults: Faults) {
         self.begin_stage_faults(faults);
     }
+
+    #[deprecated = "use `disable_restart`"]
+    pub fn hold(&mut self, id: NodeId) {
+        self.disable_restart(id);
+    }
+
+    #[deprecated = "use `set_next_release`"]
+    pub fn next_runs(&mut self, id: NodeId, release: Release) {
+        self.set_next_release(id, release);
+    }
+
+    #[deprecated = "use `fault_count`"]
+    pub fn faults_done(&self) -> u64 {
+        self.fault_count()
+    }
 }
 
 #[doc(hidden)]

@@ -11,13 +11,14 @@
 //!
 //! ```
 //! use scenario::parse;
-//! use search::{Given, one_by_one, shrink, EFFORT};
+//! use search::{DEFAULT_EVENT_BUDGET, InputFiles, find_sequentially, shrink};
 //!
 //! let scenario = parse(
 //!     "controllers 1 2 3 4\nformat all\nisolate 3\nstart 1 2 4\nrun until committed at-least 10 on 2 within 10s\n\
 //!      crash all\nheal\nwipe 1 2\nformat 1 2\nstart all\nrun 20s\n",
 //! )?;
-//! let shrunk = shrink(&scenario, &Given::new(), &one_by_one, EFFORT)?.expect("what was committed is lost");
+//! let shrunk = shrink(&scenario, &InputFiles::new(), &find_sequentially, DEFAULT_EVENT_BUDGET)?
+//!     .expect("what was committed is lost");
 //! assert!(shrunk.commands < shrunk.commands_before);
 //! # Ok::<(), scenario::Problem>(())
 //! ```
@@ -68,6 +69,6 @@ pub use {judge::ScenarioInputs, shrink::shrink_until, sweep::SweepTrial};
 #[doc(hidden)]
 pub use self::{
     DEFAULT_EVENT_BUDGET as EFFORT, FindFirst as FirstOf, InputFiles as Given,
-    Rerunnable as Subject, ShrunkScenario as Shrunk, SweepOutcome as SweepEnding,
-    find_sequentially as one_by_one,
+    Rerunnable as Subject, ScenarioInputs as Repeatable, ShrunkScenario as Shrunk,
+    SweepOutcome as SweepEnding, find_sequentially as one_by_one,
 };

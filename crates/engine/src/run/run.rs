@@ -37,7 +37,7 @@ fn spread_delays(world: &mut World, setting: &ClusterSpec) {
 ///
 /// A run is a plain value, like its world. A clone behaves exactly like the original.
 ///
-/// There are three groups of methods: *actions* ([`Self::perform`], [`Self::declare`], [`Self::ask`]), *time*
+/// There are three groups of methods: *actions* ([`Self::perform`], [`Self::declare`], [`Self::send_request`]), *time*
 /// ([`Self::advance`]) and *inspection* ([`Self::holds`], [`Self::select`], [`Self::world`], [`Self::observer`], …).
 #[derive(Clone, Debug)]
 pub struct Run {
@@ -215,7 +215,7 @@ impl Run {
         self.observe(node);
     }
 
-    /// The new responses to requests from `ask_quietly`.
+    /// The new responses to requests from [`Self::send_unrecorded`].
     pub fn take_unrecorded_responses(&mut self) -> Vec<AdminResponse> {
         std::mem::take(&mut self.quiet_responses)
     }

@@ -49,7 +49,7 @@ pub struct Counterexample {
 #[non_exhaustive]
 pub struct PathEnd {
     pub outcome: BootstrapOutcome,
-    /// The [expectations](super::Exhaustion::expectations) that are not true at the end, by index.
+    /// The [expectations](super::ExhaustiveSearch::expectations) that are not true at the end, by index.
     pub unmet: Vec<usize>,
     /// The source range of each failed scenario line: an unmet expectation, a `never`, or a refused request.
     pub failed_lines: BTreeSet<(usize, usize)>,

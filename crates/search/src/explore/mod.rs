@@ -21,7 +21,7 @@
 //! let outcome = exploration.seed(1);
 //! assert_eq!(outcome.violations, []);
 //! assert_eq!(outcome.hash, exploration.seed(1).hash);
-//! # Ok::<(), releases::UnknownQuirk>(())
+//! # Ok::<(), releases::UnknownBug>(())
 //! ```
 
 mod admin;
