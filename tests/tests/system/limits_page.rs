@@ -65,7 +65,7 @@ fn documented_limits_match_the_constants() {
     let mut documented_names = Vec::new();
     for row in page
         .lines()
-        .filter(|line| line.contains("MOST_") || line.contains("MAX_") || line.contains("GROWTH_"))
+        .filter(|line| line.contains("MOST_") || line.contains("MAX_") || line.contains("MIN_"))
     {
         let columns: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
         let [_, limit, names] = columns.as_slice() else {
@@ -113,6 +113,6 @@ fn every_constant_is_in_the_list() {
             .filter(|line| !line.contains(" MOST_"))
             .count();
     }
-    // GROWTH_ALLOWED_TIMES is in the same row as GROWTH_ALLOWED_BYTES.
+    // MAX_COMPRESSION_RATIO is in the same row as MIN_UNPACK_LIMIT_BYTES.
     assert_eq!(count, constants().len() + 1);
 }

@@ -1,4 +1,4 @@
-//! Tests `excuse_timing`, which ignores the transcript differences of real Kafka nodes that timing alone can explain.
+//! Tests `remove_timing_mismatches`, which ignores the transcript differences of real Kafka nodes that timing alone can explain.
 //! The tests use simulated nodes, so they need no JVM.
 
 use std::fs;
