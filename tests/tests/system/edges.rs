@@ -85,6 +85,11 @@ fn a_request_for_an_unknown_feature_gets_a_warning() {
 
 #[test]
 fn a_typo_gets_a_suggestion() {
+    let assert_hint = |line: &str, hint: &str| {
+        let output = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
+        assert_bad_input(&output, line);
+        assert_contains(&output.err, hint);
+    };
     for (line, suggestion) in [
         (
             "never records BeginTransacionRecord at-least 1",
@@ -105,60 +110,53 @@ fn a_typo_gets_a_suggestion() {
         ("crash 1 at sycn 1 of quorum-state", "sync"),
         ("never source legcy-file", "legacy-file"),
         ("never actve", "active"),
-        ("never violation", "`never`"),
         ("expect violation LOG1", "LOG-1"),
         ("expect active else LIVE1", "LIVE-1"),
         ("drop vote-requst", "vote-request"),
-        ("with KAFKA-20838", "KAFKA-20839"),
-        ("start 1 on 4.4.1", "4.4.0"),
         ("format 1 feature kraft.verson=1", "kraft.version"),
         ("run untl active within 1s", "until"),
     ] {
-        let output = run_scenario(&format!("controllers 1\n{line}\n"), &[]);
-        assert_bad_input(&output, line);
-        let has_suggestion = suggestion == "`never`" || output.err.contains(suggestion);
-        assert!(has_suggestion, "{line}: {output:?}");
+        assert_hint(line, &format!("did you mean `{suggestion}`?"));
     }
+    assert_hint("with KAFKA-20838", "did you mean KAFKA-20839?");
+    assert_hint("start 1 on 4.4.1", "another release of Kafka 4.4 (4.4.0)");
+    assert_hint("never violation", "`kraftsim explain conditions`");
 }
 
 #[test]
 fn conflicting_release_and_bug_options_are_refused() {
     let tmp = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = tmp.config("phase-1/node-1");
-    let refused: [&[&str]; 6] = [
+    let refused: [&[&str]; 5] = [
         &["--on", "3.9.2", "--on", "4.0.2"],
         &["--on", "1=3.9.2", "--on", "1=4.0.2"],
         &["--on", "4.4.0", "--then", "4.0.2,4.4.0"],
         &["--on", "4.4.0", "--then", "1=4.0.2,1=4.4.0"],
         &["--on", "4.4.0", "--on", "2=4.4.0"],
-        &[
-            "--on",
-            "4.4.0",
-            "--with",
-            "KAFKA-20839",
-            "--without",
-            "KAFKA-20839",
-        ],
     ];
     for options in refused {
         let output = run_cli(&[&["rehearse", "-c", &config][..], options].concat());
         assert_bad_input(&output, options);
     }
     let both = ["--with", "KAFKA-20839", "--without", "20839"];
-    let others: [&[&str]; 3] = [
+    let scenario = tmp.path().join("a.scenario");
+    write_file(&scenario, "controllers 1\n");
+    let commands: [&[&str]; 4] = [
+        &["rehearse", "-c", &config, "--on", "4.4.0"],
         &split_args(
             "explore --profile bootstrap --seeds 1..3 --kafka 4.4.0",
             &[],
         ),
-        &["run", "no-such.scenario"],
+        &["run", scenario.to_str().unwrap()],
         &split_args(
             "format -t a3JhZnRzaW0tb3JhY2xlMQ --kafka 4.4.0",
             &["-c", &config],
         ),
     ];
-    for command in others {
+    for command in commands {
         let output = run_cli(&[command, &both].concat());
-        assert_eq!(output.code, 2, "{command:?}: {output:?}");
+        assert_bad_input(&output, command);
+        assert_contains(&output.err, "--without KAFKA-20839 contradict each other");
     }
 }
 
