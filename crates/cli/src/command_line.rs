@@ -16,7 +16,7 @@ use crate::{cli, command, help, secrets_arg};
 ///
 /// let (mut out, mut err) = (Vec::new(), Vec::new());
 /// let exit = kraftsim::run(["kraftsim", "--version"], &mut Console::new(&mut out, &mut err, Style::Plain));
-/// assert_eq!(exit, Exit::Held);
+/// assert_eq!(exit, Exit::SUCCESS);
 /// assert!(String::from_utf8_lossy(&out).starts_with("kraftsim "));
 /// ```
 pub fn run<I, A>(args: I, console: &mut Console) -> Exit
@@ -117,7 +117,7 @@ fn print_clap_message(error: &clap::Error, console: &mut Console) -> Exit {
         .out
         .write_all(text.as_bytes())
         .map_err(CommandError::from);
-    finish(result.map(|()| Exit::Held), console)
+    finish(result.map(|()| Exit::SUCCESS), console)
 }
 
 #[cfg(test)]
@@ -167,7 +167,7 @@ mod tests {
     fn a_closed_pipe_is_not_a_failure() {
         assert_eq!(
             run_help_with_write_error(io::ErrorKind::BrokenPipe),
-            (Exit::Held, String::new())
+            (Exit::SUCCESS, String::new())
         );
     }
 

@@ -16,10 +16,13 @@ pub enum Exit {
 }
 
 impl Exit {
+    /// The standard name of [`Exit::Held`].
+    pub const SUCCESS: Exit = Exit::Held;
+
     /// Failed if `failures` is not zero.
     pub fn failed_if(failures: u64) -> Self {
         if failures == 0 {
-            Exit::Held
+            Exit::SUCCESS
         } else {
             Exit::Failed
         }
@@ -28,7 +31,7 @@ impl Exit {
     /// Bad input if `unreadable` is not zero.
     pub fn bad_input_if(unreadable: u64) -> Self {
         if unreadable == 0 {
-            Exit::Held
+            Exit::SUCCESS
         } else {
             Exit::BadInput
         }
@@ -39,14 +42,14 @@ impl Exit {
         if is_incomplete {
             Exit::Interrupted
         } else {
-            Exit::Held
+            Exit::SUCCESS
         }
     }
 
     /// The exit status as a number.
     pub fn code(self) -> u8 {
         match self {
-            Exit::Held => 0,
+            Exit::SUCCESS => 0,
             Exit::Failed => 1,
             Exit::BadInput => 2,
             Exit::Interrupted => 130,
@@ -66,7 +69,7 @@ mod tests {
 
     #[test]
     fn the_worst_status_wins() {
-        assert_eq!(Exit::failed_if(0).max(Exit::bad_input_if(0)), Exit::Held);
+        assert_eq!(Exit::failed_if(0).max(Exit::bad_input_if(0)), Exit::SUCCESS);
         assert_eq!(Exit::failed_if(3).max(Exit::bad_input_if(0)), Exit::Failed);
         assert_eq!(
             Exit::failed_if(3).max(Exit::bad_input_if(1)),

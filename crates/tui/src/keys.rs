@@ -61,7 +61,7 @@ pub(super) fn handle_key(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         return Some(Exit::Interrupted);
     }
     if quit_pending && matches!(key.code, KeyCode::Char('q' | 'y')) {
-        return Some(Exit::Held);
+        return Some(Exit::SUCCESS);
     }
     match &mut stepper.mode {
         Mode::Run => return handle_main_view_key(stepper, key),
@@ -154,7 +154,7 @@ fn handle_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Ex
             "the changes are not saved: w writes them, q quits without them"
                 .clone_into(&mut stepper.message);
         }
-        'q' => return Some(Exit::Held),
+        'q' => return Some(Exit::SUCCESS),
         _ => "? shows the keys".clone_into(&mut stepper.message),
     }
     None

@@ -254,7 +254,7 @@ fn control_c_and_q_quit() {
     key(&mut stepper, KeyCode::Char(':'));
     assert_eq!(handle_key(&mut stepper, control_c), Some(Exit::Interrupted));
     key(&mut stepper, KeyCode::Esc);
-    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
+    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
 }
 
 #[test]
@@ -267,13 +267,13 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
         // Any other key cancels the quit.
         assert_eq!(key(&mut stepper, KeyCode::Right), None);
         assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
-        assert_eq!(key(&mut stepper, KeyCode::Char(last)), Some(Exit::Held));
+        assert_eq!(key(&mut stepper, KeyCode::Char(last)), Some(Exit::SUCCESS));
     }
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("changed.scenario");
     submit(&mut stepper, 'w', file.to_str().unwrap());
     assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
-    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
+    assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::SUCCESS));
     key(&mut stepper, KeyCode::Char('z'));
     assert_eq!(
         key(&mut stepper, KeyCode::Char('q')),

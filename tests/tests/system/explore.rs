@@ -87,7 +87,7 @@ fn a_seed_exported_as_a_scenario_has_the_same_hash() {
             "seed {seed}"
         );
         assert_eq!(
-            (exit == Exit::Held, replay_exit == Exit::Held),
+            (exit == Exit::SUCCESS, replay_exit == Exit::SUCCESS),
             (seed != "448", seed != "448")
         );
     }
@@ -101,7 +101,7 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let file = file.to_str().unwrap();
     let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", file];
     let (exit, printed) = explore(&one_seed);
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "\nviolated: ");
     assert_contains(&printed, "KAFKA-20839");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
@@ -150,7 +150,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
 fn passing_seeds_exit_with_zero() {
     let line = "--profile quorum --kafka 4.4.0 --seeds 1..5 --json";
     let (exit, printed) = explore(&line.split(' ').collect::<Vec<_>>());
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["ran"], 4);
     assert_eq!(document["held"], 4);
@@ -186,7 +186,7 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
     let parallel = table(&[&selection[..], &["--jobs", "2"]].concat());
     assert_eq!(serial, parallel);
     let (exit, lines) = serial;
-    assert_eq!(exit, Exit::Held, "{lines:#?}");
+    assert_eq!(exit, Exit::SUCCESS, "{lines:#?}");
     let split = lines
         .iter()
         .filter(|line| line.starts_with("4.3.1,4.4.0 5 dynamic split 2 0 "));
@@ -298,7 +298,7 @@ fn bench_reports_the_totals_of_its_runs() {
         let (first, other) = (workload.run(1, 3), workload.run(2, 3));
         let (exit, line) =
             run_without_warnings(&["bench", workload.name(), "--runs", "2", "--json"]);
-        assert_eq!(exit, Exit::Held);
+        assert_eq!(exit, Exit::SUCCESS);
         let line: serde_json::Value = serde_json::from_str(&line).expect("a line is a document");
         let sums = [
             ("events", first.events + other.events),
@@ -341,7 +341,7 @@ fn rule_coverage_does_not_depend_on_the_number_of_jobs() {
         let mut command_line: Vec<&str> = line.split(' ').collect();
         command_line.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
         let (exit, printed, stderr) = run_captured(&command_line);
-        assert_eq!(exit, Exit::Held, "{stderr}");
+        assert_eq!(exit, Exit::SUCCESS, "{stderr}");
         assert_contains(&printed, "  known bug: MISSING-EPOCHS\n");
         assert!(!printed.contains("raft.pre_vote = "), "{printed}");
         std::fs::read_to_string(&file).expect("the file was written")
@@ -360,7 +360,7 @@ fn rule_coverage_reruns_old_seeds_and_counts_each_rule_once() {
         let mut command_line: Vec<&str> = line.split(' ').collect();
         command_line.extend(["--failures", folder, "--coverage", &file]);
         let (exit, _, printed) = run_captured(&command_line);
-        assert_eq!(exit, Exit::Held, "{printed}");
+        assert_eq!(exit, Exit::SUCCESS, "{printed}");
         let coverage_tsv = std::fs::read_to_string(&file).expect("the file was written");
         coverage_tsv.contains("\n1\trule\traft.pre_vote = ")
     });
@@ -374,7 +374,7 @@ fn coverage_counts_saturate() {
     let saturated_row = format!("{}\taction\theal\n", u64::MAX);
     std::fs::write(&file, &saturated_row).expect("a temporary folder can be written");
     let (exit, _, printed) = explore_resumed(tmp.path(), "1..6");
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     let coverage_tsv = std::fs::read_to_string(&file).expect("the file exists");
     assert!(coverage_tsv.contains(&saturated_row), "{coverage_tsv}");
 }
@@ -383,7 +383,7 @@ fn coverage_counts_saturate() {
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let tmp = tempfile::tempdir().expect("a temporary folder");
     let (exit, first, _) = explore_resumed(tmp.path(), "1..6");
-    assert_eq!(exit, Exit::Held);
+    assert_eq!(exit, Exit::SUCCESS);
     assert!(
         first.starts_with("tiny, 4.4.0: 5 seeds: all passed\n"),
         "{first}"
@@ -395,7 +395,7 @@ fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
         "{second}"
     );
     let (exit, _, printed) = explore_resumed(tmp.path(), "1..9");
-    assert_eq!(exit, Exit::Held);
+    assert_eq!(exit, Exit::SUCCESS);
     assert_contains(&printed, "ran all of these seeds");
     let coverage_tsv = std::fs::read_to_string(tmp.path().join("reached.tsv"));
     let coverage_tsv = coverage_tsv.expect("the counts are written");
@@ -433,7 +433,7 @@ fn a_profile_can_be_a_file() {
     std::fs::write(&file, text).expect("the file is writable");
     let profile = file.display().to_string();
     let (exit, printed) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     std::fs::write(&file, text.replace("[1]", "[50]")).expect("the file is writable");
     let (exit, _, printed) = run_captured(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
@@ -449,7 +449,7 @@ fn a_run_outside_of_the_fault_contract_is_judged_by_safety_only() {
     std::fs::write(&file, profile).unwrap();
     let file = file.to_str().unwrap();
     let (exit, printed) = explore(&["--profile", file, "--seeds", "2", "--kafka", "4.4.0"]);
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "outside of the fault contract");
     // Only the first election, before any fault, must succeed.
     assert_eq!(printed.matches("else LIVE-1").count(), 1, "{printed}");

@@ -83,7 +83,7 @@ fn kafka_storage_made_the_same_bytes() {
         let mut args = vec!["format", "-c", &config, "-t", CLUSTER, "--kafka", release];
         args.extend(list(&recorded["args"]).iter().map(text));
         let (exit, _, err) = run_captured(&args);
-        assert_eq!(exit, Exit::Held, "{err}");
+        assert_eq!(exit, Exit::SUCCESS, "{err}");
 
         let mut written_files = serde_json::Map::new();
         for (name, path) in files_below(&folder.path().join("data")) {

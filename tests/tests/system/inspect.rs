@@ -26,7 +26,7 @@ fn document(path: &Path) -> Value {
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let files = report["files"].as_array().expect("files are listed");
     let damaged = files.iter().any(|file| file["damage"] != json!([]));
-    let expected = if damaged { Exit::Failed } else { Exit::Held };
+    let expected = if damaged { Exit::Failed } else { Exit::SUCCESS };
     assert_eq!((exit, err.as_str()), (expected, ""), "{}", path.display());
     report
 }
@@ -123,7 +123,7 @@ fn damaged_archives_give_a_report_or_a_clear_error() {
                 let (exit, out, err) = inspect(&[&copy.display().to_string(), "--brief"]);
                 match exit {
                     // A header byte that does not affect the content can change.
-                    Exit::Held => {
+                    Exit::SUCCESS => {
                         assert!(
                             damage_kind == "flipped" && err.is_empty(),
                             "{damage_kind} at {at}: {out}"
@@ -168,7 +168,7 @@ fn diff_compares_two_directories() {
         case("a-static-f4.3.1-s4.3.1"),
     );
     let (exit, out, _) = inspect(&[&first, "--diff", &first]);
-    assert_eq!(exit, Exit::Held);
+    assert_eq!(exit, Exit::SUCCESS);
     assert!(!out.contains("differs"), "{out}");
     let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
@@ -271,7 +271,7 @@ fn checkpoints_of_one_id_by_two_nodes_hold_the_same_records_in_another_order() {
     for ((cluster, name), files) in &checkpoints {
         for pair in files.windows(2) {
             let actual = diff_checkpoints(name, &pair[0].content, &pair[1].content);
-            let expected = (Exit::Held, "same-records".to_owned());
+            let expected = (Exit::SUCCESS, "same-records".to_owned());
             assert_eq!(actual, expected, "{cluster} {name}");
             pairs += 1;
         }
@@ -319,7 +319,7 @@ fn an_invalid_last_offset_delta_is_reported_as_damage() {
     let intact = fs::read(&path).expect("the log exists");
     let path = path.to_str().expect("a temporary folder is UTF-8");
     let (exit, intact_output, _) = inspect(&[path, "--brief"]);
-    assert_eq!(exit, Exit::Held, "{intact_output}");
+    assert_eq!(exit, Exit::SUCCESS, "{intact_output}");
     let offsets = |text: &str| {
         let rest = text.split("offsets ").nth(1).expect("offsets are printed");
         rest.split(',').next().map(str::to_owned)

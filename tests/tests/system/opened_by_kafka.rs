@@ -57,7 +57,7 @@ fn simulated_file_hashes(
     let output_dir = folder.path().join("kept");
     let (copy, output_dir) = (copy.display().to_string(), output_dir.display().to_string());
     let (exit, out, _) = run_captured(&["run", &copy, "--kafka", release, "--keep", &output_dir]);
-    assert_eq!(exit, Exit::Held, "{out}");
+    assert_eq!(exit, Exit::SUCCESS, "{out}");
 
     let mut nodes: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
     for (name, path) in files_below(&Path::new(&output_dir).join(scenario)) {
@@ -135,7 +135,7 @@ fn real_kafka_continued_the_simulated_log() {
 fn the_scenarios_pass() {
     let folder = tests_dir().join("opened-by-kafka").display().to_string();
     let (exit, out, _) = run_captured(&["run", &folder]);
-    assert_eq!(exit, Exit::Held, "{out}");
+    assert_eq!(exit, Exit::SUCCESS, "{out}");
 }
 
 /// The table in `docs/generated/opened-by-kafka.md` must match the fixtures. `UPDATE_EXPECT=1` writes it again.
@@ -185,7 +185,7 @@ fn kept_files_are_not_overwritten() {
         .display()
         .to_string();
     let run = || run_captured(&["run", &scenario, "--keep", &output_dir]).0;
-    assert_eq!(run(), Exit::Held);
+    assert_eq!(run(), Exit::SUCCESS);
     let config = folder.path().join("dynamic/node-1/server.properties");
     fs::write(&config, "mine").unwrap();
     assert_eq!(run(), Exit::BadInput);

@@ -49,7 +49,7 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];
 
     let (exit, printed, _) = run_captured(&rehearse);
-    assert_eq!(exit, Exit::Held, "{printed}");
+    assert_eq!(exit, Exit::SUCCESS, "{printed}");
     assert_contains(&printed, "6 bootstrap records from the zero checkpoint");
     assert_contains(&printed, "\nhash ");
 
@@ -103,7 +103,7 @@ fn directories_of_healthy_clusters_violate_nothing() {
         let expected = if WITHOUT_METADATA_VERSION.contains(&case.id().as_str()) {
             Exit::Failed
         } else {
-            Exit::Held
+            Exit::SUCCESS
         };
         assert_eq!(exit, expected, "{}, {label}: {printed}", case.id());
     });

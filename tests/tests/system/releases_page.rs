@@ -10,7 +10,7 @@ use crate::support::run_captured;
 #[test]
 fn the_page_matches_explain() {
     let (exit, out, err) = run_captured(&["explain", "--page"]);
-    assert_eq!((exit, err.as_str()), (Exit::Held, ""));
+    assert_eq!((exit, err.as_str()), (Exit::SUCCESS, ""));
     assert_data_eq!(
         out,
         Data::read_from(&repository::root().join("docs/generated/releases.md"), None).raw()
@@ -20,7 +20,7 @@ fn the_page_matches_explain() {
 #[test]
 fn the_manual_defines_every_invariant_as_explain_does() {
     let (exit, out, err) = run_captured(&["explain", "invariants"]);
-    assert_eq!(exit, Exit::Held, "{err}");
+    assert_eq!(exit, Exit::SUCCESS, "{err}");
     let row = |line: &str| format!("| {} |\n", line.replacen(": ", " | ", 1));
     let rows: String = out.lines().map(row).collect();
     let page = std::fs::read_to_string(repository::root().join("docs/invariants.md")).unwrap();

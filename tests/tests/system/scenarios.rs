@@ -35,7 +35,7 @@ fn every_scenario_passes_with_and_without_encoded_messages() {
     let differs = |(index, path): (usize, &PathBuf)| {
         let (exit, encoded_run) = run(path, &["--wire", "on"]);
         let name = path.display();
-        if exit != Exit::Held {
+        if exit != Exit::SUCCESS {
             return Some(format!("{name} does not hold: {encoded_run:#}"));
         }
         let is_repeated = index.is_multiple_of(sample_or_whole(4, 1));
@@ -80,12 +80,15 @@ fn every_scenario_has_a_description_a_source_and_a_title() {
 fn a_known_bug_reproduces_only_on_affected_releases() {
     let museum = repository::root().join("simulations/museum/KAFKA-20839.scenario");
     for (options, expected_exit) in [
-        (&["--kafka", "3.9.1"][..], Exit::Held),
-        (&["--kafka", "4.0.0"], Exit::Held),
-        (&["--kafka", "4.0.2"], Exit::Held),
+        (&["--kafka", "3.9.1"][..], Exit::SUCCESS),
+        (&["--kafka", "4.0.0"], Exit::SUCCESS),
+        (&["--kafka", "4.0.2"], Exit::SUCCESS),
         (&["--kafka", "4.1.2"], Exit::Failed),
         (&["--kafka", "4.4.0"], Exit::Failed),
-        (&["--kafka", "4.4.0", "--with", "KAFKA-20839"], Exit::Held),
+        (
+            &["--kafka", "4.4.0", "--with", "KAFKA-20839"],
+            Exit::SUCCESS,
+        ),
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {
         let (exit, document) = run(&museum, options);

@@ -57,7 +57,7 @@ fn feature_dependencies_matches_kafka_storage() {
             "-f",
             &feature,
         ]);
-        assert_eq!(exit, Exit::Held, "{feature}");
+        assert_eq!(exit, Exit::SUCCESS, "{feature}");
         let printed = out.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(
             printed,

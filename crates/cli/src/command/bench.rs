@@ -200,7 +200,7 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
             console.out.flush()?;
         }
     }
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 fn measure((workload, voters): (Benchmark, u64), runs: u64, times: u64) -> Measurement {

@@ -71,7 +71,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
         collector.write(console.out, &mut progress)?
     };
     print(&report, console.err)?;
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis> {

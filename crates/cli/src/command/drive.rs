@@ -48,7 +48,7 @@ pub fn run(args: &DriveArgs, console: &mut Console) -> Result<Exit, CommandError
         writeln!(console.err, "{violation}")?;
     }
     if bad_lines == 0 {
-        return Ok(Exit::Held);
+        return Ok(Exit::SUCCESS);
     }
     let error = Diagnosis::new(format!(
         "the schedule has no valid command in {bad_lines} of its lines"

@@ -91,7 +91,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
                 let file = shell::path(dir.join(name));
                 writeln!(console.out, "  kraftsim rehearse --path {file}")?;
             }
-            Ok(Exit::Held)
+            Ok(Exit::SUCCESS)
         }
     }
 }
@@ -175,7 +175,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
             title: title(content),
         });
         files::json::print(console, &json!({ "examples": rows.collect::<Vec<_>>() }))?;
-        return Ok(Exit::Held);
+        return Ok(Exit::SUCCESS);
     }
     for group in files.chunk_by(|file, other| folder(file.0) == folder(other.0)) {
         let width = group
@@ -193,7 +193,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         "run a folder or a scenario: kraftsim examples run kip-1170\n\
          write all, with the sample cluster in {SAMPLE_CLUSTER}/three-controllers: kraftsim examples write DIR"
     )?;
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 fn write_error(error: &io::Error) -> Diagnosis {

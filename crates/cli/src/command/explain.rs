@@ -66,7 +66,7 @@ type InvariantEntry = (&'static str, &'static str, &'static str);
 pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandError> {
     if args.page {
         write!(console.out, "{}", page::page())?;
-        return Ok(Exit::Held);
+        return Ok(Exit::SUCCESS);
     }
     let subject = match (args.subject.as_deref(), args.other) {
         (Some(first), Some(other)) => {
@@ -79,7 +79,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         OutputFormat::Json => print_json(&subject, console)?,
         OutputFormat::Text => print(&subject, console)?,
     }
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 fn find(subject: Option<&str>) -> Result<Topic, Diagnosis> {

@@ -45,7 +45,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
             writeln!(console.err, "{reason}")?;
             Ok(Exit::Failed)
         }
-        Ok(()) => Ok(Exit::Held),
+        Ok(()) => Ok(Exit::SUCCESS),
     }
 }
 

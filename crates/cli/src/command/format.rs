@@ -264,7 +264,7 @@ fn print(
             }
         }
     }
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), CommandError> {

@@ -49,7 +49,7 @@ pub struct MigrateArgs {
 
 /// Runs the command.
 pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let mut exit = Exit::Held;
+    let mut exit = Exit::SUCCESS;
     for source in scenarios::find(&args.paths)? {
         match report(source, &Options::default()) {
             Ok(run) => exit = exit.max(migrate(run, args, console)?),
@@ -129,7 +129,7 @@ fn write(
 ) -> Result<Exit, CommandError> {
     overwrite(&run.source, text, "migrate")?;
     writeln!(console.out, "{}: {message}", visible(&run.source.name))?;
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 /// Converts to version 2 or later. The file is written only if the new text passes.

@@ -27,5 +27,5 @@ pub fn run(args: &RandomUuidArgs, console: &mut Console) -> Result<Exit, Command
         OutputFormat::Json => files::json::print(console, &json!({ "uuid": id }))?,
         OutputFormat::Text => writeln!(console.out, "{id}")?,
     }
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }

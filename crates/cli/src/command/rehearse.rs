@@ -91,7 +91,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
     // After a failed step, it is normal that the jars of later steps never ran.
-    if exit(&verdicts[0]) == Exit::Held {
+    if exit(&verdicts[0]) == Exit::SUCCESS {
         builds.check_used()?;
     }
     let summaries: Vec<Summary> = verdicts
@@ -255,7 +255,7 @@ pub(super) fn report_interruption(console: &mut Console) -> Result<Exit, Command
 
 pub(super) fn exit(verdict: &Verdict) -> Exit {
     match verdict.exit_status() {
-        0 => Exit::Held,
+        0 => Exit::SUCCESS,
         130 => Exit::Interrupted,
         _ => Exit::Failed,
     }

@@ -334,7 +334,7 @@ fn shrink_folder(
     if args.output.format() == OutputFormat::Json {
         files::json::print(console, &rows)?;
     }
-    Ok(Exit::Held)
+    Ok(Exit::SUCCESS)
 }
 
 /// The shortest scenario. `None` if nothing fails, or if Ctrl-C interrupted the first run.

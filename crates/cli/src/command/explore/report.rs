@@ -157,7 +157,7 @@ fn print(
             checks: checks::document(&summary.checks()),
             jars: jars::document(args, summary),
             failed_earlier: earlier_failures,
-            passed: exit == Exit::Held,
+            passed: exit == Exit::SUCCESS,
             distinct,
             coverage: coverage::document(summary, ledger.coverage_targets()),
             trace: traced_run.map(|report| Trace(&report.outcome.journal)),

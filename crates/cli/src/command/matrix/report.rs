@@ -87,7 +87,7 @@ pub(super) fn save(
     let page = html::PageOptions {
         grids: &grids,
         command_line: Some(command_line),
-        ..html::PageOptions::new(terminal::Exit::Held, Vec::new())
+        ..html::PageOptions::new(terminal::Exit::SUCCESS, Vec::new())
     };
     page.save(path, &reports?).map(drop)
 }

@@ -16,7 +16,7 @@ pub(crate) const PAGE_NAME: &str = "report.html";
 /// The banner for a command that did not succeed. The report may show only some runs, all of which may have passed.
 fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     let verdict = match exit {
-        Exit::Held => return None,
+        Exit::SUCCESS => return None,
         Exit::Interrupted => Verdict::new(Status::Warning, "interrupted before the last run"),
         _ => Verdict::new(Status::Failed, "some runs failed"),
     };

@@ -135,6 +135,6 @@ pub(super) fn document(
         jars,
         interrupted: results.ran() < results.planned,
         rules_not_consulted,
-        passed: exit == Exit::Held,
+        passed: exit == Exit::SUCCESS,
     }
 }
