@@ -1,7 +1,6 @@
 /// A 64-bit hash over a sequence of events. It is the same on every machine and in every build.
 ///
-/// It multiplies and folds like wyhash. It is not safe against attackers; its only purpose is to detect that two runs
-/// differ.
+/// The mixing function resembles wyhash. It is not cryptographic: it only detects that two simulation runs differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Digest(u64);
 

@@ -10,7 +10,7 @@ use crate::java::JavaRandom;
 #[derive(Clone, Debug)]
 pub struct Draws {
     source: Source,
-    prescribed: VecDeque<i32>,
+    overrides: VecDeque<i32>,
     log: Option<Vec<Draw>>,
 }
 
@@ -29,11 +29,11 @@ enum Source {
 }
 
 impl Draws {
-    /// Takes random numbers from a named stream of a run.
+    /// Creates a stream that is backed by `rng`.
     pub fn from_rng(rng: Rng) -> Self {
         Draws {
             source: Source::Stream(rng),
-            prescribed: VecDeque::new(),
+            overrides: VecDeque::new(),
             log: None,
         }
     }
@@ -42,19 +42,21 @@ impl Draws {
     pub fn from_java_seed(seed: i64) -> Self {
         Draws {
             source: Source::Java(JavaRandom::new(seed)),
-            prescribed: VecDeque::new(),
+            overrides: VecDeque::new(),
             log: None,
         }
     }
 
-    /// Sets the next numbers, each modulo its bound. After them, the stream continues.
+    /// Overrides the next results of [`Self::next_int`]. Each value is reduced modulo the bound of its call.
+    #[deprecated = "RENAME override_next"]
     pub fn prescribe(&mut self, values: impl IntoIterator<Item = i32>) {
-        self.prescribed.extend(values);
+        self.overrides.extend(values);
     }
 
-    /// Returns the numbers that were set but not drawn, and removes them.
+    /// Removes and returns the overrides that were not consumed.
+    #[deprecated = "RENAME take_unused_overrides"]
     pub fn take_prescribed(&mut self) -> Vec<i32> {
-        self.prescribed.drain(..).collect()
+        self.overrides.drain(..).collect()
     }
 
     /// Begins to record the drawn numbers.
@@ -74,7 +76,7 @@ impl Draws {
             Source::Java(random) => random.next_int(bound),
         };
         let value = self
-            .prescribed
+            .overrides
             .pop_front()
             .map_or(generated, |preset| preset.rem_euclid(bound));
         if let Some(log) = &mut self.log {
@@ -83,8 +85,7 @@ impl Draws {
         value
     }
 
-    /// A number of at least `origin` and less than `bound`, like `Random.nextInt(origin, bound)`. These numbers
-    /// cannot be overridden and are not logged.
+    /// A number in `origin..bound`, like `Random.nextInt(origin, bound)`. It cannot be overridden and is not logged.
     pub fn next_int_between(&mut self, origin: i32, bound: i32) -> i32 {
         match &mut self.source {
             Source::Stream(rng) => rng.range(origin as u64, bound as u64) as i32,
@@ -115,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn prescribed_draws_come_first_and_are_logged() {
+    fn overrides_come_first_and_are_logged() {
         let mut draws = Draws::from_java_seed(1);
         draws.enable_log();
         draws.prescribe([1003, -1]);

@@ -3,15 +3,14 @@ use std::cell::RefCell;
 use crate::Digest;
 
 const SLOTS: usize = 8192;
-/// Longer inputs are rarely repeated, and their results would stay in memory.
+/// Longer inputs are not cached, because they rarely repeat and would waste memory.
 const MAX_INPUT_BYTES: usize = 4096;
 
 type Slot<V> = Option<(Box<[u8]>, V)>;
 
 /// A fixed-size memoization cache for a pure function of bytes.
 ///
-/// All nodes and seeds decode the same records and parse the same files. A result is found only for equal bytes, so a caller cannot
-/// tell whether it was computed, and the cache can be shared by all runs of a thread.
+/// Simulated nodes decode the same bytes many times. A hit requires equal bytes, so sharing the cache between runs is deterministic.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct RecentResults<V>(RefCell<Vec<Slot<V>>>);
@@ -59,7 +58,7 @@ mod tests {
         );
         assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(1)), Ok(1));
         assert_eq!(recent.get_or_try_compute(b"a", || Ok::<_, ()>(2)), Ok(1));
-        // More inputs than slots, so that some share one.
+        // More inputs than slots, so that some inputs collide.
         for number in (0..3 * SLOTS as u32).chain(0..3 * SLOTS as u32) {
             assert_eq!(
                 recent.get_or_try_compute(&number.to_be_bytes(), || Ok::<_, ()>(number)),

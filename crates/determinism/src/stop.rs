@@ -1,7 +1,6 @@
 //! Cancels simulation runs early, for example when the process receives a signal.
 //!
-//! A stopped run never returns to the code that drives it: the stack unwinds up to [`unless_stopped`]. So no loop can wait for a
-//! run that has stopped, and no result is computed from half a run.
+//! Cancellation unwinds the stack up to [`unless_stopped`], so the callers in between never see an incomplete run.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};

@@ -41,7 +41,7 @@ impl Time {
 
     /// The beginning of the run.
     pub const ZERO: Time = Time(0);
-    /// A point in time that never comes.
+    /// The largest time, used as an infinite deadline.
     pub const MAX: Time = Time(u64::MAX);
 
     /// A duration, or the instant that long after the start of a run.

@@ -22,7 +22,7 @@ fn sorted<'a>(table: HashTable, items: &[&'a str]) -> Vec<&'a str> {
     items
 }
 
-/// The iteration order of `Set.of` in a process that begins at `start`.
+/// The iteration order of `Set.of` in a JVM whose randomized iteration begins at slot `start`.
 fn immutable_set<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'a str> {
     let slots = items.len() * 2;
     let mut table = vec![None; slots];
@@ -38,8 +38,8 @@ fn immutable_set<'a>(items: &[&'a str], start: usize, is_upward: bool) -> Vec<&'
     }
     let from_the_end: Vec<&str> = table.iter().rev().flatten().copied().collect();
     assert_eq!(downward, from_the_end);
-    let forward = if is_upward { 1 } else { slots - 1 };
-    let slot = |step: usize| (start + forward * step) % slots;
+    let stride = if is_upward { 1 } else { slots - 1 };
+    let slot = |step: usize| (start + stride * step) % slots;
     (1..=slots).filter_map(|step| table[slot(step)]).collect()
 }
 
@@ -47,11 +47,11 @@ fn hashes(items: &[&str], hash: impl Fn(&str) -> i32) -> Vec<String> {
     items.iter().map(|item| hash(item).to_string()).collect()
 }
 
-fn long(text: &str) -> i64 {
+fn parse_long(text: &str) -> i64 {
     text.parse().expect("a long was printed")
 }
 
-fn uuid(text: &str) -> [u8; 16] {
+fn parse_uuid(text: &str) -> [u8; 16] {
     u128::from_str_radix(&text.replace('-', ""), 16)
         .expect("a uuid was printed")
         .to_be_bytes()
@@ -79,15 +79,15 @@ fn iteration_orders_match_the_jvm() {
             "set-up" | "set-down" => immutable_set(&inputs, argument as usize, kind == "set-up"),
             "uuid" | "long" | "bool" => {
                 let actual = match kind {
-                    "uuid" => hashes(&inputs, |text| hash_uuid(&uuid(text))),
-                    "long" => hashes(&inputs, |text| hash_long(long(text))),
+                    "uuid" => hashes(&inputs, |text| hash_uuid(&parse_uuid(text))),
+                    "long" => hashes(&inputs, |text| hash_long(parse_long(text))),
                     _ => hashes(&inputs, |text| hash_bool(text == "true")),
                 };
                 assert_eq!(actual, expected, "{kind}");
                 expected.clone()
             }
             "list" => {
-                let all = inputs.iter().map(|text| hash_long(long(text)));
+                let all = inputs.iter().map(|text| hash_long(parse_long(text)));
                 assert_eq!(hash_all(all), argument);
                 expected.clone()
             }
@@ -109,12 +109,12 @@ fn strings_hash_by_utf_16_units() {
 fn a_table_never_shrinks() {
     let mut names = ["a", "q"];
     HashTable::new().sort(&mut names, hash);
-    assert_eq!(names, ["a", "q"], "97 and 113: one bucket of 16");
-    names.reverse();
-    HashTable::new().grown_to_fit(13).sort(&mut names, hash);
     assert_eq!(
         names,
         ["a", "q"],
-        "of 32 buckets, the second and the eighteenth"
+        "hashes 97 and 113 collide with 16 buckets"
     );
+    names.reverse();
+    HashTable::new().grown_to_fit(13).sort(&mut names, hash);
+    assert_eq!(names, ["a", "q"], "no collision with 32 buckets");
 }

@@ -2,8 +2,7 @@
 
 use crate::{Disk, EntryKind, Operation, Result, path};
 
-/// Copies the directory `from` with its whole content to `to` on another disk, and returns the number of copied
-/// files.
+/// Recursively copies the directory `from` to `to` on another disk. Returns the number of copied files.
 pub fn copy_tree(
     source: &mut dyn Disk,
     from: &str,

@@ -217,7 +217,7 @@ fn refuse<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
 /// The result of a disk operation.
 pub type Result<T> = std::result::Result<T, DiskError>;
 
-/// The operations that a KRaft controller uses, in the order in which it uses them.
+/// The file system operations that a KRaft controller uses.
 ///
 /// Written data is not durable immediately. After `append`, a reader sees the bytes; after `sync`, they survive a
 /// crash. A `create`, `rename` or `remove` survives a crash after `sync_dir` of the directory that contains the name.
@@ -248,7 +248,7 @@ pub trait Disk {
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
         Ok(vec![self.read(path)?])
     }
-    /// The immutable contents that this disk shares with others.
+    /// The immutable input files that this disk shares with other simulated disks.
     fn shared_files(&self) -> SharedFiles {
         SharedFiles::default()
     }
@@ -258,7 +258,7 @@ pub trait Disk {
     fn reads_may_fail(&self) -> bool {
         false
     }
-    /// Whether a valid write can fail. If not, an external process need not wait for the result of each write.
+    /// Whether a valid write may fail. If not, a caller can pipeline its writes.
     fn writes_may_fail(&self) -> bool {
         true
     }

@@ -19,8 +19,8 @@ struct Entry<K, V> {
 }
 
 impl Memo {
-    /// The result for `key`, which must hold all other inputs of `compute`. The types of the key and of the result identify the
-    /// function. A second thread that needs the same result waits for the first.
+    /// Returns the cached result for `key`, or calls `compute`. `key` must contain every varying input of `compute`, and each cached
+    /// function needs a distinct `(K, V)` type pair. Concurrent calls with the same key compute the result only once.
     pub fn get_or_compute<K, V>(&self, key: K, compute: impl FnOnce() -> V) -> Arc<V>
     where
         K: PartialEq + Send + Sync + 'static,

@@ -8,7 +8,7 @@ use std::fmt;
 pub struct NamePattern(String);
 
 impl NamePattern {
-    /// A pattern in the form that scenarios use.
+    /// Creates a pattern such as `*.log`.
     pub fn new(text: &str) -> Self {
         NamePattern(text.to_owned())
     }

@@ -1,7 +1,7 @@
 //! The only module that opens files of the real file system for reading.
 //!
 //! It opens only regular files, and links to them. Opening a FIFO would wait for its writer, and a device may never
-//! end; a link can lead to both. The type is checked before the file is opened, and again after that, because the
+//! reach EOF; a link can lead to both. The type is checked before the file is opened, and again after that, because the
 //! file could have been replaced in between. `O_NONBLOCK` keeps `open` from blocking in that case.
 #![allow(
     clippy::disallowed_types,

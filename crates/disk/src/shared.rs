@@ -11,8 +11,7 @@ use crate::Memo;
 
 /// The contents of a simulation's input files. Each has a [`Memo`] for its index and its decoded forms.
 ///
-/// Bytes are recognized by their address. A slice of an input file therefore finds the memo after any clone, rename or
-/// fetch, and changed bytes never do, because they are a copy.
+/// Files are looked up by memory address, so any zero-copy slice of an input file maps to its memo. A modified copy does not.
 #[derive(Clone, Default)]
 pub struct SharedFiles {
     by_address: Arc<BTreeMap<usize, Arc<SharedFile>>>,
@@ -34,7 +33,7 @@ pub struct SharedRange<'a> {
 }
 
 impl SharedFiles {
-    /// Adds a file, unless it is part of a known one.
+    /// Adds a file, unless `content` is a slice of a file that was already added.
     pub fn insert(&mut self, content: &Bytes) {
         self.insert_file(&Arc::new(SharedFile {
             content: content.clone(),
@@ -57,8 +56,7 @@ impl SharedFiles {
         }
     }
 
-    /// The memo of an arbitrary file, the same for all clones; `None` if there are no files. It can cache a result that
-    /// depends on several files, if the key identifies them.
+    /// The first file's memo, for caching results that depend on several files; `None` if there are no files.
     pub fn any_memo(&self) -> Option<&Memo> {
         self.by_address.values().next().map(|file| &file.memo)
     }

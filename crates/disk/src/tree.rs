@@ -1,6 +1,6 @@
 //! Reads everything below a directory, within limits, and names the files that could not be read.
 //!
-//! A [`TreeContents`] stores the files, and separately the names of everything that was not read. Use [`TreeContents::into_complete_files`]
+//! A [`TreeContents`] stores the files, and separately the names of everything that was skipped. Use [`TreeContents::into_complete_files`]
 //! if missing files would lead to wrong conclusions, and [`TreeContents::into_parts`] to report both lists. Archives are read
 //! into the same type.
 
@@ -108,15 +108,15 @@ impl fmt::Display for LimitExceeded {
 /// How much of a directory entry to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadPolicy {
-    /// A file with its content, or a directory with everything in it. Any other entry counts as not read.
+    /// A file with its content, or a directory with everything in it. Any other entry is reported as skipped.
     Whole,
-    /// A file with its content. Any other entry, including a directory, counts as not read.
+    /// A file with its content. Any other entry, including a directory, is reported as skipped.
     File,
-    /// Only the name, but the file must be readable, because a server needs its content.
+    /// Only the name and size, after a check that the file can be opened.
     Openable,
     /// Only the name.
     Name,
-    /// The entry counts as not read, for this reason.
+    /// The entry is reported as skipped, for this reason.
     Refused(&'static str),
     /// The entry is ignored.
     Nothing,
@@ -187,25 +187,25 @@ impl fmt::Display for SkippedEntry {
 pub struct TreeContents {
     directories: Vec<String>,
     files: Vec<ReadFile>,
-    not_read: Vec<SkippedEntry>,
+    skipped: Vec<SkippedEntry>,
 }
 
 impl TreeContents {
-    /// The files, sorted by path. Returns an error if anything was not read.
+    /// The files, sorted by path. Returns an error if anything was skipped.
     pub fn into_complete_files(self) -> std::result::Result<Vec<ReadFile>, Vec<SkippedEntry>> {
-        let (files, not_read) = self.into_parts();
-        if not_read.is_empty() {
+        let (files, skipped) = self.into_parts();
+        if skipped.is_empty() {
             Ok(files)
         } else {
-            Err(not_read)
+            Err(skipped)
         }
     }
 
     /// The files, and the entries that were not read, both sorted by path.
     pub fn into_parts(mut self) -> (Vec<ReadFile>, Vec<SkippedEntry>) {
         self.files.sort_by(|a, b| a.path.cmp(&b.path));
-        self.not_read.sort();
-        (self.files, self.not_read)
+        self.skipped.sort();
+        (self.files, self.skipped)
     }
 
     /// The directories that were visited, without the top one. Other directories can also contain files.
@@ -213,19 +213,17 @@ impl TreeContents {
         &self.directories
     }
 
-    /// Adds a visited directory.
     pub fn add_directory(&mut self, path: impl Into<String>) {
         self.directories.push(path.into());
     }
 
-    /// Adds a file.
     pub fn add(&mut self, file: ReadFile) {
         self.files.push(file);
     }
 
-    /// Adds an entry that was not read.
+    /// Adds an entry that was skipped.
     pub fn add_skipped(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
-        self.not_read.push(SkippedEntry {
+        self.skipped.push(SkippedEntry {
             path: path.into(),
             why: reason.to_string(),
         });
@@ -368,7 +366,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Records the entry as not read. Only a simulated crash is returned as an error.
+    /// Records the entry as skipped. Only a simulated crash is returned as an error.
     fn record_error(&mut self, relative_path: String, error: DiskError) -> Result<()> {
         let reason = match error {
             DiskError::Crash => return Err(error),

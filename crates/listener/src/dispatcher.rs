@@ -33,9 +33,9 @@ pub struct Dispatcher {
 /// When a listener reads its events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadMode {
-    /// On its own thread. It calls [`Dispatcher::close_reader`] after reading.
+    /// The listener reads asynchronously, and then calls [`Dispatcher::close_reader`].
     Later,
-    /// Inside the callback, like listeners that only record their events.
+    /// The listener reads synchronously, so each commit is acknowledged as soon as it is queued.
     AtOnce,
 }
 

@@ -17,8 +17,7 @@ pub enum Event {
     LoadSnapshot(SnapshotReader),
     /// `handleLoadBootstrap` (4.3+): the zero checkpoint, which `kafka-storage format` writes. Its records are not committed.
     LoadBootstrap(SnapshotReader),
-    /// `handleCommit`: these batches are committed. The listener must call [`crate::RaftClient::close_reader`]
-    /// afterwards.
+    /// `handleCommit`: these batches are committed. The listener must then call [`crate::RaftClient::close_reader`].
     Commit(CommittedBatches),
     /// `handleLeaderChange`.
     LeaderChange(LeaderAndEpoch),
@@ -26,8 +25,7 @@ pub enum Event {
     BeginShutdown,
 }
 
-/// A checkpoint for a listener. Its content is not checked yet. As in Kafka, the listener finds errors when it reads
-/// the checkpoint.
+/// A checkpoint (snapshot file) to load. As in Kafka, its content is validated only when the listener reads it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotReader {
     /// Exclusive end offset and epoch. The file name contains both.

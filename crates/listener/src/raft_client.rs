@@ -88,7 +88,7 @@ pub enum AppendError {
         /// The epoch that this replica leads.
         current: i32,
     },
-    /// `UnexpectedBaseOffsetException`, before 3.9.
+    /// The required base offset is not the next offset (`UnexpectedBaseOffsetException`, before 3.9).
     #[error("the append must begin at offset {wanted}, but the next offset is {next}")]
     UnexpectedBaseOffset { wanted: i64, next: i64 },
     #[error("append without records")]
@@ -111,7 +111,7 @@ pub enum AppendError {
         /// The field and its length.
         reason: String,
     },
-    /// A record cannot be written in its version.
+    /// A record cannot be serialized at its schema version.
     #[error("record {index} cannot be written: {reason}")]
     Unwritable {
         /// Position of the record in the append.
@@ -120,7 +120,7 @@ pub enum AppendError {
     },
 }
 
-/// Why a resignation was refused. Both errors mean a bug of the caller (`IllegalArgumentException` in Kafka).
+/// Why a resignation was refused. Both variants are caller bugs (`IllegalArgumentException` in Kafka).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ResignError {
     /// The epoch has not begun yet, or is negative.

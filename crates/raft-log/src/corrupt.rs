@@ -32,7 +32,7 @@ pub struct Corrupt {
     pub expected: String,
     pub found: String,
     pub damage: Damage,
-    /// Selects the exception that Kafka throws; `None` if there is no specific one.
+    /// The kind of corruption, which determines Kafka's exception; `None` if Kafka has no specific exception.
     pub flaw: Option<CorruptionKind>,
 }
 
@@ -68,8 +68,8 @@ impl Corrupt {
         }
     }
 
-    pub(crate) fn with_flaw(mut self, flaw: CorruptionKind) -> Corrupt {
-        self.flaw = Some(flaw);
+    pub(crate) fn with_kind(mut self, kind: CorruptionKind) -> Corrupt {
+        self.flaw = Some(kind);
         self
     }
 }

@@ -56,8 +56,8 @@ fn remove_empty_directory(
     path: &str,
     error: DiskError,
 ) -> Result<(), DiskError> {
-    let is_directory = matches!(error, DiskError::Failed { .. });
-    match is_directory.then(|| disk.list(path)) {
+    let may_be_directory = matches!(error, DiskError::Failed { .. });
+    match may_be_directory.then(|| disk.list(path)) {
         Some(Ok(entries)) if entries.is_empty() => disk.remove_dir(path),
         Some(Err(DiskError::Crash)) => Err(DiskError::Crash),
         _ => Err(error),
@@ -84,8 +84,7 @@ pub fn replace(
     replace_with_optional_sync(disk, path, content, cleanup, Step::Done)
 }
 
-/// Like [`replace`], but can leave out the sync of the new file (KAFKA-16541). After a power loss, the file can then
-/// be empty.
+/// Like [`replace`], but can skip the sync of the new file, which may then be empty after a power loss (KAFKA-16541).
 pub(crate) fn replace_with_optional_sync(
     disk: &mut dyn Disk,
     path: &str,

@@ -128,8 +128,7 @@ fn control_batch(record: &ControlRecord, offset: i64, now_ms: i64) -> Result<Bat
     Ok(builder.finish())
 }
 
-/// Writes the file to a log directory with Kafka's operations: it writes a `.tmp` file and renames it. There is no
-/// sync.
+/// Writes the file like Kafka: to a `.tmp` file that is then renamed, without a sync.
 pub fn write(disk: &mut dyn Disk, dir: &str, content: &Bytes) -> Result<(), DiskError> {
     let target = path::join(dir, FILE_NAME);
     let temporary = format!("{target}.tmp");

@@ -115,7 +115,7 @@ impl QuorumStateFile {
     fn parse_json(file: &str, bytes: &Bytes) -> Result<QuorumStateFile, Corrupt> {
         let Some(line) = lines(file, bytes)?.first().copied() else {
             let empty = Corrupt::torn(file, 0, "a line of JSON", "an empty file");
-            return Err(empty.with_flaw(CorruptionKind::EmptyQuorumState));
+            return Err(empty.with_kind(CorruptionKind::EmptyQuorumState));
         };
         let fields = Fields::parse(file, line.text, line.text)?;
         let (leader_id, voted_id) = (fields.number("leaderId")?, fields.number("votedId")?);

@@ -17,9 +17,9 @@ pub struct SafetySteps {
     pub require_first_snapshot: Step,
     /// The directory is synced after a checkpoint got its final name.
     pub sync_snapshot_names: Step,
-    /// A torn end of a segment is removed from the file.
+    /// Recovery truncates the invalid tail of a segment.
     pub cut_torn_ends: Step,
-    /// The log starts at a checkpoint after it was cleaned.
+    /// Cleaning advances the log start offset only as far as a checkpoint.
     pub start_at_snapshot: Step,
     /// The checkpoint at the start of the log is kept.
     pub keep_first_snapshot: Step,

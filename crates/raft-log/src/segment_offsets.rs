@@ -12,7 +12,7 @@ pub struct SegmentOffsets {
     pub gaps: Vec<Range<i64>>,
     /// The parts of `gaps` that were lost rather than compacted, as proven by a torn batch or a time index.
     pub truncated: Vec<Range<i64>>,
-    /// An offset above `offsets.end` that a torn last batch, an index or a producer snapshot refers to; `None` if there is none.
+    /// Evidence of a lost log tail: an offset above `offsets.end` that a torn batch, an index or a producer snapshot mentions.
     pub torn_end: Option<i64>,
     /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,

@@ -9,8 +9,7 @@ pub(crate) struct TextLine<'a> {
     pub text: &'a str,
 }
 
-/// The lines of a text, as `BufferedReader.readLine` returns them. A line ends with `\n`, `\r`, `\r\n` or the end of
-/// the text.
+/// Splits text like `BufferedReader.readLine`: at `\n`, `\r` and `\r\n`.
 pub(crate) fn lines<'a>(file: &str, bytes: &'a [u8]) -> Result<Vec<TextLine<'a>>, Corrupt> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let at = error.valid_up_to();
@@ -36,7 +35,7 @@ pub(crate) fn lines<'a>(file: &str, bytes: &'a [u8]) -> Result<Vec<TextLine<'a>>
     Ok(lines)
 }
 
-/// Puts a text in quotes for an error message, and cuts it after 60 characters.
+/// Quotes text for an error message, truncated to 60 characters.
 pub fn quoted(text: &str) -> String {
     const MAX_CHARS: usize = 60;
     match text.char_indices().nth(MAX_CHARS) {

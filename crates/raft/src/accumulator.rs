@@ -233,8 +233,7 @@ impl Accumulator {
         self.linger_deadline_ms = None;
     }
 
-    /// Milliseconds until a batch can be drained; 0 if one can be drained now, `i64::MAX` if there is nothing to
-    /// drain.
+    /// Milliseconds until a batch can be drained; `i64::MAX` if there is nothing to drain.
     pub(crate) fn time_until_drain_ms(&self, now_ms: i64) -> i64 {
         let first = self.completed.front();
         let is_due = match self.drain_rule {

@@ -33,13 +33,11 @@ impl BufferPool {
         })
     }
 
-    /// Records that a batch was built in a buffer.
     pub(crate) fn record_batch(&mut self, buffer: BufferId, batch: &Batch) {
         self.batch_sizes[buffer.0] = batch.size();
     }
 
-    /// Records the use of buffers by the batches of a checkpoint. A buffer that a checkpoint does not release is lost
-    /// to the pool.
+    /// Replays a snapshot writer's buffer operations. A buffer that the writer did not release is leaked.
     pub(crate) fn record_snapshot_use(&mut self, steps: &[BufferStep]) {
         let mut buffer_by_batch = BTreeMap::new();
         for step in steps {

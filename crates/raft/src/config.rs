@@ -23,8 +23,7 @@ pub struct RaftConfig {
     pub local_listeners: Endpoints,
     /// The levels of kraft.version that this node supports.
     pub supported_kraft_version: SupportedVersionRange,
-    /// Whether the node has the controller role. Such a node syncs the records that it fetches, and can become a
-    /// voter.
+    /// Whether the node is a controller, which syncs the records that it fetches and can become a voter.
     pub voter_ability: VoterAbility,
     /// `controller.quorum.auto.join.enable` (4.2+).
     pub auto_join: AutoJoinSetting,
@@ -44,7 +43,7 @@ pub struct RaftConfig {
     pub fetch_max_bytes: i32,
     /// `controller.quorum.fetch.snapshot.max.bytes` (4.3+).
     pub fetch_snapshot_max_bytes: i32,
-    /// Which appends of a listener share a batch.
+    /// Whether consecutive appends are coalesced into one batch.
     pub shared_batches: SharedBatches,
     /// The directory of the metadata partition: `…/__cluster_metadata-0`.
     pub partition_dir: String,
@@ -53,10 +52,10 @@ pub struct RaftConfig {
     pub clock: WallClock,
 }
 
-/// Which appends of a listener share a batch.
+/// Whether consecutive appends are coalesced into one batch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SharedBatches {
-    /// All appends until the leader writes them to its log.
+    /// Appends share a batch until the leader drains its accumulator.
     UntilDrain,
     /// Each append gets its own batch. In Kafka, this happens if the raft thread writes to the log between all appends.
     Never,
@@ -134,7 +133,7 @@ impl WallClock {
         }
     }
 
-    /// This clock with a drift of `drift_ppm` microseconds per second from `now` on. It runs at half speed at the slowest.
+    /// This clock with a drift of `drift_ppm` microseconds per second from `now` on. The drift is clamped to at least −50%.
     #[must_use]
     pub fn with_drift(self, drift_ppm: i32, now: Time) -> Self {
         let drift_ppm = drift_ppm.max(-(MICROS_PER_SECOND as i32) / 2);

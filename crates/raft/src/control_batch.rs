@@ -9,7 +9,6 @@ use records::control::{
 
 use crate::VoterSet;
 
-/// Encodes a control batch with these records.
 pub(crate) fn build(offset: i64, epoch: i32, now_ms: i64, records: &[ControlRecord]) -> Batch {
     let mut builder = BatchBuilder::control(offset, epoch, now_ms);
     for record in records {
@@ -46,7 +45,6 @@ pub(crate) fn kraft_version(level: i16) -> ControlRecord {
     })
 }
 
-/// The record that holds a voter set.
 pub(crate) fn voters(set: &VoterSet) -> ControlRecord {
     ControlRecord::KRaftVoters(voters_record(set))
 }

@@ -12,7 +12,7 @@ impl<T> Default for LogHistory<T> {
     }
 }
 
-/// The offset is not above all earlier offsets.
+/// An entry was added at an offset that is not above the last offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct OutOfOrderError {
     pub(crate) offset: i64,
@@ -49,8 +49,7 @@ impl<T> LogHistory<T> {
         self.0.retain(|offset, _| *offset < end_offset);
     }
 
-    /// Removes old entries, but keeps the last entry at or before `start_offset`, because its value still applies
-    /// there.
+    /// Removes old entries, except the one that is in effect at `start_offset`.
     pub(crate) fn truncate_old_entries(&mut self, start_offset: i64) {
         while self.0.range(..=start_offset).count() > 1 {
             self.0.pop_first();

@@ -40,7 +40,6 @@ enum DataCheck {
 /// The value of `next_offset` before anything was read.
 const STARTING_NEXT_OFFSET: i64 = -1;
 
-/// The highest level of kraft.version.
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
 /// Whether an unreleased Kafka build may have written this batch, with record types that older releases cannot decode.
@@ -76,8 +75,7 @@ impl PartitionState {
         log: &mut MetadataLog,
         disk: &mut dyn Disk,
     ) -> Result<(), RaftFault> {
-        // Files that are read at startup may be damaged. Records that are appended later were checked when they
-        // were made.
+        // Only the files read at startup can be corrupt, so later appends are not decoded.
         let data_check = if self.next_offset == STARTING_NEXT_OFFSET {
             DataCheck::Decode
         } else {
@@ -213,8 +211,7 @@ impl PartitionState {
         Ok(())
     }
 
-    /// Rejects a voter set that changes more than one voter at once, in the releases that have this check
-    /// (KAFKA-17973).
+    /// Rejects a voter set that changes more than one voter at once, in releases before the fix of KAFKA-17973.
     fn check_overlap(&self, next: &VoterSet) -> Result<(), RaftFault> {
         match self.voters.last() {
             Some((0.., last))
@@ -228,8 +225,7 @@ impl PartitionState {
         }
     }
 
-    /// Updates the state after the log was truncated to `end_offset`. This is 0 if the whole log was replaced by a
-    /// checkpoint.
+    /// Drops the entries from `end_offset` on. `rule` decides whether reading resumes at the truncation point or at the old log end.
     pub(crate) fn truncate_new_entries(&mut self, end_offset: i64, rule: VotersAfterTruncation) {
         self.voters.truncate_new_entries(end_offset);
         self.kraft_versions.truncate_new_entries(end_offset);
@@ -241,8 +237,7 @@ impl PartitionState {
         }
     }
 
-    /// Removes the entries before the one that applies at `offset`. There is a checkpoint, so they are not needed any
-    /// more.
+    /// Removes the entries that a checkpoint has made obsolete: those before the entry in effect at `offset`.
     pub(crate) fn truncate_old_entries(&mut self, offset: i64) {
         self.voters.truncate_old_entries(offset);
         self.kraft_versions.truncate_old_entries(offset);
@@ -286,7 +281,6 @@ pub(crate) fn is_reconfig_supported(kraft_version: i16) -> bool {
     kraft_version >= 1
 }
 
-/// The voter set in a voters record.
 pub(crate) fn voter_set_from_record(record: &VotersRecord) -> VoterSet {
     VoterSet::from_record(record.voters.iter().map(|voter| VoterNode {
         voter_key: ReplicaKey::new(NodeId(voter.voter_id), voter.voter_directory_id),

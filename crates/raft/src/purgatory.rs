@@ -51,8 +51,7 @@ impl<T> Purgatory<T> {
         Some(entry.value)
     }
 
-    /// Removes and returns the first item. Items are removed one by one, because completing one item may complete
-    /// others.
+    /// Removes and returns the item with the lowest threshold.
     pub(crate) fn pop_first(&mut self) -> Option<T> {
         self.entries.pop_front().map(|entry| entry.value)
     }

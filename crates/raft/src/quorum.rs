@@ -5,9 +5,8 @@ pub(crate) fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// The largest offset that a majority of voters has reached. A voter that never reported its end offset has no
-/// records. The result is `None` if there are too many such voters. If several voters have this offset, the input
-/// order decides which voter is returned.
+/// The entry of `ends` with the largest offset that a majority of voters has reached. An entry is `None` if its voter has not
+/// reported an end offset, and the result is `None` if no majority has reported one. Ties are broken by input order.
 ///
 /// Source: `maybeUpdateHighWatermark` in `4.4:raft/…/LeaderState.java`.
 pub(crate) fn replicated_to_majority<T: Copy>(

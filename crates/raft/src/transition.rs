@@ -36,11 +36,12 @@ impl Replica {
         })
     }
 
-    /// Begins an election in which this replica votes for itself. `to` is the name of its new role.
-    fn new_election(&self, to: &str) -> Result<EpochElection, RaftFault> {
+    /// Begins an election in which this replica votes for itself. `target_role` is the name of its new role.
+    fn new_election(&self, target_role: &str) -> Result<EpochElection, RaftFault> {
         let order = self.shared.rules.raft.voter_keys_order;
         let voters = self.shared.voters().keys_in_set_order(order);
-        EpochElection::new(voters, self.shared.config.node_id).ok_or_else(|| self.not_a_voter(to))
+        EpochElection::new(voters, self.shared.config.node_id)
+            .ok_or_else(|| self.not_a_voter(target_role))
     }
 
     pub(crate) fn candidate_state(
@@ -95,26 +96,29 @@ impl Replica {
         })
     }
 
-    fn transition_error(&self, to: &str, reason: &str) -> RaftFault {
+    fn transition_error(&self, target_role: &str, reason: &str) -> RaftFault {
         let (role, epoch) = (self.role.role(), self.role.epoch());
         RaftFault::illegal(format!(
-            "no transition to {to} from {role} of epoch {epoch}: {reason}"
+            "no transition to {target_role} from {role} of epoch {epoch}: {reason}"
         ))
     }
 
-    fn check_voter(&self, to: &str) -> Result<(), RaftFault> {
+    fn check_voter(&self, target_role: &str) -> Result<(), RaftFault> {
         if self.shared.is_voter() {
             Ok(())
         } else {
-            Err(self.not_a_voter(to))
+            Err(self.not_a_voter(target_role))
         }
     }
 
-    fn not_a_voter(&self, to: &str) -> RaftFault {
+    fn not_a_voter(&self, target_role: &str) -> RaftFault {
         let key = self.shared.local_key();
         let voters = self.shared.voters();
-        self.transition_error(to, &format!("replica {key} is none of the voters {voters}"))
-            .with_assertion(crate::Assertion::IsVoter)
+        self.transition_error(
+            target_role,
+            &format!("replica {key} is none of the voters {voters}"),
+        )
+        .with_assertion(crate::Assertion::IsVoter)
     }
 
     /// Changes to Unattached, after a new epoch without a known leader, or after a lost pre-vote.
@@ -237,21 +241,23 @@ impl Replica {
         endpoints: Endpoints,
     ) -> Result<(), RaftFault> {
         let current = self.role.epoch();
-        let to = format!("Follower of {leader} in epoch {epoch}");
+        let target_role = format!("Follower of {leader} in epoch {epoch}");
         if endpoints.is_empty() {
             return Err(self
-                .transition_error(&to, "its endpoints are not known")
+                .transition_error(&target_role, "its endpoints are not known")
                 .with_assertion(crate::Assertion::LeaderHasEndpoints));
         } else if leader == self.shared.config.node_id {
-            return Err(self.transition_error(&to, "that is the local node"));
+            return Err(self.transition_error(&target_role, "that is the local node"));
         } else if epoch < current {
-            return Err(self.transition_error(&to, "the epoch is over"));
+            return Err(self.transition_error(&target_role, "the epoch is over"));
         } else if epoch == current {
             match &self.role {
                 State::Follower(_) if !self.are_new_leader_endpoints(&endpoints) => {
-                    return Err(self.transition_error(&to, "it follows already"));
+                    return Err(self.transition_error(&target_role, "it follows already"));
                 }
-                State::Leader(_) => return Err(self.transition_error(&to, "it leads itself")),
+                State::Leader(_) => {
+                    return Err(self.transition_error(&target_role, "it leads itself"));
+                }
                 _ => {}
             }
         }
@@ -284,8 +290,7 @@ impl Replica {
         Ok(is_vote_granted)
     }
 
-    /// Changes to Candidate and votes for itself in the next epoch. If its own vote is a majority, returns the data
-    /// for the new leader.
+    /// Changes to Candidate in the next epoch. Returns `Some` if its own vote already wins the election.
     pub(crate) fn become_candidate(
         &mut self,
         cx: &mut Cx<'_>,

@@ -19,8 +19,7 @@ pub struct VoterNode {
 }
 
 impl VoterNode {
-    /// Returns the same value as `VoterNode.hashCode()`. This value decides the iteration order of Kafka's hash
-    /// tables of voters.
+    /// Kafka's `VoterNode.hashCode()`, which determines the iteration order of its hash tables of voters.
     fn hash_code(&self) -> i32 {
         let range = self.supported_kraft_version;
         let range = [
@@ -104,13 +103,12 @@ impl VoterSet {
         }
     }
 
-    /// A copy that also has this entry. The entry replaces an entry with the same id.
+    /// A copy in which `node` is inserted or replaced.
     fn with_voter(&self, node: VoterNode) -> Self {
         let nodes = self.in_map_order().cloned().chain([node]);
         VoterSet::in_table_order(HashTable::copy_of_map(self.len()), nodes)
     }
 
-    /// A copy without the entry of this id.
     fn without_voter(&self, id: NodeId) -> Self {
         let mut copy = VoterSet::in_table_order(
             HashTable::copy_of_map(self.len()),

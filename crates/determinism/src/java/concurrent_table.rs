@@ -5,8 +5,7 @@ const DEFAULT_BUCKETS: usize = 16;
 const MAX_BUCKET_LEN: usize = 8;
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
-/// Models the iteration order of a `ConcurrentHashMap` that only one thread fills. The table
-/// never shrinks.
+/// Models the iteration order of a `ConcurrentHashMap` that only one thread fills. The table never shrinks.
 ///
 /// As in [`HashTable`](super::HashTable), buckets that Java converts to trees are not modelled.
 ///

@@ -17,18 +17,16 @@ pub fn hash_bool(value: bool) -> i32 {
     if value { 1231 } else { 1237 }
 }
 
-/// Returns the same value as `UUID.hashCode()`: the exclusive or of the four words. Kafka's `Uuid` has the same hash
-/// code.
+/// Returns the same value as `hashCode()` of Java's `UUID` and Kafka's `Uuid`: the exclusive or of the four words.
 pub fn hash_uuid(bytes: &[u8; 16]) -> i32 {
     let words = bytes.as_chunks::<4>().0;
     let fold = |hash, word: &[u8; 4]| hash ^ i32::from_be_bytes(*word);
     words.iter().fold(0, fold)
 }
 
-/// Returns the same value as `Objects.hash(…)` and `List.hashCode()` for values with these hash codes. The hash code
-/// of `null` is 0.
+/// Combines hash codes like `Objects.hash(…)` and `List.hashCode()`. The hash code of `null` is 0.
 pub fn hash_all(hashes: impl IntoIterator<Item = i32>) -> i32 {
-    let add = |all: i32, hash| all.wrapping_mul(31).wrapping_add(hash);
+    let add = |combined: i32, hash| combined.wrapping_mul(31).wrapping_add(hash);
     hashes.into_iter().fold(1, add)
 }
 

@@ -66,7 +66,7 @@ impl HashTable {
     pub fn sort<T>(self, items: &mut [T], hash: impl Fn(&T) -> i32) {
         let table = self.after_inserting(items, &hash);
         let key = |item: &T| bucket(hash(item), table.buckets);
-        // Most calls have a few items, for which the cache of keys would be the only allocation.
+        // Avoid the allocation of `sort_by_cached_key` for short slices.
         if items.len() <= MAX_BUCKET_LEN {
             items.sort_by_key(key);
         } else {

@@ -2,7 +2,7 @@
 use super::*;
 use crate::{Entry, MemDisk, ReadOnlyDisk, StdDisk};
 
-fn put(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
+fn write_file(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
     disk.create_dir_all(path::parent(path)).unwrap();
     disk.create(path).unwrap();
     disk.append(path, &Bytes::from_static(content)).unwrap();
@@ -13,16 +13,16 @@ fn read_all(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
         ReadPolicy::Whole
     })
     .unwrap();
-    let (files, not_read) = contents.into_parts();
+    let (files, skipped) = contents.into_parts();
     let names = files.into_iter().map(|file| file.path).collect();
-    (names, not_read.iter().map(ToString::to_string).collect())
+    (names, skipped.iter().map(ToString::to_string).collect())
 }
 
 #[test]
 fn selected_entries_are_read() {
     let mut disk = MemDisk::new();
     for path in ["r/a", "r/d/b", "r/d/c", "r/x/y"] {
-        put(&mut disk, path, b"12");
+        write_file(&mut disk, path, b"12");
     }
     let mut policy = |candidate: &Candidate| match candidate.path {
         "x" => ReadPolicy::Nothing,
@@ -45,22 +45,22 @@ fn selected_entries_are_read() {
 #[test]
 fn exceeded_limits_are_reported() {
     let mut disk = MemDisk::new();
-    put(&mut disk, "r/a", b"1234");
-    put(&mut disk, "r/b", b"1234");
+    write_file(&mut disk, "r/a", b"1234");
+    write_file(&mut disk, "r/b", b"1234");
     let mut read_within = |entries, bytes| {
         let mut budget = Budget { entries, bytes };
         let contents = read_tree(&mut disk, "r", &mut budget, &mut |_| ReadPolicy::Whole);
         contents.unwrap().into_parts()
     };
-    let (files, not_read) = read_within(10, 5);
+    let (files, skipped) = read_within(10, 5);
     assert_eq!(files.len(), 0);
-    assert!(not_read[0].to_string().starts_with("b: with its 4 bytes"));
-    let (files, not_read) = read_within(1, 50);
-    assert_eq!((files.len(), not_read.len()), (1, 1));
+    assert!(skipped[0].to_string().starts_with("b: with its 4 bytes"));
+    let (files, skipped) = read_within(1, 50);
+    assert_eq!((files.len(), skipped.len()), (1, 1));
     let deep = format!("r/{}f", "d/".repeat(MAX_DEPTH + 1));
-    put(&mut disk, &deep, b"1");
-    let (_, not_read) = read_all(&mut disk, "r");
-    assert!(not_read[0].contains("directories deep"), "{not_read:?}");
+    write_file(&mut disk, &deep, b"1");
+    let (_, skipped) = read_all(&mut disk, "r");
+    assert!(skipped[0].contains("directories deep"), "{skipped:?}");
     assert_eq!(
         Budget::default().charge_file(MAX_FILE_BYTES + 1),
         Err(LimitExceeded::File {
@@ -82,8 +82,8 @@ impl ChangingDisk {
         mutation: fn(&mut MemDisk) -> Result<()>,
     ) -> ReadOnlyDisk<Self> {
         let mut inner = MemDisk::new();
-        put(&mut inner, "r/f", b"12345");
-        put(&mut inner, "r/g", b"1");
+        write_file(&mut inner, "r/f", b"12345");
+        write_file(&mut inner, "r/g", b"1");
         ReadOnlyDisk::new(ChangingDisk {
             inner,
             trigger_path,
@@ -143,26 +143,27 @@ impl Disk for ChangingDisk {
 
 #[test]
 fn concurrent_changes_other_than_appends_are_reported() {
-    let mut grows = ChangingDisk::new("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
-    let contents = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
+    let mut growing_disk =
+        ChangingDisk::new("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
+    let contents = read_tree(&mut growing_disk, "r", &mut Budget::default(), &mut |_| {
         ReadPolicy::Whole
     });
     let files = contents.unwrap().into_complete_files().unwrap();
     assert_eq!(files[0].grew_by, 1);
-    let mut shrinks = ChangingDisk::new("r/f", |disk| disk.truncate("r/f", 1));
-    let (files, not_read) = read_all(&mut shrinks, "r");
+    let mut shrinking_disk = ChangingDisk::new("r/f", |disk| disk.truncate("r/f", 1));
+    let (files, skipped) = read_all(&mut shrinking_disk, "r");
     assert_eq!(files, ["g"]);
-    assert!(not_read[0].starts_with("f: it changed while"));
-    let mut removed = ChangingDisk::new("r/f", |disk| disk.remove("r/g"));
-    let (files, not_read) = read_all(&mut removed, "r");
+    assert!(skipped[0].starts_with("f: it changed while"));
+    let mut deleting_disk = ChangingDisk::new("r/f", |disk| disk.remove("r/g"));
+    let (files, skipped) = read_all(&mut deleting_disk, "r");
     assert_eq!(files, ["f"]);
-    assert_eq!(not_read, ["g: it went away while it was read"]);
-    let mut fails = ChangingDisk::new("r/f", |_| {
+    assert_eq!(skipped, ["g: it went away while it was read"]);
+    let mut failing_disk = ChangingDisk::new("r/f", |_| {
         crate::refuse(crate::Operation::Read, "r/f", "input/output error")
     });
-    let (files, not_read) = read_all(&mut fails, "r");
+    let (files, skipped) = read_all(&mut failing_disk, "r");
     assert_eq!(files, ["g"]);
-    assert_eq!(not_read, ["f: it cannot be read: input/output error"]);
+    assert_eq!(skipped, ["f: it cannot be read: input/output error"]);
 }
 
 #[cfg(unix)]
@@ -186,12 +187,12 @@ fn special_files_are_reported_and_links_are_followed() {
     };
     let root = root.to_str().unwrap();
     let contents = read_tree(&mut disk, root, &mut Budget::default(), &mut policy).unwrap();
-    let (files, not_read) = contents.into_parts();
+    let (files, skipped) = contents.into_parts();
     let files: Vec<String> = files.into_iter().map(|file| file.path).collect();
     assert_eq!(files, ["link", "plain"]);
-    let not_read: Vec<String> = not_read.iter().map(ToString::to_string).collect();
-    assert_eq!(not_read.len(), 5, "{not_read:?}");
-    for (actual, reason) in not_read.iter().zip([
+    let skipped: Vec<String> = skipped.iter().map(ToString::to_string).collect();
+    assert_eq!(skipped.len(), 5, "{skipped:?}");
+    for (actual, reason) in skipped.iter().zip([
         "a\u{fffd}: a name that is not UTF-8",
         "broken: a symbolic link to nothing",
         "itself: a symbolic link that cannot be followed",
@@ -201,11 +202,11 @@ fn special_files_are_reported_and_links_are_followed() {
         assert!(actual.starts_with(reason), "{actual}");
     }
     // A loop of links ends at a limit.
-    let (_, not_read) = read_all(&mut StdDisk::new(), root);
+    let (_, skipped) = read_all(&mut StdDisk::new(), root);
     assert!(
-        not_read
+        skipped
             .iter()
             .any(|reason| reason.contains("directories deep")),
-        "{not_read:?}"
+        "{skipped:?}"
     );
 }

@@ -78,8 +78,7 @@ impl BatchBuilder {
         self.bytes.len()
     }
 
-    /// Number of bytes that a data record with a value of `value_length` bytes takes at position `index` of the
-    /// batch.
+    /// The encoded size of the data record at `index` in a batch, if its value has `value_length` bytes.
     pub fn record_size(index: i32, value_length: usize) -> usize {
         let body = body_length(index, None, Some(value_length));
         varint_len(body as i32) + body
@@ -144,8 +143,7 @@ impl BatchBuilder {
     }
 }
 
-/// Number of bytes after the length field of a record: attributes, timestamp delta 0, offset delta, key, value,
-/// header count 0.
+/// The size of a record after its length field: attributes, timestamp delta, offset delta, key, value and header count.
 fn body_length(index: i32, key: Option<usize>, value: Option<usize>) -> usize {
     let field = |length: Option<usize>| match length {
         None => varint_len(-1),

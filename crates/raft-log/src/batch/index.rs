@@ -7,7 +7,7 @@ use disk::Memo;
 
 use super::{Batch, Checksum, read_batches, read_batches_with};
 
-/// Number of batches for each entry of the index. A full segment has 15 million no-op batches, and a run reads few of them.
+/// Number of batches per index entry. The index is sparse, because a segment can hold 15 million batches.
 const CHUNK_BATCHES: usize = 64;
 
 /// A sparse index of the batches at the start of a file that are valid and have ascending offsets.

@@ -51,8 +51,7 @@ pub(crate) const COUNT_AT: usize = 57;
 pub(crate) const CONTROL_BIT: i16 = 0x20;
 const COMPRESSION_MASK: i16 = 0x07;
 
-/// One record batch: a view of shared bytes. They contain at least a whole header, and have the length that the
-/// header states.
+/// A record batch, as a view of shared bytes. The header is complete, and its length field matches the bytes.
 ///
 /// A clone shares the bytes. Two batches are equal if their bytes are equal.
 #[derive(Clone, PartialEq, Eq)]
@@ -199,7 +198,7 @@ impl Batch {
         Ok(records)
     }
 
-    /// The result of [`Batch::data_records`], shared between all batches that recently had the same records.
+    /// The cached result of [`Batch::data_records`].
     pub fn shared_data_records(&self) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<VersionedRecord>>> = const { RecentResults::new() });
         DECODED.with(|cache| self.decode_cached(cache, Batch::data_records))

@@ -26,26 +26,29 @@ pub fn read_segment(
     shared: &SharedFiles,
     mut accept: impl FnMut(&BatchRange) -> bool,
 ) -> (Vec<BatchRange>, BatchReader) {
-    let (mut ranges, mut origin) = (Vec::new(), 0);
-    let (mut extents, mut skipped) = (extents, 0);
-    while skipped == 0
+    let (mut ranges, mut file_position) = (Vec::new(), 0);
+    let (mut extents, mut consumed_bytes) = (extents, 0);
+    while consumed_bytes == 0
         && let Some((extent, remaining_extents)) = extents.split_first()
         && let Some(range) = BatchRange::at_start_of(extent, shared).filter(&mut accept)
     {
         let size = range.size() as usize;
-        origin += size;
+        file_position += size;
         ranges.push(range);
         if size == extent.len() {
             extents = remaining_extents;
         } else {
-            skipped = size;
+            consumed_bytes = size;
         }
     }
     let rest = match extents {
-        [extent] => extent.slice(skipped..),
-        extents => Bytes::from(extents.concat()).slice(skipped..),
+        [extent] => extent.slice(consumed_bytes..),
+        extents => Bytes::from(extents.concat()).slice(consumed_bytes..),
     };
-    (ranges, read_batches(file, &rest, 0).with_origin(origin))
+    (
+        ranges,
+        read_batches(file, &rest, 0).with_base_position(file_position),
+    )
 }
 
 impl BatchRange {

@@ -33,7 +33,7 @@ pub fn read_batches_with(file: &str, bytes: &Bytes, from: u64, checksum: Checksu
         file: file.to_owned(),
         bytes: bytes.clone(),
         position,
-        origin: 0,
+        base_position: 0,
         checksum,
         is_finished: false,
     }
@@ -46,15 +46,18 @@ pub struct BatchReader {
     bytes: Bytes,
     position: usize,
     /// The position of `bytes` in the file.
-    origin: usize,
+    base_position: usize,
     checksum: Checksum,
     is_finished: bool,
 }
 
 impl BatchReader {
     /// Sets the file position of the first byte, which is added to all reported positions.
-    pub(super) fn with_origin(self, origin: usize) -> Self {
-        BatchReader { origin, ..self }
+    pub(super) fn with_base_position(self, base_position: usize) -> Self {
+        BatchReader {
+            base_position,
+            ..self
+        }
     }
 
     /// The bytes after the last valid batch so far.
@@ -64,11 +67,11 @@ impl BatchReader {
 
     /// Position after the last valid batch so far.
     pub fn position(&self) -> u64 {
-        (self.origin + self.position) as u64
+        (self.base_position + self.position) as u64
     }
 
     fn next_batch(&mut self) -> Result<Batch, CorruptBatch> {
-        let start = self.origin + self.position;
+        let start = self.base_position + self.position;
         let rest = self.remaining();
         let torn = |expected: &str| {
             let found = format!("the end of the file after {} bytes", rest.len());
@@ -131,7 +134,7 @@ impl Iterator for BatchReader {
             return None;
         }
         let next = self.next_batch().map_err(|error| match error.damage {
-            Damage::Invalid => error.with_flaw(CorruptionKind::Batch),
+            Damage::Invalid => error.with_kind(CorruptionKind::Batch),
             Damage::Torn => error,
         });
         match &next {

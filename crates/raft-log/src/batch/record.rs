@@ -27,8 +27,7 @@ pub struct RecordView {
 }
 
 impl RecordView {
-    /// Decodes a metadata record. Like Kafka's reader, it requires that there is no key, and that the value has the
-    /// frame of metadata records.
+    /// Decodes a metadata record. Like Kafka's reader, it rejects a record that has a key.
     pub(crate) fn data(
         &self,
         batch: &Batch,
@@ -41,7 +40,6 @@ impl RecordView {
         self.value_as_data(batch, schemas)
     }
 
-    /// Decodes a control record.
     pub(crate) fn control(&self, batch: &Batch) -> Result<ControlRecord, RecordError> {
         const KEY_LENGTH: usize = 4;
         let found = self.key.as_ref().map_or(0, Bytes::len);
@@ -166,9 +164,7 @@ impl Records {
         Ok(())
     }
 
-    /// Reads a length-prefixed field, and returns it with the next position.
-    /// The field must end at or before `end`. A negative length means that
-    /// there is no field.
+    /// Reads a length-prefixed field within `at..end`. Returns the field (`None` for a negative length) and the next position.
     fn field(
         &self,
         at: usize,

@@ -15,7 +15,7 @@ pub use reader::{Checkpoint, CheckpointBatches};
 use records::OffsetAndEpoch;
 pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 
-/// Id of the zero checkpoint, which the formatting tool writes.
+/// Id of the bootstrap checkpoint at offset 0, which `kafka-storage format` writes.
 pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
 #[cfg(test)]

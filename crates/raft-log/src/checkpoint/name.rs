@@ -29,8 +29,7 @@ pub struct SnapshotName {
     pub state: SnapshotState,
 }
 
-/// A file name has a checkpoint suffix, but no valid offset and epoch. Kafka exits when it finds such a file in
-/// the directory.
+/// A file name has a checkpoint suffix, but no valid offset and epoch. Such a file is fatal for Kafka.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{name}: the name of a checkpoint begins with {OFFSET_DIGITS} digits, one character and {EPOCH_DIGITS} digits: \

@@ -44,7 +44,7 @@ impl RawSnapshotWriter {
         })
     }
 
-    /// Sets which syncs are done (KAFKA-15312).
+    /// Selects the syncs that `freeze` performs. Omitting the file sync reproduces KAFKA-15312.
     #[must_use]
     pub(crate) fn with_steps(self, steps: SafetySteps) -> Self {
         RawSnapshotWriter { steps, ..self }
@@ -66,8 +66,7 @@ impl RawSnapshotWriter {
         Ok(())
     }
 
-    /// Completes the checkpoint file, syncs it, makes it read-only, and returns its path. If this fails, the `.part`
-    /// file is removed.
+    /// Syncs the file, makes it read-only, renames it, and returns its final path. A failed rename removes the `.part` file.
     pub fn freeze(self, disk: &mut dyn Disk) -> Result<String, DiskError> {
         let final_path = path::join(&self.dir, &snapshot_file_name(self.id));
         let steps = self.steps;
@@ -129,11 +128,15 @@ impl SnapshotWriter {
     pub fn new(
         raw: RawSnapshotWriter,
         last_contained_log_timestamp: i64,
-        quorum: KRaftRecords,
+        kraft_records: KRaftRecords,
         now_ms: i64,
     ) -> Result<SnapshotWriter, EncodeError> {
-        let records =
-            CheckpointWriter::new(raw.id(), last_contained_log_timestamp, quorum, now_ms)?;
+        let records = CheckpointWriter::new(
+            raw.id(),
+            last_contained_log_timestamp,
+            kraft_records,
+            now_ms,
+        )?;
         Ok(SnapshotWriter { records, raw })
     }
 

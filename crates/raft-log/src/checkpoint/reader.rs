@@ -166,7 +166,7 @@ impl CheckpointBatches {
         const EXPECTED: &str = "a control batch that begins with a SnapshotHeader";
         let missing_header = |found| {
             Corrupt::invalid(&self.name, position, EXPECTED, found)
-                .with_flaw(CorruptionKind::NoSnapshotHeader)
+                .with_kind(CorruptionKind::NoSnapshotHeader)
         };
         if !batch.is_control() {
             return Err(missing_header("a data batch"));

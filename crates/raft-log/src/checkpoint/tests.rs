@@ -20,8 +20,8 @@ fn feature(name: &str, level: i16) -> VersionedRecord {
     )
 }
 
-fn zero_checkpoint(quorum: KRaftRecords) -> Checkpoint {
-    let mut writer = CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, 5, quorum, 6).unwrap();
+fn zero_checkpoint(kraft_records: KRaftRecords) -> Checkpoint {
+    let mut writer = CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, 5, kraft_records, 6).unwrap();
     let mut batches = writer
         .append(&[feature("metadata.version", 21)], 7)
         .unwrap();
@@ -85,11 +85,11 @@ fn sizes_match_the_files_that_kafka_writes() {
         kraft_version: 1,
         ..Default::default()
     };
-    let quorum = KRaftRecords::Present {
+    let kraft_records = KRaftRecords::Present {
         version,
         voters: None,
     };
-    assert_eq!(zero_checkpoint(quorum).size(), 249 + 16);
+    assert_eq!(zero_checkpoint(kraft_records).size(), 249 + 16);
 }
 
 #[test]

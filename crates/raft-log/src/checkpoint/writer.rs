@@ -37,7 +37,7 @@ pub enum WriteError {
 
 /// An operation on the pool of batch buffers. The numbers identify batches.
 ///
-/// Checkpoints and the leader's own batches use the same buffers, so the reuse of a buffer can affect the leader.
+/// Kafka's snapshot writer shares this pool with the leader's accumulator, so raft replays these operations on its own pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BufferStep {
     /// A buffer is allocated for the batch.
@@ -74,7 +74,7 @@ impl CheckpointWriter {
     pub fn new(
         id: OffsetAndEpoch,
         last_contained_log_timestamp: i64,
-        quorum: KRaftRecords,
+        kraft_records: KRaftRecords,
         now_ms: i64,
     ) -> Result<CheckpointWriter, EncodeError> {
         let header = SnapshotHeaderRecord {
@@ -82,7 +82,7 @@ impl CheckpointWriter {
             ..Default::default()
         };
         let mut first = vec![ControlRecord::from(header)];
-        if let KRaftRecords::Present { version, voters } = quorum {
+        if let KRaftRecords::Present { version, voters } = kraft_records {
             first.push(version.into());
             first.extend(voters.map(ControlRecord::from));
         }

@@ -10,8 +10,7 @@ use crate::batch::Batch;
 use crate::leader_epochs::Changed;
 
 impl MetadataLog {
-    /// Appends batches of this replica as the leader of `epoch`. They must have this epoch, and must begin at the end
-    /// of the log.
+    /// Appends the leader's own batches. They must have `epoch`, and must begin at the log end offset.
     pub fn append_as_leader(
         &mut self,
         disk: &mut dyn Disk,
@@ -55,7 +54,7 @@ impl MetadataLog {
         let mut next = self.end_offset;
         for batch in &batches[..accepted_count] {
             let found = batch.base_offset();
-            // The leader is responsible for gaps, so they are accepted. An offset that goes backwards is an error.
+            // A follower accepts gaps between batches, but not decreasing offsets.
             if found < next || batch.last_offset() < found {
                 return Err(LogAppendError::UnexpectedOffset {
                     expected: next,

@@ -20,13 +20,13 @@ pub struct LogConfig {
     pub steps: SafetySteps,
 }
 
-/// The behaviour for a checkpoint that the log lists but whose file does not exist. A file such as
-/// `00000000000000000005-0000000001-old.checkpoint` causes this state.
+/// What happens when the file of a known checkpoint does not exist. For example, `<id>-old.checkpoint` is registered as
+/// checkpoint `<id>` at startup, but is later opened as `<id>.checkpoint`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MissingSnapshot {
     /// Reading the checkpoint fails.
     Fails,
-    /// The checkpoint is removed from the list.
+    /// The log drops the checkpoint id and continues.
     Forgotten,
 }
 

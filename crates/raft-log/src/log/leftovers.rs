@@ -95,7 +95,7 @@ impl MetadataLog {
     fn short_batch_error(&self, name: &str) -> OpenError {
         let expected = format!("a batch of at least {MIN_BATCH_LENGTH} bytes behind its length");
         let corrupt = crate::Corrupt::invalid(&self.path(name), 0, expected, "a shorter one");
-        corrupt.with_flaw(crate::CorruptionKind::Batch).into()
+        corrupt.with_kind(crate::CorruptionKind::Batch).into()
     }
 
     fn remove(&mut self, disk: &mut dyn Disk, name: &str) -> Result<(), DiskError> {

@@ -144,7 +144,7 @@ impl MetadataLog {
         for range in ranges {
             segment.push_shared(range);
         }
-        let mut damage = None;
+        let mut corruption = None;
         loop {
             let position = reader.position();
             match reader.next() {
@@ -155,15 +155,16 @@ impl MetadataLog {
                 }
                 Some(Err(error)) => {
                     refuse_unknown_magic(reader.remaining(), position, &error)?;
-                    damage = Some(error);
+                    corruption = Some(error);
                 }
             }
         }
         self.recover_epochs(&segment);
-        let is_truncated = damage.is_some();
-        if let Some(cause) = damage {
+        let is_truncated = corruption.is_some();
+        if let Some(cause) = corruption {
             let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
+            // Truncate the invalid tail, unless an injected bug disables this step.
             if self.config.steps.cut_torn_ends == Step::Done {
                 disk.truncate(&path, valid_bytes)?;
             }

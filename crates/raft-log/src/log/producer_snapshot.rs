@@ -1,7 +1,6 @@
 //! `.snapshot` files: the producer state. The metadata log has no producers.
 //!
-//! Kafka writes such a file when a segment rolls, when the log closes and when the log opens. It creates missing
-//! files again.
+//! Kafka writes such a file when a segment rolls, and when the log opens or closes.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, path};
@@ -16,7 +15,6 @@ pub(super) fn file_name(offset: i64) -> String {
     format!("{offset:020}{SUFFIX}")
 }
 
-/// Whether the name is that of a producer state file.
 pub(super) fn is_snapshot(name: &str) -> bool {
     name.ends_with(SUFFIX)
 }

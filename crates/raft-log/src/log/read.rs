@@ -93,8 +93,7 @@ impl MetadataLog {
         self.read_up_to(from_offset, max_bytes, self.end_offset)
     }
 
-    /// Like [`MetadataLog::read`], but the result also contains the part of the next batch that still fits. A reader
-    /// of the file cuts the bytes at the maximum size, not at the end of a batch.
+    /// Like [`MetadataLog::read`], but also returns the partial batch that fills up `max_bytes`, as Kafka's file slice does.
     pub fn read_bytes(
         &self,
         from_offset: i64,

@@ -32,8 +32,7 @@ impl MetadataLog {
         self.snapshots.first().copied()
     }
 
-    /// Checks that a checkpoint would contain only committed records. Returns `No` if it would end before the start
-    /// of the log.
+    /// Checks that a new checkpoint covers only committed records. Returns `No` if it would end before the log start.
     pub fn check_new_snapshot(&self, id: OffsetAndEpoch) -> Result<IsNeeded, SnapshotError> {
         if id.offset < self.start_offset {
             return Ok(IsNeeded::No);
@@ -157,7 +156,7 @@ impl MetadataLog {
         if !can_delete {
             return Ok(false);
         }
-        // Each omitted step injects a bug that deletes too much.
+        // `Step::Omitted` disables a safety rule, to inject a bug that deletes too much.
         let steps = self.config.steps;
         let start = match steps.start_at_snapshot {
             Step::Done => id.offset,

@@ -43,8 +43,7 @@ impl Leader {
                     .uncommitted
                     .wait(completed.batch.next_offset(), i64::MAX, completed);
             }
-            // The leader completes the waiting fetches before it flushes its log. It counts itself for the majority
-            // before the flush too.
+            // As in Kafka, the leader updates its own end offset and completes waiting fetches before it flushes.
             self.update_end_offset(shared, cx)?;
             if !mutant!(shared.rules, LeaderDoesNotSync) {
                 shared.log.flush(cx.disk)?;
@@ -85,6 +84,7 @@ impl Leader {
                 shared.commit_from_memory(&completed.batch);
             }
         }
+        // Newer releases complete waiting fetches as soon as the high watermark advances.
         match shared.rules.raft.high_watermark_news {
             HighWatermarkNews::Pushed => self.complete_fetches_up_to(shared, cx, i64::MAX)?,
             HighWatermarkNews::WithNextData => {}
@@ -131,13 +131,16 @@ impl RaftClient for Replica {
         &mut self,
         now: Time,
         epoch: i32,
-        wanted: i64,
+        base_offset: i64,
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError> {
         if let State::Leader(leader) = &self.role {
             let next = leader.accumulator.next_offset();
-            if epoch == self.role.epoch() && next != wanted {
-                return Err(AppendError::UnexpectedBaseOffset { wanted, next });
+            if epoch == self.role.epoch() && next != base_offset {
+                return Err(AppendError::UnexpectedBaseOffset {
+                    wanted: base_offset,
+                    next,
+                });
             }
         }
         self.prepare_append(now, epoch, records)

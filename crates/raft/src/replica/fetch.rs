@@ -141,7 +141,7 @@ impl Leader {
             .filter(|id| shared.is_replicated(*id));
         let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
         let (validity, offset_and_epoch) = match latest_snapshot {
-            // If a replica has no records, a checkpoint is always faster.
+            // An empty replica catches up faster from a snapshot.
             Some(id) if request.fetch_offset == 0 && offers_snapshot => (Validity::Snapshot, id),
             _ => {
                 let (offset, epoch) = (request.fetch_offset, request.last_fetched_epoch);
@@ -200,7 +200,7 @@ impl Leader {
     ) -> Result<(), RaftFault> {
         while let Some(fetch) = shared.waiting_fetches.pop_reached(end_offset) {
             let response = self.try_complete_fetch(shared, cx, &fetch.context, &fetch.request)?;
-            shared.reply(fetch.context.token, Response::Fetch(response));
+            shared.send_response(fetch.context.token, Response::Fetch(response));
         }
         Ok(())
     }
@@ -274,15 +274,14 @@ impl Shared {
     pub(super) fn fail_waiting_fetches(&mut self, state: &dyn EpochState, error: Errors) {
         while let Some(fetch) = self.waiting_fetches.pop_first() {
             let response = self.empty_fetch_response(state, &fetch.context, error);
-            self.reply(fetch.context.token, Response::Fetch(response));
+            self.send_response(fetch.context.token, Response::Fetch(response));
         }
     }
 
-    /// Completes the fetches whose timeout has expired. Each response describes the state at the time when the request
-    /// arrived.
+    /// Completes the timed-out fetches with the responses that were built when they arrived.
     pub(super) fn expire_fetches(&mut self, now_ms: i64) {
         while let Some(fetch) = self.waiting_fetches.pop_expired(now_ms) {
-            self.reply(fetch.context.token, Response::Fetch(fetch.response));
+            self.send_response(fetch.context.token, Response::Fetch(fetch.response));
         }
     }
 }

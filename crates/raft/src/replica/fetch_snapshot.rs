@@ -100,6 +100,7 @@ impl Leader {
             return Ok(empty_response(self, context, Errors::POSITION_OUT_OF_RANGE));
         }
         let max_bytes = u64::try_from(request.max_bytes).unwrap_or(0);
+        // This injected bug ignores the requested position.
         let from = if mutant!(shared.rules, PieceFromTheStart) {
             0
         } else {
@@ -129,8 +130,7 @@ impl Follower {
         let error = partition.error_code;
         let id = partition.snapshot_id;
         if error == Errors::SNAPSHOT_NOT_FOUND || id.offset < 0 || id.epoch < 0 {
-            // The leader has deleted this checkpoint in the meantime. The follower fetches again, and learns about a
-            // newer checkpoint.
+            // The leader has deleted the snapshot. The next fetch response will name a newer one.
             let download = self.fetching_snapshot.take();
             self.on_leader_response(cx.now_ms);
             if let Some(download) = download {
@@ -203,6 +203,7 @@ impl Follower {
         }
         shared.fetched_snapshot = Some(id);
         let rule = shared.rules.raft.voters_after_truncation;
+        // Discard the voter history of the replaced log, if the release rereads voters after a truncation.
         if rule == VotersAfterTruncation::ReadFromTheCut {
             shared.partition.truncate_new_entries(0, rule);
         }

@@ -20,7 +20,9 @@ impl Replica {
     ) -> Result<(), RaftFault> {
         match inbound {
             Inbound::Request(request) => self.handle_request(cx, request),
-            Inbound::Response { response, .. } if self.is_lost_by_channel(&response) => Ok(()),
+            Inbound::Response { response, .. } if self.is_dropped_by_network_channel(&response) => {
+                Ok(())
+            }
             Inbound::Response {
                 source,
                 correlation_id,
@@ -38,8 +40,8 @@ impl Replica {
         }
     }
 
-    /// Whether the release's network channel fails to build this error response, so that raft never receives it.
-    fn is_lost_by_channel(&self, response: &Response) -> bool {
+    /// Whether raft never sees this response: some Kafka releases drop the network errors of `FETCH_SNAPSHOT`.
+    fn is_dropped_by_network_channel(&self, response: &Response) -> bool {
         let channel_errors = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
         self.shared.rules.raft.lost_fetch_snapshot == LostFetchSnapshot::TimesOut
             && matches!(response, Response::FetchSnapshot(fetch) if channel_errors.contains(&fetch.error_code))
@@ -102,7 +104,7 @@ impl Replica {
             })),
         };
         if let Some(response) = response {
-            self.shared.reply(context.token, response);
+            self.shared.send_response(context.token, response);
         }
         Ok(())
     }

@@ -56,12 +56,13 @@ impl Replica {
         }
         self.announce_resigned_leader();
         let shared = &mut self.shared;
-        let rules = &shared.rules.safeguards;
+        let safeguards = &shared.rules.safeguards;
+        let notifies_late_listeners = safeguards.late_listener_is_told.is_present();
         match &self.role {
             State::Leader(leader) => leader.announce(shared),
             // A resigned replica is still the leader of its epoch, but it cannot append.
-            State::Resigned(_) if rules.resigned_leader_is_silent.is_present() => {}
-            _ if rules.late_listener_is_told.is_present() => self.announce_leader(),
+            State::Resigned(_) if safeguards.resigned_leader_is_silent.is_present() => {}
+            _ if notifies_late_listeners => self.announce_leader(),
             _ => {}
         }
         Ok(())
@@ -167,7 +168,7 @@ impl Shared {
             None
         };
         if let Some(checkpoint) = snapshot {
-            self.load(index, &checkpoint);
+            self.deliver_snapshot(index, &checkpoint);
         } else if is_new {
             self.listeners[index].begin_at_smallest_offset();
         } else if is_behind_start {
@@ -180,8 +181,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Delivers a checkpoint to a listener.
-    fn load(&mut self, index: usize, checkpoint: &Checkpoint) {
+    fn deliver_snapshot(&mut self, index: usize, checkpoint: &Checkpoint) {
         let reader = SnapshotReader {
             snapshot_id: checkpoint.id(),
             file: checkpoint.name().into(),
@@ -200,7 +200,7 @@ impl Shared {
                 continue;
             };
             if let Some(checkpoint) = self.log.read_snapshot(cx.disk, id)? {
-                self.load(index, &checkpoint);
+                self.deliver_snapshot(index, &checkpoint);
             }
         }
         Ok(())

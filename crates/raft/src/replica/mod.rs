@@ -1,11 +1,8 @@
 //! [`Replica`]: one replica, and its reaction to messages and time. There is one file for each kind of message.
 //!
-//! A replica consists of its role and of `Shared`, the state that every role needs. Both can be borrowed at the same
-//! time. Each entry point (a poll, a request, a response, or a call of a listener) matches on the role once.
-//! Functions that only a leader needs are methods of `Leader`, and receive `Shared`; the other roles do not need
-//! these functions at all. A role cannot replace itself. A method that ends the role returns the next `RoleChange`,
-//! and [`Replica`] alone carries it out, in `transition`. The trait `EpochState` has the getters that all roles
-//! share. `leader_for_epoch` in `inbound` checks the requests that need the leader of their epoch.
+//! A replica consists of its role and of `Shared`, the state that every role needs. Each entry point matches on the role once.
+//! Role-specific code is in methods of the role type, such as `Leader`, which take `Shared` as an argument. A role cannot
+//! replace itself: it returns a `RoleChange`, which [`Replica`] applies.
 
 mod append;
 mod describe;
@@ -243,6 +240,7 @@ impl Replica {
     }
 
     /// The poll timeout and the wakeup flag of the raft thread.
+    #[deprecated = "RENAME wait_state"]
     pub fn waiting(&self) -> WaitState {
         self.shared.schedule.waiting
     }

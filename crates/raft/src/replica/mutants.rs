@@ -39,10 +39,7 @@ pub(super) fn fetch_lacks_directory_id(replica: &Replica, api_version: i16) -> b
 }
 
 /// Rewrites the last batch with the current timestamp, unless it is a control batch.
-pub(super) fn write_last_batch_again(
-    log: &mut MetadataLog,
-    cx: &mut Cx<'_>,
-) -> Result<(), RaftFault> {
+pub(super) fn rewrite_last_batch(log: &mut MetadataLog, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
     let Some(last) = log.batches().next_back().filter(|last| !last.is_control()) else {
         return Ok(());
     };

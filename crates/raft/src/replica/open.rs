@@ -23,9 +23,7 @@ use crate::{Draws, RaftConfig, RaftFault, VoterSet};
 pub(super) const CLEANING_INTERVAL_MS: i64 = 60_000;
 
 impl Replica {
-    /// Opens the partition, reads all of it, and assumes the role that follows from the stored election state. If
-    /// this replica is the only voter, it already leads when this function returns. The first poll appends its first
-    /// batch.
+    /// Opens the partition and restores the role from the stored election state. A sole voter becomes the leader immediately.
     ///
     /// # Errors
     ///
@@ -123,7 +121,7 @@ impl Replica {
         let stored = self.read_election(cx)?;
         let state = self.initial_state(cx, &stored, log_end)?;
         if state.role() == Role::Resigned && mutant!(self.shared.rules, LastBatchWrittenAgain) {
-            mutants::write_last_batch_again(&mut self.shared.log, cx)?;
+            mutants::rewrite_last_batch(&mut self.shared.log, cx)?;
         }
         if !mutant!(self.shared.rules, FirstRoleNotStored) {
             self.store_election(cx, &*state)?;
@@ -192,8 +190,7 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
     }
 }
 
-/// Bootstrap servers get negative ids, counting down from −2. If static voters are used as bootstrap servers, they
-/// keep their own ids.
+/// The bootstrap servers, with ids counting down from −2; or the static voters if no servers are configured.
 fn bootstrap_nodes(config: &RaftConfig) -> Vec<Node> {
     if config.bootstrap_servers.is_empty() {
         let voters = config.static_voters.iter().map(|(id, address)| Node {

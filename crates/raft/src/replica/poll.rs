@@ -34,8 +34,7 @@ impl Replica {
 
     /// Runs the raft thread until it next blocks on its queue: handles at most one message, updates the listeners, and polls the role.
     ///
-    /// If the message changes the role, or a role change is due after it, the rest is left to the next call. The caller can then see
-    /// every role, and inject a fault before the role acts.
+    /// The call returns early at a role change, so that the caller can observe each role and inject a fault before the role acts.
     ///
     /// Call this function whenever a message waits in the queue, and without a message at [`Replica::next_poll`].
     pub fn run(
@@ -100,7 +99,7 @@ impl Replica {
             }
         };
         let cleaning_ms = self.maybe_clean(cx)?;
-        // 3.7 waits without a limit after a request. The network client reports its timeout, and that wakes the thread
+        // Kafka 3.7 blocks indefinitely after sending a request, until the network client's request timeout wakes the thread
         // (`3.7:raft/…/KafkaNetworkChannel.java`).
         let wakeup_ms = match self.shared.rules.raft.request_tracking {
             RequestTracking::PerVoter => {

@@ -140,8 +140,7 @@ impl Follower {
         })
     }
 
-    /// Asks the leader to add this replica as a voter. If an older directory of this node is still a voter, it first
-    /// asks to remove that voter.
+    /// Sends `ADD_RAFT_VOTER` for this replica, or first `REMOVE_RAFT_VOTER` if the node is a voter with an old directory id.
     fn join_voters(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
         let result = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
@@ -157,8 +156,7 @@ impl Follower {
         Ok(result.time_to_wait_ms)
     }
 
-    /// Fetches from the leader. If the leader does not respond, it fetches from a bootstrap server to learn the new
-    /// leader.
+    /// Fetches from the leader or, if the leader does not respond, from a bootstrap server.
     fn maybe_send_fetch_to_best_node(
         &mut self,
         shared: &mut Shared,
@@ -242,6 +240,7 @@ impl Shared {
 
     pub(super) fn build_fetch_request(&self, state: &dyn EpochState) -> Result<Request, RaftFault> {
         let end = self.end_of_log()?;
+        // In newer releases, the request carries the high watermark, so that the leader can respond as soon as it advances.
         let high_watermark = match self.rules.raft.high_watermark_news {
             HighWatermarkNews::Pushed => state.high_watermark().unwrap_or(-1),
             HighWatermarkNews::WithNextData => i64::MAX,

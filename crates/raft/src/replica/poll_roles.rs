@@ -30,11 +30,12 @@ impl Unattached {
             }
         }
         let election_ms = self.election_timer.remaining_ms(cx.now_ms);
-        let rules = &shared.rules.safeguards;
-        if !rules.only_voters_stand.is_present() && self.voted_key.is_some() && election_ms == 0 {
+        let safeguards = &shared.rules.safeguards;
+        let observers_start_elections = !safeguards.only_voters_stand.is_present();
+        if observers_start_elections && self.voted_key.is_some() && election_ms == 0 {
             return Ok(PollOutcome::Change(RoleChange::StartElection));
         }
-        if !rules.unattached_voter_fetches.is_present() && shared.is_voter() {
+        if !safeguards.unattached_voter_fetches.is_present() && shared.is_voter() {
             return Ok(PollOutcome::Wait(election_ms));
         }
         let fetch_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
@@ -122,6 +123,7 @@ impl Candidate {
         let max_ms = shared.config.election_backoff_max_ms;
         let (rules, draws) = (&shared.rules.raft, &mut shared.draws);
         let backoff_ms = match (rules.election_backoff, rules.election_loss) {
+            // The cap has no jitter, so after a few retries all candidates back off for the same time.
             (ElectionBackoff::SoonTheSame, _) => {
                 (100 * draws.next_int(2 << losses.min(20))).min(max_ms)
             }

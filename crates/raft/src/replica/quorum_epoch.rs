@@ -89,6 +89,7 @@ impl Replica {
         let backoff_ms = match position {
             Some(0) => 0,
             None if preferred.is_empty() => 0,
+            // In some releases, a voter that is not a preferred successor starts an election immediately.
             None if self.shared.rules.raft.unnamed_successor == UnnamedSuccessor::StandsAtOnce => 0,
             None => max_ms,
             Some(position) => {

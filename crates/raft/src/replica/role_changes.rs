@@ -154,7 +154,7 @@ impl Replica {
                 }
             }
             State::Leader(leader) => {
-                leader.finish_voter_changes(&mut self.shared, Errors::NOT_LEADER_OR_FOLLOWER);
+                leader.fail_voter_changes(&mut self.shared, Errors::NOT_LEADER_OR_FOLLOWER);
                 leader.accumulator.close(&mut self.shared.buffers);
             }
             _ => {}

@@ -89,7 +89,6 @@ impl Shared {
         Ok(key_hashes.into_iter().map(|(key, _)| key).collect())
     }
 
-    /// The address of a voter.
     pub(super) fn voter_node(&self, id: NodeId) -> Result<Node, RaftFault> {
         let listener = &self.config.listener_name;
         match self.voters().address(id, listener) {

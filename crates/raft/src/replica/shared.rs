@@ -138,7 +138,7 @@ impl Shared {
         self.part_file_count
     }
 
-    pub(super) fn reply(&mut self, token: u64, response: Response) {
+    pub(super) fn send_response(&mut self, token: u64, response: Response) {
         self.outbox.push_back(Outbound::Reply { token, response });
     }
 

@@ -19,8 +19,7 @@ use crate::role::{AddVoter, EpochState, Leader, RemoveVoter};
 use crate::timer::Timer;
 use crate::{RaftFault, VoterNode, VoterSet, control_batch};
 
-/// An error response.
-type Refusal = VoterChangeResponse;
+type ErrorResponse = VoterChangeResponse;
 
 fn success() -> VoterChangeResponse {
     VoterChangeResponse::failed(Errors::NONE)
@@ -31,18 +30,18 @@ impl Replica {
     pub(super) fn leader_for_voter_change(
         &mut self,
         cluster_id: Option<&str>,
-    ) -> Result<(&mut Leader, &mut Shared), Refusal> {
+    ) -> Result<(&mut Leader, &mut Shared), ErrorResponse> {
         if !self.has_valid_cluster_id(cluster_id) {
             let actual = cluster_id.unwrap_or_default();
             let local = &self.shared.config.cluster_id;
             let message = format!("cluster id {actual} was given, this cluster's is {local}");
-            return Err(Refusal::with_message(
+            return Err(ErrorResponse::with_message(
                 Errors::INCONSISTENT_CLUSTER_ID,
                 message,
             ));
         }
         let epoch = self.role.epoch();
-        self.leader_for_epoch(epoch).map_err(Refusal::failed)
+        self.leader_for_epoch(epoch).map_err(ErrorResponse::failed)
     }
 
     /// Handles the leader's response to an auto-join request (4.2+). `benign_error` means that the change was already made.
@@ -80,9 +79,10 @@ impl Leader {
         shared: &mut Shared,
         now_ms: i64,
         action: &str,
-    ) -> Result<VoterSet, Refusal> {
-        let timed_out =
-            |message: &str| Refusal::with_message(Errors::REQUEST_TIMED_OUT, message.to_owned());
+    ) -> Result<VoterSet, ErrorResponse> {
+        let timed_out = |message: &str| {
+            ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message.to_owned())
+        };
         self.expire_voter_changes(shared, now_ms);
         let allows_overlap = mutant!(shared.rules, TwoVoterChanges);
         if (self.add_voter.is_some() || self.remove_voter.is_some()) && !allows_overlap {
@@ -97,7 +97,10 @@ impl Leader {
         if !is_reconfig_supported(kraft_version) {
             let message =
                 format!("{action} a voter needs kraft.version 1, and it is {kraft_version}");
-            return Err(Refusal::with_message(Errors::UNSUPPORTED_VERSION, message));
+            return Err(ErrorResponse::with_message(
+                Errors::UNSUPPORTED_VERSION,
+                message,
+            ));
         }
         match shared.partition.last_voter_set_entry() {
             Some((offset, voters)) if offset < high_watermark || allows_overlap => {
@@ -114,8 +117,9 @@ impl Leader {
         cx: &Cx<'_>,
         context: &RequestContext,
         request: AddRaftVoterRequest,
-    ) -> Result<(), Refusal> {
-        let invalid = |message: String| Refusal::with_message(Errors::INVALID_REQUEST, message);
+    ) -> Result<(), ErrorResponse> {
+        let invalid =
+            |message: String| ErrorResponse::with_message(Errors::INVALID_REQUEST, message);
         let voter_key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || voter_key.directory_id.is_none() {
             return Err(invalid(
@@ -131,7 +135,10 @@ impl Leader {
         let voters = self.voters_for_change(shared, cx.now_ms, "adding")?;
         if voters.voter(voter_key.id).is_some() {
             let message = format!("{voter_key} has the id of one of the voters {voters}");
-            return Err(Refusal::with_message(Errors::DUPLICATE_VOTER, message));
+            return Err(ErrorResponse::with_message(
+                Errors::DUPLICATE_VOTER,
+                message,
+            ));
         }
         let to = Node {
             id: voter_key.id.0,
@@ -140,7 +147,10 @@ impl Leader {
         let result = shared.maybe_send_request(cx.now_ms, &to, |_| Ok(Request::ApiVersions))?;
         if !result.request_sent {
             let message = format!("{voter_key} cannot be asked for its versions now");
-            return Err(Refusal::with_message(Errors::REQUEST_TIMED_OUT, message));
+            return Err(ErrorResponse::with_message(
+                Errors::REQUEST_TIMED_OUT,
+                message,
+            ));
         }
         self.add_voter = Some(AddVoter {
             voter_key,
@@ -174,7 +184,7 @@ impl Leader {
             let message = format!("{key} answered API_VERSIONS with {error}");
             self.finish_add_voter(
                 shared,
-                Refusal::with_message(Errors::REQUEST_TIMED_OUT, message),
+                ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message),
             );
             return Ok(ResponseOutcome::Failed);
         }
@@ -185,7 +195,7 @@ impl Leader {
             let message = format!("{key} does not support kraft.version {kraft_version}");
             self.finish_add_voter(
                 shared,
-                Refusal::with_message(Errors::INVALID_REQUEST, message),
+                ErrorResponse::with_message(Errors::INVALID_REQUEST, message),
             );
             return Ok(ResponseOutcome::Handled);
         };
@@ -193,7 +203,7 @@ impl Leader {
             let message = format!("{key} is not caught up");
             self.finish_add_voter(
                 shared,
-                Refusal::with_message(Errors::REQUEST_TIMED_OUT, message),
+                ErrorResponse::with_message(Errors::REQUEST_TIMED_OUT, message),
             );
             return Ok(ResponseOutcome::Handled);
         }
@@ -208,33 +218,38 @@ impl Leader {
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &voters);
         if let Some(addition) = &mut self.add_voter {
             addition.last_offset = Some(last_offset);
-            let replies_early = mutant!(shared.rules, AddedVoterAnsweredEarly);
-            let replies_now = !addition.ack_when_committed || replies_early;
-            if let Some(token) = addition.token.take_if(|_| replies_now) {
-                shared.reply(token, Response::AddRaftVoter(success()));
+            let responds_early = mutant!(shared.rules, AddedVoterAnsweredEarly);
+            let responds_now = !addition.ack_when_committed || responds_early;
+            if let Some(token) = addition.token.take_if(|_| responds_now) {
+                shared.send_response(token, Response::AddRaftVoter(success()));
             }
         }
         Ok(ResponseOutcome::Handled)
     }
 
-    /// Checks the request and appends the voter set without this voter. The response waits until the record is
-    /// committed.
+    /// Handles `REMOVE_RAFT_VOTER`. The response is sent when the new voter set is committed.
     pub(super) fn begin_removing_voter(
         &mut self,
         shared: &mut Shared,
         cx: &Cx<'_>,
         context: &RequestContext,
         request: &RemoveRaftVoterRequest,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), ErrorResponse> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         if request.voter_id < 0 || key.directory_id.is_none() {
             let message = "the request names no voter with its directory".to_owned();
-            return Err(Refusal::with_message(Errors::INVALID_REQUEST, message));
+            return Err(ErrorResponse::with_message(
+                Errors::INVALID_REQUEST,
+                message,
+            ));
         }
         let voters = self.voters_for_change(shared, cx.now_ms, "removing")?;
         let Some(remaining) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
-            return Err(Refusal::with_message(Errors::VOTER_NOT_FOUND, message));
+            return Err(ErrorResponse::with_message(
+                Errors::VOTER_NOT_FOUND,
+                message,
+            ));
         };
         let timeout_ms = i64::from(shared.config.request_timeout_ms);
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &remaining);
@@ -251,18 +266,17 @@ impl Leader {
 
     fn finish_add_voter(&mut self, shared: &mut Shared, response: VoterChangeResponse) {
         if let Some(token) = self.add_voter.take().and_then(|addition| addition.token) {
-            shared.reply(token, Response::AddRaftVoter(response));
+            shared.send_response(token, Response::AddRaftVoter(response));
         }
     }
 
     fn finish_remove_voter(&mut self, shared: &mut Shared, response: VoterChangeResponse) {
         if let Some(removal) = self.remove_voter.take() {
-            shared.reply(removal.token, Response::RemoveRaftVoter(response));
+            shared.send_response(removal.token, Response::RemoveRaftVoter(response));
         }
     }
 
-    /// Ends the change in progress with an error.
-    pub(super) fn finish_voter_changes(&mut self, shared: &mut Shared, error: Errors) {
+    pub(super) fn fail_voter_changes(&mut self, shared: &mut Shared, error: Errors) {
         self.finish_add_voter(shared, VoterChangeResponse::failed(error));
         self.finish_remove_voter(shared, VoterChangeResponse::failed(error));
     }
@@ -278,10 +292,10 @@ impl Leader {
             .as_mut()
             .map(|removal| removal.timeout.remaining_ms(now_ms));
         if add_ms == Some(0) {
-            self.finish_add_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
+            self.finish_add_voter(shared, ErrorResponse::failed(Errors::REQUEST_TIMED_OUT));
         }
         if remove_ms == Some(0) {
-            self.finish_remove_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
+            self.finish_remove_voter(shared, ErrorResponse::failed(Errors::REQUEST_TIMED_OUT));
         }
         [add_ms, remove_ms]
             .into_iter()
@@ -291,8 +305,7 @@ impl Leader {
             .unwrap_or(i64::MAX)
     }
 
-    /// Handles an advance of the high watermark. A committed change is complete. If a leader removed itself, it now
-    /// resigns.
+    /// Completes the voter changes below `high_watermark`. A leader that has removed itself then resigns.
     pub(super) fn complete_committed_voter_changes(
         &mut self,
         shared: &mut Shared,

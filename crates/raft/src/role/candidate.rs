@@ -17,7 +17,7 @@ pub(crate) struct Candidate {
     pub(crate) election_timer: Timer,
     /// Number of elections in a row so far.
     pub(crate) retries: u32,
-    /// The backoff after a lost election. The timer is created with the candidate, so its time never falls below that moment.
+    /// Times the backoff after a lost election. Only meaningful while `is_backing_off` is set.
     pub(crate) backoff_timer: Timer,
     pub(crate) is_backing_off: bool,
 }

@@ -21,7 +21,7 @@ pub(crate) struct Follower {
     pub(crate) fetch_timer: Timer,
     pub(crate) update_voter_period_ms: i64,
     pub(crate) update_voter_timer: Timer,
-    /// Whether the leader answered a fetch in this epoch. If so, the follower rejects pre-votes.
+    /// Whether the leader responded to a fetch in this epoch. If so, the follower rejects pre-votes.
     pub(crate) has_fetched_from_leader: bool,
     /// Whether the leader has resigned. Only set in releases where a resignation lets the follower grant pre-votes.
     pub(crate) has_leader_resigned: bool,
@@ -32,7 +32,6 @@ pub(crate) struct Follower {
 }
 
 impl Follower {
-    /// The address of the leader.
     pub(crate) fn leader_node(&self, listener: &ListenerName) -> Result<Node, RaftFault> {
         let address = self.leader_endpoints.address(listener).ok_or_else(|| {
             RaftFault::illegal(format!(

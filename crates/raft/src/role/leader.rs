@@ -304,7 +304,7 @@ impl Leader {
         position: LogPosition,
     ) -> Result<Option<i64>, RaftFault> {
         if key.id.0 < 0 {
-            // A consumer or a tool fetches, not a replica.
+            // A negative id identifies a consumer or a tool, whose progress is not tracked.
             return Ok(None);
         }
         if key.id == self.local_id() {
@@ -333,8 +333,7 @@ impl Leader {
         })
     }
 
-    /// Recomputes the high watermark. If the offset is the same but its position in the files is different, a new
-    /// segment began, and this also counts as a move.
+    /// Returns the high watermark if its offset changed, or if its file position changed because a segment rolled.
     fn maybe_update_high_watermark(&mut self) -> Option<i64> {
         let end = |state: &ReplicaState| state.end_offset.map(|end| (end, state.end_position));
         let mut voters: Vec<&ReplicaState> = self.voters.iter().collect();
@@ -388,8 +387,7 @@ impl Leader {
         }
     }
 
-    /// Records that a voter acknowledged this leader. Returns false if the node is not a voter; Kafka treats this as
-    /// a bug.
+    /// Records that a voter acknowledged this leader. Returns false if the node is not a voter.
     pub(crate) fn add_acknowledgement_from(&mut self, voter: NodeId) -> bool {
         let mut voters = self.voters.iter_mut();
         let state = voters.find(|state| state.key.id == voter);

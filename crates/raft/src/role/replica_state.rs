@@ -3,8 +3,7 @@ use records::ReplicaKey;
 
 use crate::Endpoints;
 
-/// The progress and the last fetch of a replica, as the leader knows them. The leader also has such a state for
-/// itself.
+/// The replication progress that the leader tracks for each replica, including itself.
 ///
 /// Source: `ReplicaState` in `4.4:raft/…/LeaderState.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use super::EpochState;
 use crate::timer::Timer;
 use crate::{Endpoints, VoterSet};
 
-/// The replica led this epoch and resigned. Until its election timeout expires, it announces this to the voters.
+/// The role of a leader that has resigned. It sends `END_QUORUM_EPOCH` to the voters until its election timeout expires.
 ///
 /// Source: `4.4:raft/…/ResignedState.java`.
 #[derive(Clone, Debug)]
@@ -49,8 +49,7 @@ impl Resigned {
         }
     }
 
-    /// Records that a voter acknowledged the resignation. Returns false if the node was not a voter; Kafka treats
-    /// this as a bug.
+    /// Records that a voter acknowledged the resignation. Returns false if the node was not a voter.
     pub(crate) fn acknowledge_resignation(&mut self, voter: NodeId) -> bool {
         self.unacked_voters.retain(|id| *id != voter);
         self.voters.contains(&voter)

@@ -47,7 +47,7 @@ mod tests {
 
     /// KIP-595, KIP-996: a replica votes only once in an epoch. A pre-vote does not count as a vote.
     #[test]
-    fn votes_without_a_leader() {
+    fn grants_one_vote_per_epoch() {
         let [candidate, other] = [1, 2].map(|id| ReplicaKey::of_node(NodeId(id)));
         let grant = |leader, voted_key, log, kind| {
             let state = Unattached {

@@ -47,7 +47,7 @@ fn appends_survive_reopening() {
 }
 
 #[test]
-fn a_log_cut_at_any_byte_ends_with_its_last_whole_batch() {
+fn recovery_keeps_the_complete_batches_of_a_torn_segment() {
     let mut fixture = Fixture::new(LogConfig::default());
     for count in [1, 3, 2] {
         fixture.append(1, count);
@@ -313,8 +313,7 @@ fn a_fully_cleaned_log_restarts_at_its_checkpoint() {
     fixture.snapshot(id(2, 1), 0);
     let Fixture { disk, log } = &mut fixture;
     assert!(log.delete_before_snapshot(disk, id(2, 1), 0).is_ok());
-    // The epoch now begins at the end of the log, so opening the log removes its entry. Then the checkpoint is ahead
-    // of the log.
+    // Reopening drops the epoch entry, which now starts at the log end. The checkpoint is then ahead of the log.
     fixture.reopen();
     assert_eq!(
         fixture.log.recovery(),
