@@ -1,4 +1,4 @@
-//! The effect of a phase on brokers and partitions.
+//! Records how a phase (the first start, or one step of a plan) affects brokers and partitions.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -30,7 +30,7 @@ pub struct BrokerOutcome {
     pub implied_roll: Option<Release>,
 }
 
-/// A broker that does not support the feature level that a step asks for.
+/// A broker that does not support the feature level that a step requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct OldBroker {
@@ -92,7 +92,6 @@ fn availability(affected: &UnavailablePartitions) -> Availability {
     }
 }
 
-/// Collects the outcome while a phase runs.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BrokerMonitor {
     before: UnavailablePartitions,

@@ -1,22 +1,19 @@
-//! The names of earlier releases. They keep working, and nothing else in this crate uses them.
+//! Aliases that keep the public names of earlier kraftsim releases compiling. This crate does not use them itself.
 
-use crate::Rehearsal;
-use crate::diagnose::Cause;
-use crate::diagnose::FileLocation;
-use crate::diagnose::NodeFacts;
-use crate::verdict::ProblemKind;
-use records::NodeId;
-use releases::Release;
 use std::collections::BTreeSet;
 
-use crate::Plan;
-use crate::diagnose::{RecoveryProcedure, Trial};
+use records::NodeId;
+use releases::Release;
+
+use crate::diagnose::{Cause, FileLocation, NodeFacts, RecoveryProcedure, Trial};
 pub use crate::diagnose::{deduplicate as gathered, differing_logs as apart};
 use crate::upgrade::{Coverage, Outcome, Path, Scope, Topology};
 pub use crate::upgrade::{
     ExpectedState as Standing, OutcomeKind as Ending, PathStep as Leg, Transition as Passage,
     UnsupportedOperation as Beyond, fault_names as troubles,
 };
+use crate::verdict::ProblemKind;
+use crate::{Plan, Rehearsal};
 
 /// The aliases that the crate root exports. Its `Ending` is a different type than `upgrade::Ending`.
 pub(crate) mod root {

@@ -8,7 +8,7 @@ use world::{Machine, TraceEvent, TraceOptions};
 use super::plan::{CrashPoint, Plan, Step};
 use super::plan_runner::PlanRunner;
 
-/// Returns a crash point for every disk operation of a plan, and for every message arrival while the cluster is not quiet.
+/// Returns a crash point for every disk operation of a plan, and for every message arrival before the cluster has settled in each phase.
 pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut runner = PlanRunner::new(plan);
     runner.cluster.run.record_trace(TraceOptions {

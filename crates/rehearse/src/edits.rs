@@ -67,7 +67,7 @@ impl Plan {
 }
 
 impl PlanRunner<'_> {
-    /// Changes the disks as the plan says, before the first start.
+    /// Applies the plan's edits to the disks, before the first start.
     pub(super) fn prepare(&mut self) {
         self.plan.edits.iter().for_each(|edit| self.apply(edit));
     }

@@ -1,4 +1,4 @@
-//! Checks that each step has had its effect. A successful response does not show that.
+//! Checks that each step of a plan changed the cluster as requested, because Kafka can report success without doing so.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ use crate::facts::{QuorumFacts, level_name, requested_levels};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
-/// How the cluster differs from what a step asked for.
+/// How the cluster differs from what a step requested.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum MissingEffect {
@@ -62,7 +62,7 @@ impl MissingEffect {
 }
 
 impl PlanRunner<'_> {
-    /// The first effect that the step of a phase lacks. Also `None` without an active controller, which is a problem of its own.
+    /// The first effect that the step of a phase lacks. Also `None` without an active controller, which is reported separately.
     pub(super) fn missing_effect(&self, phase: usize) -> Option<MissingEffect> {
         let (step, later) = self.plan.steps[phase.checked_sub(1)?..].split_first()?;
         let active = self.run().active_process()?;
@@ -195,7 +195,7 @@ impl PlanRunner<'_> {
     }
 }
 
-/// Whether one of the steps starts a stopped node, on this release if one is given.
+/// Whether one of the steps starts a stopped node, on `release` unless that is `None`.
 fn starts_node(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
     steps.iter().any(|step| match step {
         Step::Start(id, started) => {

@@ -110,7 +110,7 @@ pub(crate) fn underlying_feature(feature: &str) -> &str {
     }
 }
 
-/// The feature levels that a step asks for.
+/// The feature levels that a step requests.
 pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
     let Step::UpdateFeature {
         feature,

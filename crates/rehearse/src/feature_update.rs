@@ -12,11 +12,11 @@ use crate::plan_runner::PlanRunner;
 const MAX_WAIT: Time = Time::from_secs(300);
 
 impl PlanRunner<'_> {
-    /// Sends the request, after a wait if it would come too early.
+    /// Sends the feature update. Waits first if the controller would reject the update only because it comes too early.
     ///
-    /// A cluster can look quiet before every voter has reported its supported levels to a new leader. No operator is that fast, so
-    /// such a refusal would be a false alarm. Copies of the cluster show whether the wait makes a difference; other runs keep their timing.
-    /// Real nodes cannot be copied, so they always get the wait.
+    /// A cluster can settle before every voter has reported its supported levels to a new leader. A real operator is slower, so such a
+    /// refusal would be a false alarm. The update is tried on clones of the cluster, and is delayed only if that changes the response.
+    /// Nodes that run real Kafka cannot be cloned, so with them the update is always delayed.
     pub(super) fn update_features(&mut self, step: &Step) {
         if self.plan.attempts == 1 && self.run().has_real_node() {
             self.await_voters();
@@ -58,8 +58,8 @@ impl PlanRunner<'_> {
     }
 }
 
-/// Shows a step's request with the name of its level. The run itself keeps the number, so that its script and hash stay the same.
-pub(super) fn show_level_name(step: Option<&Step>, responses: &mut [(String, String)]) {
+/// Replaces the numeric level with its name in the displayed request. The run keeps the number, so its script and hash are unchanged.
+pub(super) fn insert_level_name(step: Option<&Step>, responses: &mut [(String, String)]) {
     let Some(Step::UpdateFeature {
         feature,
         level,

@@ -15,7 +15,7 @@ use crate::plan_runner::PlanRunner;
 pub struct LeftoverRegistration {
     pub id: NodeId,
     pub(crate) owner: Owner,
-    /// Whether a step has stopped the node. Otherwise it is not given in this role.
+    /// Whether a step has stopped the node. If not, the input has no node with this id and role.
     pub(crate) is_stopped: bool,
     /// The feature whose upgrade this registration blocks, and the highest level that the registration supports.
     pub(crate) blocks: Option<(String, i16)>,
@@ -34,7 +34,7 @@ pub(crate) enum Owner {
 }
 
 impl LeftoverRegistration {
-    /// Whether it is a voter that is only missing from the input, and presumably runs.
+    /// Whether the node is a voter that is only missing from the input, and presumably runs.
     pub(crate) fn is_absent_voter(&self) -> bool {
         self.owner == Owner::Voter && !self.is_stopped
     }

@@ -1,4 +1,4 @@
-//! Describes the relations of the given metadata logs.
+//! Describes the relations of the input metadata logs.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ pub fn differences(plan: &Plan) -> Vec<String> {
 }
 
 impl Inventory {
-    /// Describes how the given logs differ, one sentence per difference. The result is empty if they differ only in records that every
+    /// Describes how the input logs differ, one sentence per difference. The result is empty if they differ only in records that every
     /// start writes again.
     pub fn differences(&self) -> Vec<String> {
         let Some(longest) = self
@@ -93,8 +93,8 @@ impl Inventory {
             return Some(from);
         }
         let mut tail = log.batches.range(from..);
-        let found = tail.find(|(_, batch)| changes_state(batch) && !self.uncommitted.has(batch));
-        found.map(|(offset, _)| *offset)
+        let change = tail.find(|(_, batch)| changes_state(batch) && !self.uncommitted.has(batch));
+        change.map(|(offset, _)| *offset)
     }
 }
 

@@ -23,7 +23,7 @@ pub struct Loss {
     pub cause: LossCause,
 }
 
-/// What became of lost records.
+/// How the records were lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LossCause {
     /// This node leads without the records, so every other log will be truncated to match it.
@@ -32,7 +32,6 @@ pub enum LossCause {
     Cut,
 }
 
-/// The logs of all nodes at one moment.
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
 /// Whether a batch changes state that the next start would not write again.

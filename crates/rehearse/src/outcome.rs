@@ -89,7 +89,7 @@ pub enum PhaseVerdict {
 }
 
 impl PhaseVerdict {
-    /// `active`, `no-leader`, `exited`.
+    /// The name in reports: `active`, `no-leader` or `exited`.
     pub fn name(self) -> &'static str {
         match self {
             PhaseVerdict::Active => "active",
@@ -124,7 +124,7 @@ pub struct NodeOutcome {
     pub hangs: Option<String>,
     /// The warnings of its controller, in order.
     pub warnings: Vec<String>,
-    /// Every time that it became the active controller, in order.
+    /// Every time that the node became the active controller, in order.
     pub activations: Vec<ActivationOutcome>,
     /// The node's directories as a reader sees them at the end of the phase, before it is stopped.
     pub disk: SimDisk,
@@ -134,8 +134,8 @@ pub struct NodeOutcome {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rollback {
     pub release: Release,
-    /// Why it cannot: a finalized level that the release does not support, or the error of a process. `None` if a restart of all nodes on
-    /// that release results in an active controller and loses nothing.
+    /// Why the rollback is impossible: a finalized level that the release does not support, or the error of a process. `None` if a restart
+    /// of all nodes on that release results in an active controller and loses nothing.
     pub barred_by: Option<String>,
 }
 
@@ -147,7 +147,7 @@ impl Rehearsal {
 }
 
 impl PhaseOutcome {
-    /// Whether records, entities or committed messages were lost in it.
+    /// Whether records, entities or committed messages were lost in this phase.
     pub fn has_losses(&self) -> bool {
         self.loses_metadata() || self.audit.messages.state() == MessageState::Lost
     }

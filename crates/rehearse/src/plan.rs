@@ -11,7 +11,7 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, DiskPoint, Format, UpgradeType};
 use world::{EPOCH_MS, SimDisk};
 
-/// What is to be rehearsed: a first start of all nodes, then steps.
+/// The operations to simulate: a first start of all nodes, then steps. The first start and each step are one phase each.
 #[derive(Clone, Debug)]
 pub struct Plan {
     pub nodes: Vec<PlannedNode>,

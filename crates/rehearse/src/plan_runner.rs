@@ -1,4 +1,4 @@
-//! Executes a plan phase by phase.
+//! Executes a plan. A phase is the first start or one step, and ends when the cluster is quiet: its state has stopped changing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -34,7 +34,6 @@ const RETRY_BACKOFF: Time = Time::from_secs(5);
 /// How long an administrator waits for a response: `request.timeout.ms` of Kafka's tools.
 const RESPONSE_TIMEOUT: Time = Time::from_secs(30);
 
-/// A cluster that is executing a plan.
 #[derive(Clone, Debug)]
 pub(super) struct PlanRunner<'a> {
     pub(super) plan: &'a Plan,
@@ -49,7 +48,7 @@ pub(super) struct PlanRunner<'a> {
     pub(super) replication: Replication,
     /// Brokers that are registered in the metadata but are not started.
     pub(super) abandoned_brokers: Vec<NodeId>,
-    /// The nodes that are down because the plan says so.
+    /// The nodes that are down because the plan has stopped them or not yet started them.
     pub(super) stopped: BTreeSet<NodeId>,
     /// Brokers that are simulated from their registrations, although they may be gone.
     pub(super) unused_brokers: Vec<NodeId>,
@@ -57,24 +56,24 @@ pub(super) struct PlanRunner<'a> {
 }
 
 impl<'a> PlanRunner<'a> {
-    /// Creates the plan's nodes from their given directories, without starting them.
+    /// Creates the plan's nodes from their input directories, without starting them.
     pub(super) fn new(plan: &'a Plan) -> Self {
-        let mut setting = ClusterSpec::default();
+        let mut spec = ClusterSpec::default();
         let configured = plan.configured();
         let declarations = preamble::declarations(&configured);
         for declaration in &declarations {
-            setting.apply(declaration, &(0..0));
+            spec.apply(declaration, &(0..0));
         }
         let mut world = World::new(plan.seed);
         for node in &configured.nodes {
             let id = node.id();
-            world.add(node.config.clone(), setting.rules(node.release));
+            world.add(node.config.clone(), spec.rules(node.release));
             world.set_wall_clock(id, plan.clock_ms);
             if let Some(disk) = world.disk_mut(id) {
                 *disk = node.disk.clone();
             }
         }
-        let run = Run::with_world(world, setting);
+        let run = Run::with_world(world, spec);
         let releases = configured.nodes.iter();
         let releases = releases.map(|node| (node.id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
@@ -130,8 +129,6 @@ impl<'a> PlanRunner<'a> {
             until(run)
         })
     }
-
-    // ── Steps ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Executes a step, or the first start, and waits for the cluster to become quiet. Returns whether it did.
     pub(super) fn run_phase(&mut self, step: Option<&Step>) -> bool {
@@ -378,8 +375,6 @@ impl<'a> PlanRunner<'a> {
         self.start(&[id], &StartOrder::default());
     }
 
-    // ── Faults ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
     pub(super) fn begin_fault(&mut self, fault: &PhaseFault) {
         match fault {
             PhaseFault::Crash(node, point) => {
@@ -411,8 +406,6 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    // ── Observation ─────────────────────────────────────────────────────────────────────────────────────────────────
-
     /// Runs the simulation until the cluster is quiet or the phase times out. Returns whether the cluster is quiet.
     pub(super) fn settle(&mut self) -> bool {
         let mut quiet = QuiescenceDetector::default();
@@ -442,7 +435,6 @@ impl<'a> PlanRunner<'a> {
         is_quiet
     }
 
-    /// The current metadata log of every node.
     pub(super) fn logs(&self) -> LogsByNode {
         let machines = self.run().world().machines();
         let read_log = |machine: &Machine| (machine.id(), log_reader::log(machine));

@@ -1,4 +1,4 @@
-//! Describes a rehearsed cluster as the declarations of a scenario.
+//! Builds the declarations at the top of a scenario file from the nodes of a plan.
 
 use std::collections::BTreeMap;
 
@@ -38,13 +38,13 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     declarations.push(Declaration::RandomDelays);
     declarations.push(Declaration::Clock(plan.clock_ms));
     declarations.extend(plan.quirks.declarations());
-    let mut setting = ClusterSpec::default();
+    let mut spec = ClusterSpec::default();
     for declaration in &declarations {
-        setting.apply(declaration, &(0..0));
+        spec.apply(declaration, &(0..0));
     }
     for node in &plan.nodes {
         let id = node.id();
-        let defaults = setting.properties_of(id);
+        let defaults = spec.properties_of(id);
         declarations.extend(config_changes(id, &defaults, &node.server().lines));
     }
     declarations

@@ -1,4 +1,4 @@
-//! Detects when a cluster has become quiet.
+//! Detects when a cluster is quiet (quiescent): a controller is active, and the state of the nodes has stopped changing.
 
 use determinism::{Digest, Time};
 use engine::run::Run;
@@ -17,7 +17,6 @@ pub(super) struct QuiescenceDetector {
 }
 
 impl QuiescenceDetector {
-    /// The time of the last significant change.
     pub(super) fn since(&self) -> Time {
         self.since
     }

@@ -130,7 +130,6 @@ pub fn first_leader(plan: &Plan) -> Option<NodeId> {
     activations.next().map(|first| first.node)
 }
 
-/// The state at the beginning of a phase.
 struct PhaseStart {
     time: Time,
     logs: LogsByNode,
@@ -179,7 +178,7 @@ fn run_phase(
         quiet = runner.settle();
     }
     let mut outcome = observe_phase(runner, &before, quiet, auditor.inventory);
-    crate::feature_update::show_level_name(step, &mut outcome.answers);
+    crate::feature_update::insert_level_name(step, &mut outcome.answers);
     // Replacing a disk also disarms its crash, although the crash has not happened.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =

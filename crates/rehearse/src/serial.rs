@@ -1,4 +1,4 @@
-//! Serializers for the types of the model, which has no serde.
+//! Serde serializers for `NodeId` and `Release`, which do not implement `Serialize`.
 
 use records::NodeId;
 use releases::Release;

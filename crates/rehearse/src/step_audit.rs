@@ -1,4 +1,4 @@
-//! Changes the metadata between the steps of an upgrade path, and compares all of it with the reference model after each.
+//! Makes random metadata changes between the steps of an upgrade path, and checks the metadata against a reference model after each step.
 
 use determinism::{Rng, Time};
 use quorum_controller::request::Execution;
@@ -9,7 +9,7 @@ use search::cluster::Cluster;
 use super::plan::Step;
 
 const REQUESTS_PER_STEP: u64 = 12;
-/// Enough for every follower to fetch and load the last change.
+/// The time for every follower to fetch and load the last change.
 const SETTLE_TIME: Time = Time::from_millis(600);
 
 #[derive(Clone, Debug)]

@@ -82,7 +82,7 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
     entries.collect::<Vec<_>>().join(", ")
 }
 
-/// Joins node ids with commas, in the given order.
+/// Joins node ids with commas, without sorting them.
 pub fn join_ids(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")

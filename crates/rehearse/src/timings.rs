@@ -14,7 +14,7 @@ use super::plan::CrashPoint;
 /// Rehearsals of one plan with several seeds, grouped by outcome.
 #[derive(Clone, Debug, Default)]
 pub struct RunResults {
-    /// The outcomes, the most frequent first. Ties are in order of first occurrence.
+    /// The groups of runs with equal outcomes, the most frequent first. Ties are in order of first occurrence.
     pub endings: Vec<RunGroup>,
     /// The distinct losses of all runs.
     pub losses: Vec<Loss>,
@@ -76,7 +76,7 @@ impl RunResults {
         }
     }
 
-    /// The findings of one run with each outcome.
+    /// The data loss checks of one example run per group.
     pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
         let audits = self.endings.iter().map(|group| {
             let phases = &group.example.phases;
@@ -97,7 +97,6 @@ impl RunResults {
         groups.map(move |group| &group.example.phases[index])
     }
 
-    /// The last phase of one run of each group.
     pub(crate) fn last_phases(&self) -> impl Iterator<Item = &PhaseOutcome> {
         let groups = self.endings.iter();
         groups.filter_map(|group| group.example.phases.last())

@@ -156,7 +156,7 @@ fn features(run: &Run) -> Option<Vec<String>> {
         .supported_features(UnstableFeatureVersions::Disabled);
     ranges.sort_unstable_by_key(|(name, _)| *name);
     let epoch = node.model()?.features_epoch()?;
-    let form = ClientFormats::of(rules.features.line).feature_table;
+    let layout = ClientFormats::of(rules.features.line).feature_table;
     let line = |(name, range): (&str, records::feature::VersionRange)| {
         let level = match name {
             METADATA_VERSION => metadata_version,
@@ -165,7 +165,7 @@ fn features(run: &Run) -> Option<Vec<String>> {
             _ => finalized.level(name),
         };
         let [min, max, level] = [range.min, range.max, level].map(|level| level_name(name, level));
-        match form {
+        match layout {
             FeatureTableFormat::Tabs => format!(
                 "Feature: {name}\tSupportedMinVersion: {min}\tSupportedMaxVersion: {max}\tFinalizedVersionLevel: {level}\tEpoch: {epoch}"
             ),

@@ -1,4 +1,4 @@
-//! Checks the addresses of the voters against the listeners of the given nodes.
+//! Checks the addresses of the voters against the listeners of the input nodes.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -33,7 +33,7 @@ pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
         .collect()
 }
 
-/// The voters that a start of this node reads.
+/// The voters that the node reads at startup, from its log or from its configuration.
 fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
     let server = config.server();
     let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
@@ -82,7 +82,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AddressCheck {
     Verified,
-    /// The address works only through name resolution or port forwarding that the given files do not show.
+    /// The address works only through name resolution or port forwarding that the input files do not show.
     Assumed,
     /// The voter is bound to another loopback address.
     Wrong,
@@ -186,16 +186,18 @@ pub(super) fn before_start<'a>(
     (faults, assumption)
 }
 
-/// The voters that a node without a leader cannot reach. Voters that are not given are skipped, because they may be running.
+/// The voters that a node without a leader cannot reach. Voters that are not in the input are skipped, because they may be running.
 pub(super) fn unreachable_voters(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let voters = voter_addresses(node);
-    let wrong = voters.iter().filter(|voter| is_misplaced(quorum, voter));
+    let wrong = voters
+        .iter()
+        .filter(|voter| has_wrong_address(quorum, voter));
     wrong
         .map(|voter| finding(quorum, &quorum.facts[&node.id()], &voters, voter))
         .collect()
 }
 
-fn is_misplaced(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
+fn has_wrong_address(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
     let local = quorum.world.machine(voter.0).map(Machine::config);
     other_owner(quorum, voter).is_some()
         || local.is_some_and(|local| {
@@ -283,7 +285,10 @@ pub(super) fn set_static_voters(
 /// A procedure that moves the controller listener of each unreachable voter to the address in the voters record.
 fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
     let (mut edits, mut title) = (Vec::new(), Vec::new());
-    for (id, address) in voters.iter().filter(|voter| is_misplaced(quorum, voter)) {
+    for (id, address) in voters
+        .iter()
+        .filter(|voter| has_wrong_address(quorum, voter))
+    {
         if let Some(machine) = quorum.world.machine(*id) {
             title.push(format!("node {id} at {address}"));
             for key in ["listeners", "advertised.listeners"] {

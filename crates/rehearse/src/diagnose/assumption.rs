@@ -31,7 +31,7 @@ pub enum Assumption {
         /// Whether a majority needs the affected controllers.
         decides_leader: bool,
     },
-    /// Each of these advertised addresses leads to where its broker listens for other brokers.
+    /// Each of these advertised addresses reaches the inter-broker listener of its broker.
     #[non_exhaustive]
     BrokerAddresses { addresses: Vec<(NodeId, String)> },
     /// These limits, which the simulation does not apply, are high enough for a start.
@@ -42,7 +42,7 @@ pub enum Assumption {
 impl Assumption {
     pub(crate) const OBSERVERS: &str = "observers";
     pub(crate) const HOST_NAMES: &str = "host-names";
-    /// The names of all kinds. The last two are unlikely, so they are findings unless the operator confirms them.
+    /// The names that `--assume` accepts. The last two have no variant: they dismiss a finding.
     pub const NAMES: &[&str] = &[
         "voter-addresses",
         "machine-names",
@@ -53,7 +53,7 @@ impl Assumption {
         Self::OBSERVERS,
     ];
 
-    /// Its name in `--json` and for `--assume`.
+    /// The name in `--json` and for `--assume`.
     pub fn name(&self) -> &'static str {
         Self::NAMES[match self {
             Self::VoterAddresses { .. } => 0,

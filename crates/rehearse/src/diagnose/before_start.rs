@@ -107,11 +107,11 @@ fn cluster_id_mismatch(
 
 fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
     let (id, server) = (node.id(), node.server());
-    let mut unread = inventory.partition_dirs(id);
+    let mut unused_dirs = inventory.partition_dirs(id);
     for dir in &server.log_dirs {
-        unread.remove(path::clean(dir).as_str());
+        unused_dirs.remove(path::clean(dir).as_str());
     }
-    let first = unread
+    let first = unused_dirs
         .first()
         .filter(|_| server.has_role(ProcessRole::Broker))?;
     let fact = format!("has partition folders in {first}, which is not in log.dirs");
@@ -125,7 +125,7 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
         .iter()
         .map(String::as_str)
         .filter(is_formatted);
-    let value = kept.chain(unread).collect::<Vec<_>>().join(",");
+    let value = kept.chain(unused_dirs).collect::<Vec<_>>().join(",");
     let title = format!("set log.dirs={value} in the configuration of node {id}");
     let edit = Edit::set(id, "log.dirs", Some(value));
     Some(Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_edits(title, [edit]))

@@ -30,7 +30,7 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// The first eleven of [`Cause::all`]. The length is a part of the type, so it cannot grow.
+    /// The first eleven of [`Cause::all`]. Extending this public array would change its type.
     pub const ALL: [Cause; 11] = [
         Cause::NoVoterKnown,
         Cause::TooFewVoters,
@@ -45,7 +45,7 @@ impl Cause {
         Cause::OwnWords,
     ];
 
-    /// Every cause, in the order of the type.
+    /// Every cause, in declaration order.
     pub fn all() -> impl Iterator<Item = Cause> {
         use Cause::{Configuration, EmptyLog, LogElsewhere, NotFormatted, OtherNodeId};
         Self::ALL.into_iter().chain([
@@ -65,7 +65,7 @@ impl Cause {
         ])
     }
 
-    /// Its name in `--json` and in the manual.
+    /// The name in `--json` and in the manual.
     pub fn name(self) -> &'static str {
         TEXTS[self as usize].0
     }

@@ -8,7 +8,7 @@ use super::cause::Cause;
 use super::finding::Finding;
 use crate::plan::Edit;
 
-/// The findings, and the nodes whose exit they explain.
+/// Returns the configuration findings, and the nodes that exit because of their configuration.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {
     let problems = world.configuration_problems();
     let findings = problems.iter().map(|problem| {

@@ -134,7 +134,7 @@ fn has_local_quorum(server: &ServerConfig) -> bool {
     quorum.peek().is_some() && quorum.all(|endpoint| is_loopback(&endpoint.host))
 }
 
-/// Whether both are static voters at different IP addresses.
+/// Whether both nodes are static voters at different IP addresses.
 fn are_on_different_hosts(first: &ServerConfig, other: &ServerConfig) -> bool {
     let ip = |id| {
         let ip: IpAddr = first.quorum_voter(id)?.host.parse().ok()?;

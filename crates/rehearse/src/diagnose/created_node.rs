@@ -15,7 +15,7 @@ pub struct CreatedNode {
     pub cluster_id: String,
     /// The address at which the other voters expect it.
     pub address: String,
-    /// The node whose configuration it copies, except for the id and the listeners.
+    /// The template node, whose configuration is copied except for the id and the listeners.
     pub like: NodeId,
 }
 

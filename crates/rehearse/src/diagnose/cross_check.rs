@@ -28,7 +28,7 @@ use crate::text::join_ids;
 /// The highest offset of a formatted voters record, in the zero checkpoint and in the log that the first leader writes.
 const LAST_FORMATTED_OFFSET: i64 = 2;
 
-/// What the files and configurations of a plan show after its edits, and before any start.
+/// The contradictions and assumptions in the files and configurations of a plan, after its edits and before any node starts.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CrossCheck {
     pub(crate) faults: Vec<Finding>,
@@ -182,7 +182,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     let (location, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
     let (id, voters) = (facts.node, facts.voter_ids());
     let is_formatted =
-        matches!(location.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log.0 == 0;
+        matches!(location.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log_start() == 0;
     let is_in_other_quorum = |other: &&NodeFacts| {
         !voters.contains(&other.node) && other.voter_ids().contains(&other.node)
     };
@@ -193,7 +193,7 @@ fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
         .voter_ids();
     // A node that was added later has a longer log of the same quorum.
     let is_continued = |other: &&NodeFacts| {
-        facts.log.1 > 0 && facts.batches.common_end(&other.batches) == Some(facts.log.1)
+        facts.log_end() > 0 && facts.batches.common_end(&other.batches) == Some(facts.log_end())
     };
     if others.iter().any(is_continued) {
         return None;

@@ -116,7 +116,7 @@ pub(super) fn misplaced_log_procedures(
     if index.is_none() && !server.lines.contains_key(METADATA_LOG_DIR) {
         procedures.push(set_property(METADATA_LOG_DIR, Some(dir)));
     }
-    // A voter of a dynamic quorum is known by its directory id. So are the partitions in a broker's directory, which must keep it.
+    // A dynamic voter's directory id must move with its log, unless the broker's partitions are assigned to that id too.
     let holds_partitions = index.is_some() && server.has_role(ProcessRole::Broker);
     let moves_directory_id = !quorum.is_static(node) && !holds_partitions;
     let names = [Some(LOG), moves_directory_id.then_some(META)]
@@ -143,8 +143,8 @@ pub(super) fn misplaced_log_procedures(
     procedures
 }
 
-/// Formats the directories without `meta.properties` for the cluster as it is. A newer level in their bootstrap files would
-/// prevent a rollback.
+/// The action that formats the directories without `meta.properties`. It uses the cluster's current metadata.version, because a newer level
+/// in the bootstrap files would prevent a rollback.
 pub(super) fn format_action(quorum: &Quorum<'_>, machine: &Machine) -> Format {
     let (id, release) = (machine.id(), machine.rules().release);
     let levels = quorum.longest().into_iter().chain(quorum.facts.values());
@@ -203,7 +203,7 @@ pub(super) fn format_procedures(quorum: &Quorum<'_>, machine: &Machine) -> Vec<R
     let others_have_a_log = quorum
         .facts
         .values()
-        .any(|facts| facts.node != id && facts.log.1 > 0);
+        .any(|facts| facts.node != id && facts.log_end() > 0);
     if is_new(&server.metadata_log_dir) && others_have_a_log {
         format = format.and(&start_last(id));
         if quorum.voter_directory(id).is_some() {

@@ -33,8 +33,8 @@ pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     Some(finding.with_edits(title, [Edit::Remove { node, file }]))
 }
 
-/// An offset, with its epoch, that the entries get wrong after a start. A start adds later epochs, and removes entries beyond the end of
-/// the log. Records before the oldest snapshot in the log need no entry.
+/// The first offset, with its actual epoch, for which `entries` are still wrong after log recovery. Recovery adds later epochs, and removes
+/// entries past the log end. Records before the oldest snapshot in the log need no entry.
 fn first_mismatch(
     entries: &[EpochEntry],
     epochs: &[(i32, Range<i64>)],

@@ -88,7 +88,7 @@ fn directory_finding(
     let (id, error) = (machine.id(), machine.down_reason()?.to_string());
     let remove = |dir: &String| remove_log_dirs(machine, std::slice::from_ref(dir));
     Some(match refusal {
-        // `before_start` has the procedures: it also finds logs that Kafka does not notice.
+        // The `before_start` module proposes the procedures for misplaced logs.
         DirectoryRefusal::MetadataLogElsewhere { .. } => exit_finding(Cause::LogElsewhere, &error),
         DirectoryRefusal::OtherNode { dir, found, .. } => {
             let owner = quorum.world.machine(*found);
@@ -181,8 +181,8 @@ fn reason<'a>(
     let is_checkpoint = |location: &FileLocation| location.file.ends_with(".checkpoint");
     let damage = |is_selected: &dyn Fn(&FileLocation) -> bool| {
         let mut damage = facts.damage.iter();
-        let found = damage.find(|(location, _)| is_selected(location));
-        found.map(|(location, why)| Reason::Damage(location, why.clone()))
+        let entry = damage.find(|(location, _)| is_selected(location));
+        entry.map(|(location, why)| Reason::Damage(location, why.clone()))
     };
     let mut levels = facts.metadata_versions.iter();
     let unsupported_level = levels.find_map(|(location, level)| {
@@ -191,8 +191,9 @@ fn reason<'a>(
     });
     let is_new = facts.batches.is_empty() && matches!(down, DownReason::Ended(_));
     let too_early = is_new && quorum.has_leader();
-    let lacks_version =
-        facts.log.0 == 0 && facts.holds_metadata && facts.finalized_metadata_version().is_none();
+    let lacks_version = facts.log_start() == 0
+        && facts.holds_metadata
+        && facts.finalized_metadata_version().is_none();
     damage(&is_in_error)
         .or(unsupported_level)
         .or(too_early.then_some(Reason::TooEarly))
@@ -274,7 +275,9 @@ fn remove_damaged_file(facts: &NodeFacts, location: &FileLocation) -> Option<Rec
     let why = match FileKind::from_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",
         FileKind::Checkpoint if !is_checkpoint(name) => "no controller wrote it",
-        FileKind::Checkpoint if facts.log.0 == 0 => "the log holds the same from its beginning",
+        FileKind::Checkpoint if facts.log_start() == 0 => {
+            "the log holds the same from its beginning"
+        }
         FileKind::Segment => "the log goes on where it ended before",
         FileKind::Unknown => "no controller needs it",
         _ => return None,

@@ -94,7 +94,7 @@ impl NodeFacts {
         Self::read(&node.config, &node.disk)
     }
 
-    /// The voters that a start uses: those in the log from kraft.version 1 on, or else those in the configuration.
+    /// The voters that the node uses at startup: those in the log from kraft.version 1 on, or else those in the configuration.
     pub fn voter_ids(&self) -> Vec<NodeId> {
         match &self.voters {
             Some((_, voters)) if self.kraft_version > 0 => {
@@ -127,11 +127,18 @@ impl NodeFacts {
         facts
     }
 
+    pub(crate) fn log_start(&self) -> i64 {
+        self.log.0
+    }
+
+    pub(crate) fn log_end(&self) -> i64 {
+        self.log.1
+    }
+
     pub(super) fn meta_properties(&self) -> FileLocation {
         FileLocation::whole_file(path::join(&self.metadata_dir, meta_properties::FILE_NAME))
     }
 
-    /// The directory of the metadata log.
     pub(super) fn log_location(&self) -> FileLocation {
         FileLocation::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
@@ -301,7 +308,7 @@ pub(super) fn is_legacy(location: &FileLocation) -> bool {
 struct QuorumChanges {
     /// The control records, each with the base offset of its batch.
     control: Vec<(i64, ControlRecord)>,
-    /// The offsets and the levels.
+    /// The offset and the level of each metadata.version record.
     metadata_versions: Vec<(i64, i16)>,
 }
 

@@ -15,7 +15,7 @@ use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 pub struct Finding {
     /// The node that the description begins with, if the same fact can apply to other nodes.
     pub(super) node: Option<NodeId>,
-    /// What is true of `node`, as a verb phrase. Findings with equal facts are merged.
+    /// The description without the leading `node N`. Findings with equal facts are merged.
     fact: Option<String>,
     /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
     key: (Option<NodeId>, &'static str),
@@ -66,7 +66,6 @@ impl Finding {
         self
     }
 
-    /// The finding in a few words.
     pub(crate) fn headline(&self) -> &str {
         self.headline.as_deref().unwrap_or(self.cause.description())
     }
@@ -81,17 +80,16 @@ impl Finding {
         self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
     }
 
-    /// Whether both have the same cause, node and location, regardless of their descriptions.
+    /// Whether both findings have the same cause, node and location, regardless of their descriptions.
     pub(crate) fn is_same(&self, other: &Finding) -> bool {
         (self.cause, self.key, &self.evidence) == (other.cause, other.key, &other.evidence)
     }
 
-    pub(super) fn with_evidence(mut self, place: Option<FileLocation>) -> Self {
-        self.evidence = place;
+    pub(super) fn with_evidence(mut self, location: Option<FileLocation>) -> Self {
+        self.evidence = location;
         self
     }
 
-    /// Adds a procedure that consists only of edits.
     pub(super) fn with_edits(self, title: String, edits: impl IntoIterator<Item = Edit>) -> Self {
         self.with_procedures([RecoveryProcedure::new(title, Vec::from_iter(edits))])
     }
@@ -154,11 +152,11 @@ pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<F
 pub struct RecoveryProcedure {
     /// A description in the imperative.
     pub words: String,
-    /// What an operator must verify first, or `None` if the procedure cannot lose data that exists only outside the given nodes.
+    /// What an operator must verify first, or `None` if the procedure cannot lose data that exists only outside the input nodes.
     pub only_if: Option<String>,
     /// The changes to make while no node is running.
     pub edits: Vec<Edit>,
-    /// The nodes to recreate, because their directories are not given.
+    /// The nodes to recreate, because their directories are not in the input.
     pub created: Vec<CreatedNode>,
     /// The release to start the nodes on, if it differs from the planned one.
     pub first: Option<Release>,
@@ -175,13 +173,11 @@ impl RecoveryProcedure {
         }
     }
 
-    /// Sets the precondition that the operator must verify.
     pub(super) fn only_if(mut self, condition: impl Into<String>) -> Self {
         self.only_if = Some(condition.into());
         self
     }
 
-    /// Makes all nodes start on `release`.
     pub(super) fn starting_on(mut self, release: Release) -> Self {
         self.first = Some(release);
         self
@@ -227,7 +223,6 @@ impl RecoveryProcedure {
     }
 }
 
-/// A restart of all nodes with new releases or configurations.
 pub(super) fn restart_with(changes: NodeChanges) -> Step {
     Step::Restart(changes, StartOrder::default())
 }

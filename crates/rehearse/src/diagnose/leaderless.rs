@@ -33,7 +33,7 @@ pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
         .collect()
 }
 
-/// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
+/// Reports nodes that are only observers, because the voter set lists their node id with another directory id.
 pub(super) fn replaced_voters(world: &World) -> Vec<Finding> {
     let nodes = || world.machines().filter_map(Machine::process);
     let voters = nodes()
@@ -108,7 +108,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let id = node.id();
     let log = quorum.facts[&id].log_location();
     if node.log_end_offset() == 0 {
-        let state = if quorum.facts[&id].log.1 == 0 {
+        let state = if quorum.facts[&id].log_end() == 0 {
             "its log is empty"
         } else {
             "it has truncated its whole log"
@@ -200,9 +200,9 @@ fn directory_id_mismatch(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Findi
         facts.cluster_id.as_deref(),
         Some(voter.voter_key.directory_id?),
     );
-    if facts.log.1 == 0 && voter_count(quorum) > 1 {
+    if facts.log_end() == 0 && voter_count(quorum) > 1 {
         // Copy a log first, or two voters with empty logs could elect a leader without metadata.
-        if let Some(source) = quorum.longest().filter(|source| source.log.1 > 0) {
+        if let Some(source) = quorum.longest().filter(|source| source.log_end() > 0) {
             procedure = procedure.and(&copy_log(source.node, &[id]));
         }
         procedure = procedure.only_if(format!(

@@ -109,7 +109,7 @@ fn undetected_fork(log: &StoredLog, other: &StoredLog) -> Option<i64> {
             epoch == peer_epoch && local.start.max(peer.start).max(fork) < local.end.min(peer.end)
         })
     });
-    // Logs that differ from their first batch on are those of different clusters, which has its own finding.
+    // Logs that differ in their first batch belong to different clusters. Another finding reports that case.
     let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
     let is_older = epochs.is_none_or(|(local, peer)| local < peer || local == peer && fork > 0);
     (share_an_epoch && is_older).then_some(fork)
@@ -128,8 +128,9 @@ pub(super) fn restore_log(
     // If the majority has the same log under another cluster id, then the id of the source is the mistake.
     let has_same_log = |other: &super::NodeFacts| {
         other.cluster_id.as_deref() == quorum.cluster_id()
-            && other.log.1 > 0
-            && source.batches.common_end(&other.batches) == Some(other.log.1.min(source.log.1))
+            && other.log_end() > 0
+            && source.batches.common_end(&other.batches)
+                == Some(other.log_end().min(source.log_end()))
     };
     let local = source
         .cluster_id
@@ -201,7 +202,7 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
     let empty = quorum
         .facts
         .values()
-        .filter(|facts| facts.log.1 == 0 && !inventory.partition_dirs(facts.node).is_empty());
+        .filter(|facts| facts.log_end() == 0 && !inventory.partition_dirs(facts.node).is_empty());
     let empty: Vec<NodeId> = empty.map(|facts| facts.node).collect();
     let description = format!(
         "the metadata log of {} is empty: a broker that waits for a leader and fetches a snapshot can rename its newer partitions as stray",
@@ -212,7 +213,6 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
     })
 }
 
-/// A procedure that copies the log of one node to others.
 pub(super) fn copy_log(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
     let copy = |node: &NodeId| Edit::CopyLog { from, to: *node };
     let title = format!(

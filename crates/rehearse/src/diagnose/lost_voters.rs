@@ -12,7 +12,7 @@ use super::logs::forget_votes;
 use super::quorum::Quorum;
 use crate::plan::Edit;
 
-/// A procedure that recreates the voters that are not given, with new disks, their old ids and the longest given log.
+/// A procedure that recreates the voters that are not in the input, with new disks, their old ids and the longest input log.
 pub(super) fn recreate_voters(
     quorum: &Quorum<'_>,
     node: NodeView<'_>,

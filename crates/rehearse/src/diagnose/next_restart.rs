@@ -16,7 +16,7 @@ use crate::text::truncated_list;
 const SNAPSHOT_ADVICE: &str =
     "let the node write a snapshot before it stops, which takes up to an hour";
 
-/// The findings about the given logs, on any release on which their nodes start.
+/// The known bugs that replaying the input logs triggers, on any release that the plans start.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NextRestart {
     pub(crate) faults: Vec<Finding>,
@@ -57,7 +57,8 @@ fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<Repl
     Some(hazards)
 }
 
-/// Warns about the nodes that are not given. Each node writes its own snapshots, so the given snapshots do not show that they are safe.
+/// Warns about the nodes that are not in the input. Each node writes its own snapshots, so the input snapshots do not show that they are
+/// safe.
 fn absent_nodes_warning(
     plans: &[Plan],
     inventory: &Inventory,

@@ -41,7 +41,7 @@ pub enum ProcedureKind {
 }
 
 impl ProcedureKind {
-    /// Its name in `--json`.
+    /// The name in `--json`.
     pub fn name(self) -> &'static str {
         match self {
             Self::ChangeConfig => "change-config",
@@ -144,8 +144,8 @@ impl RecoveryProcedure {
         })
     }
 
-    /// One plan for each smallest majority of the controllers, which starts first and has time for an election. Random start times can
-    /// miss the one majority that lacks records.
+    /// Returns one plan per minimal majority of the controllers, in which that majority starts first and elects a leader. Random start
+    /// times can miss the only majority that lacks records.
     pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
         let plan = self.applied_to(plan);
         let ids: Vec<NodeId> = plan

@@ -13,7 +13,7 @@ use world::{Machine, World};
 use super::facts::NodeFacts;
 use crate::facts::{has_running_leader, replica_key};
 
-/// The facts and processes of all nodes.
+/// The on-disk state and the running processes of all nodes.
 pub(super) struct Quorum<'a> {
     pub(super) world: &'a World,
     /// The running processes.
@@ -62,7 +62,7 @@ impl<'a> Quorum<'a> {
     /// The node with the most recent log, by last epoch and then by end offset.
     pub(super) fn longest(&self) -> Option<&NodeFacts> {
         let facts = self.facts.values();
-        facts.max_by_key(|facts| (facts.last_epoch, facts.log.1))
+        facts.max_by_key(|facts| (facts.last_epoch, facts.log_end()))
     }
 
     /// Whether the node names its voters in its configuration.
@@ -71,7 +71,7 @@ impl<'a> Quorum<'a> {
         machine.is_some_and(|machine| !machine.config().server().quorum_voters.is_empty())
     }
 
-    /// The cluster id that most nodes with metadata have, or else most nodes.
+    /// The most common cluster id among the nodes with metadata. The count among all nodes breaks ties.
     pub(super) fn cluster_id(&self) -> Option<&str> {
         let mut counts: BTreeMap<&str, (usize, usize)> = BTreeMap::new();
         for facts in self.facts.values() {
@@ -125,14 +125,14 @@ pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
     })
 }
 
-/// The directory id under which the longest log with a voters record knows a voter.
+/// The directory id of voter `id`, according to the most recent log that has a voters record.
 pub fn voter_directory<'a>(
     nodes: impl IntoIterator<Item = &'a NodeFacts>,
     id: NodeId,
 ) -> Option<Uuid> {
     let with_voters = nodes.into_iter().filter(|facts| facts.voters.is_some());
     let (_, voters) = with_voters
-        .max_by_key(|facts| (facts.last_epoch, facts.log.1))?
+        .max_by_key(|facts| (facts.last_epoch, facts.log_end()))?
         .voters
         .as_ref()?;
     let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;

@@ -53,10 +53,10 @@ pub(super) fn meta_properties(
     )
 }
 
-/// A placeholder for a cluster id that no given file contains.
+/// A placeholder for a cluster id that no input file contains.
 pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
-/// The oldest release after `current` that supports a level of metadata.version.
+/// A procedure that starts the oldest release after `current` that supports a level of metadata.version.
 pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProcedure> {
     let mut newer = published()
         .skip_while(|release| *release != current)
@@ -125,7 +125,7 @@ fn remove_bootstrap_checkpoint(facts: &NodeFacts) -> Option<Edit> {
         .metadata_versions
         .iter()
         .find(|(location, _)| is_legacy(location))?;
-    (facts.log.1 > 0).then(|| Edit::Remove {
+    (facts.log_end() > 0).then(|| Edit::Remove {
         node: facts.node,
         file: location.file.clone(),
     })
@@ -142,7 +142,6 @@ pub(super) fn missing_version_procedures(
         .chain(raise_on(quorum, Release::V3_9_2))
 }
 
-/// A procedure that starts all nodes on the newest published release.
 pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
     let newest = published().last().filter(|newest| *newest != current)?;
     let title = format!("start all nodes on {newest}");

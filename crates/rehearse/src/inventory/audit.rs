@@ -1,4 +1,4 @@
-//! Compares the leader at the end of each phase with the inventory.
+//! Detects data loss by comparing the leader after each phase with the inventory, which lists all data in the input directories.
 
 use std::collections::BTreeSet;
 
@@ -34,17 +34,17 @@ pub struct Audit {
     pub brokers: BrokerOutcome,
     /// The messages that partition leaders lack, except those lost in an earlier phase.
     pub messages: Messages,
-    /// The nodes that are down because the plan says so.
+    /// The nodes that are down because the plan has stopped them or not yet started them.
     pub stopped: BTreeSet<NodeId>,
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
-    /// What became of each given log, in the first phase that ends with a leader.
+    /// The status of each input log, in the first phase that ends with a leader.
     pub(crate) logs: Vec<LogStatus>,
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
     pub(crate) removed_configs: BTreeSet<Entity>,
 }
 
-/// The comparisons of one run.
+/// Compares the phases of one run with the inventory, and reports each loss once.
 #[derive(Clone, Debug)]
 pub(crate) struct Auditor<'a> {
     pub(crate) inventory: &'a Inventory,
@@ -54,7 +54,7 @@ pub(crate) struct Auditor<'a> {
     /// Nodes whose disks a step replaced.
     wiped: BTreeSet<NodeId>,
     has_compared_logs: bool,
-    /// Whether a step since the last comparison has asked for eligible leader replicas.
+    /// Whether a step since the last comparison has requested eligible leader replicas.
     requests_elr: bool,
 }
 
@@ -85,7 +85,7 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    /// Finds the missing entities, and adds the given records that the leader lacks to `losses`.
+    /// Finds the missing entities, and adds the input records that the leader lacks to `losses`.
     pub(crate) fn compare(&mut self, run: &Run, losses: &mut Vec<Loss>) -> Audit {
         // The broker of a combined node can make the process exit after its controller has replaced the metadata.
         let exited_by_broker = |machine: &&Machine| {
@@ -102,7 +102,7 @@ impl<'a> Auditor<'a> {
         let Some(leader) = leader.filter(|leader| has_loaded(*leader)) else {
             return Audit::default();
         };
-        // From the first leader on, each phase compares the logs before and after it.
+        // Only the first leader is compared with the input logs. Later phases compare the logs before and after the phase.
         let is_first = !std::mem::replace(&mut self.has_compared_logs, true);
         let machine = run.world().machine(leader.id()).filter(|_| is_first);
         let logs = machine.map_or_else(Vec::new, |machine| self.compare_logs(machine, losses));
@@ -213,7 +213,7 @@ fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
-/// The losses since `before`.
+/// The records of the logs in `before` that the leader now lacks or, without a leader, that their own node has truncated.
 pub(crate) fn losses(
     before: &LogsByNode,
     run: &Run,

@@ -11,7 +11,7 @@ use super::stored_log::{Snapshot, StoredLog};
 
 /// The entities that must exist because of the bootstrap files, and that the logs' `contents` do not have.
 pub(super) fn expected(
-    sources: &[StoredLog],
+    logs: &[StoredLog],
     histories: &[History],
     contents: &[Contents],
 ) -> Vec<(Entity, Expectation)> {
@@ -23,7 +23,7 @@ pub(super) fn expected(
     let is_bootstrapped = in_a_log(&Entity::Feature(METADATA_VERSION.to_owned()));
     let mut formatted: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
     let mut has_whole_copy = false;
-    let files = || sources.iter().flat_map(|source| &source.bootstrap);
+    let files = || logs.iter().flat_map(|log| &log.bootstrap);
     for file in files() {
         let mut replayed = Contents::default();
         replayed.replay(0, &file.batches);

@@ -1,4 +1,4 @@
-//! Folds records into entities, and finds the same entities in an image.
+//! Replays metadata records into entities (topics, ACLs, configs and so on), and looks those entities up in a metadata image.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,7 +44,7 @@ pub(super) struct Contents {
     last_partitions: BTreeMap<Uuid, (i64, i32)>,
     tokens: BTreeMap<String, Entity>,
     pub(super) deleted_topics: BTreeSet<Uuid>,
-    /// `None` if no broker is given, because a large cluster has millions of changes.
+    /// The partitions by topic id and index. `None` if they are not tracked, which saves time on a large cluster.
     pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
     registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
     compacted: BTreeSet<String>,
@@ -289,7 +289,6 @@ impl Contents {
     }
 }
 
-/// Looks entities up in an image.
 pub(super) struct Lookup<'a> {
     image: &'a MetadataImage,
     /// The entities that the image cannot find by their names.

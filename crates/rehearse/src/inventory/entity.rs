@@ -171,7 +171,6 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     kinds.collect::<Vec<_>>().join("; ")
 }
 
-/// The value of an entity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Value {
     pub(super) digest: i64,
@@ -179,5 +178,5 @@ pub(super) struct Value {
     pub(super) counter: i64,
 }
 
-/// The entities that exist. It omits what every start writes again: the registrations of controllers, fencing and ISRs.
+/// The existing entities and their values. Controller registrations, fencing and ISRs are omitted, because every start rewrites them.
 pub(super) type State = BTreeMap<Entity, Value>;

@@ -77,11 +77,11 @@ pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
         .then(|| node.id())
 }
 
-/// Folders of the metadata topic whose segments were not read or not given, on a node without any other metadata.
-pub(super) fn unread_logs(node: &PlannedNode, sources: &[StoredLog]) -> Vec<FileDamage> {
+/// Folders of the metadata topic whose segments were not read or not in the input, on a node without any other metadata.
+pub(super) fn renamed_logs(node: &PlannedNode, logs: &[StoredLog]) -> Vec<FileDamage> {
     let id = node.id();
-    let node_logs = || sources.iter().filter(|source| source.node == id);
-    if node_logs().any(|source| source.end > 0) {
+    let node_logs = || logs.iter().filter(|log| log.node == id);
+    if node_logs().any(|log| log.end > 0) {
         return Vec::new();
     }
     let files = node
@@ -90,11 +90,11 @@ pub(super) fn unread_logs(node: &PlannedNode, sources: &[StoredLog]) -> Vec<File
         .filter(|file| path::file_name(file.name) == partition_metadata::FILE_NAME);
     let files = files.filter(|file| {
         let folder = path::parent(file.name);
-        let is_read = node_logs().any(|source| source.is_configured && source.folder() == folder)
+        let is_read = node_logs().any(|log| log.is_configured && log.folder() == folder)
             || !super::stored_log::files_by_offset(&node.disk, folder, ".log").is_empty();
         !is_read
             && PartitionMetadata::parse(file.name, &file.content())
-                .is_ok_and(|found| found.topic_id == Uuid::METADATA_TOPIC_ID)
+                .is_ok_and(|metadata| metadata.topic_id == Uuid::METADATA_TOPIC_ID)
     });
     let damage = files.map(|file| FileDamage {
         node: id,
@@ -135,7 +135,7 @@ impl Folder {
         if server.has_role(ProcessRole::Broker) && server.log_dirs.iter().any(is_read) {
             partition.replicas.contains(&server.node_id.0)
         } else {
-            // Another replica must be on a broker. A node that is not given is assumed to be one.
+            // Another replica must be on a broker. A node that is not in the input is assumed to be one.
             let is_broker = |id: &i32| {
                 world
                     .machine(NodeId(*id))

@@ -1,4 +1,4 @@
-//! Groups the replicas of one metadata log into a history. They fill each other's gaps, and a deletion in one applies to all.
+//! Merges the replicas of a metadata log into one history, so that records missing from one replica are read from another.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,7 @@ use super::stored_log::{Snapshot, StoredLog};
 /// The union of logs that are not known to diverge. It defines the expected entities; `comparison` decides whether each log survives.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
-    /// Indexes into the inventory's sources.
+    /// Indexes into the inventory's list of input logs.
     pub(super) members: Vec<usize>,
     /// Below this offset, a longer history has the same records, and is authoritative for later changes to them.
     pub(super) forked_at: i64,
@@ -27,24 +27,24 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn group(sources: &[StoredLog]) -> Vec<History> {
-        let mut order: Vec<usize> = (0..sources.len())
-            .filter(|index| sources[*index].end > 0)
+    pub(super) fn group(logs: &[StoredLog]) -> Vec<History> {
+        let mut order: Vec<usize> = (0..logs.len())
+            .filter(|index| logs[*index].end > 0)
             .collect();
-        order.sort_by_key(|index| Reverse(sources[*index].position()));
+        order.sort_by_key(|index| Reverse(logs[*index].position()));
         let mut histories: Vec<History> = Vec::new();
         for index in order {
-            let source = &sources[index];
-            let fits = |history: &&mut History| history.is_compatible(source, sources);
+            let log = &logs[index];
+            let fits = |history: &&mut History| history.is_compatible(log, logs);
             if let Some(history) = histories.iter_mut().find(fits) {
                 history.members.push(index);
                 continue;
             }
             let forks = histories
                 .iter()
-                .flat_map(|history| history.member_sources(sources));
+                .flat_map(|history| history.member_logs(logs));
             let forks = forks.filter_map(|other| {
-                let relation = Relation::of(other, source);
+                let relation = Relation::of(other, log);
                 relation.fork.filter(|_| relation.has_common_prefix())
             });
             histories.push(History {
@@ -54,13 +54,13 @@ impl History {
             });
         }
         for history in &mut histories {
-            history.merge(sources);
+            history.merge(logs);
         }
         histories
     }
 
-    fn is_compatible(&self, log: &StoredLog, sources: &[StoredLog]) -> bool {
-        for member in self.member_sources(sources) {
+    fn is_compatible(&self, log: &StoredLog, logs: &[StoredLog]) -> bool {
+        for member in self.member_logs(logs) {
             let relation = Relation::of(member, log);
             if relation.fork.is_some() {
                 return false;
@@ -77,15 +77,15 @@ impl History {
     /// instead, because the log that has them is not known to be a prefix of a newer log.
     pub(super) fn add_deleted_topics(
         &self,
-        sources: &[StoredLog],
+        logs: &[StoredLog],
         contents: &mut Contents,
     ) -> BTreeSet<Uuid> {
         let mut verified = Vec::from_iter(
-            self.member_sources(sources)
+            self.member_logs(logs)
                 .find(|log| log.snapshot_end() == self.base),
         );
         let mut uncertain = BTreeSet::new();
-        for log in self.member_sources(sources).filter(|_| self.base > 0) {
+        for log in self.member_logs(logs).filter(|_| self.base > 0) {
             let is_verified = verified
                 .iter()
                 .any(|newer| Relation::of(newer, log).is_prefix());
@@ -102,22 +102,20 @@ impl History {
         uncertain
     }
 
-    pub(super) fn member_sources<'a>(
+    pub(super) fn member_logs<'a>(
         &self,
-        sources: &'a [StoredLog],
+        logs: &'a [StoredLog],
     ) -> impl Iterator<Item = &'a StoredLog> {
-        self.members.iter().map(|index| &sources[*index])
+        self.members.iter().map(|index| &logs[*index])
     }
 
-    fn snapshots<'a>(&self, sources: &'a [StoredLog]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
-        let all = self
-            .member_sources(sources)
-            .flat_map(|source| &source.snapshots);
+    fn snapshots<'a>(&self, logs: &'a [StoredLog]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
+        let all = self.member_logs(logs).flat_map(|log| &log.snapshots);
         all.map(|(id, snapshot)| (id.offset, snapshot))
     }
 
-    fn merge(&mut self, sources: &[StoredLog]) {
-        let members: Vec<&StoredLog> = self.member_sources(sources).collect();
+    fn merge(&mut self, logs: &[StoredLog]) {
+        let members: Vec<&StoredLog> = self.member_logs(logs).collect();
         let snapshot_ends = members.iter().map(|log| log.snapshot_end());
         self.base = snapshot_ends.max().unwrap_or(0);
         self.batches = members.iter().flat_map(|log| log.batches.clone()).collect();
@@ -134,26 +132,26 @@ impl History {
         }
         // Stray bytes after a log hold no committed record if most logs end right before them.
         let shorter_logs = self
-            .member_sources(sources)
-            .filter(|source| !source.is_corrupt() && source.end == end - 1);
-        if shorter_logs.count() > sources.len() / 2 {
+            .member_logs(logs)
+            .filter(|log| !log.is_corrupt() && log.end == end - 1);
+        if shorter_logs.count() > logs.len() / 2 {
             self.holes.pop_if(|hole| hole.start == end - 1);
         }
     }
 
     /// The metadata at the end of the history, as far as it can be read.
-    pub(super) fn contents(&self, sources: &[StoredLog], with_partitions: bool) -> Contents {
+    pub(super) fn contents(&self, logs: &[StoredLog], with_partitions: bool) -> Contents {
         enum Part<'a> {
             Snapshot(&'a Snapshot),
             Hole,
             Batch(&'a Batch),
         }
         let base = self
-            .snapshots(sources)
+            .snapshots(logs)
             .find(|(offset, snapshot)| snapshot.is_intact && *offset == self.base);
         // The remains of a damaged snapshot may be the only trace of the records in a hole.
         let damaged = self
-            .snapshots(sources)
+            .snapshots(logs)
             .filter(|(offset, _)| *offset > self.base);
         let snapshots = base.into_iter().chain(damaged);
         let mut parts: Vec<(i64, Part)> = snapshots

@@ -30,7 +30,7 @@ pub struct Skew {
 
 impl fmt::Display for Skew {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let apart = match (self.apart_ms.unsigned_abs() + 500) / 1_000 {
+        let lag = match (self.apart_ms.unsigned_abs() + 500) / 1_000 {
             0 => "less than a second".to_owned(),
             seconds @ 1..120 => counted(seconds, "second"),
             seconds @ 120..7_200 => counted((seconds + 30) / 60, "minute"),
@@ -39,7 +39,7 @@ impl fmt::Display for Skew {
         let epoch = self.epoch.map(|epoch| format!(" in one epoch ({epoch})"));
         write!(
             f,
-            "the logs are prefixes of each other{}, and end {apart} apart",
+            "the logs are prefixes of each other{}, and end {lag} apart",
             epoch.unwrap_or_default()
         )
     }

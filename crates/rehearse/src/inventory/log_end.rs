@@ -1,4 +1,4 @@
-//! Checks that the metadata logs reach as far as other files show. Logs that have all lost their newest segment still agree.
+//! Detects that all metadata logs have lost their newest records. Such logs still agree with each other, so only other files show it.
 
 use std::collections::BTreeSet;
 
@@ -7,26 +7,26 @@ use records::NodeId;
 use super::stored_log::StoredLog;
 use crate::messages::Partitions;
 
-/// A node and the path of its file or folder that shows later records than any log has. `None` if there is no such trace.
+/// The node and the path of a folder that refers to newer records than any log contains; `None` if there is no such folder.
 ///
 /// The result holds only for stopped nodes, because the files of a running node are copied at different times.
 pub(super) fn trace_of_later_records(
-    sources: &[StoredLog],
+    logs: &[StoredLog],
     voters: &BTreeSet<NodeId>,
     partitions: &Partitions,
 ) -> Option<(NodeId, String)> {
-    let voter_logs = sources
+    let voter_logs = logs
         .iter()
         .filter(|log| log.is_configured && voters.contains(&log.node));
-    // A voter that is not given may have the records.
+    // A voter that is not in the input may have the records.
     if voter_logs.clone().count() < voters.len() {
         return None;
     }
-    let (last_epoch, end) = sources.iter().map(StoredLog::position).max()?;
+    let (last_epoch, end) = logs.iter().map(StoredLog::position).max()?;
     let intact = voter_logs.filter(|log| log.end > 0 && !log.lacks_last_segment);
     let has_intact_majority = intact.count() > voters.len() / 2;
     // A leader flushes the first record of its epoch before any other node hears of it.
-    let log = sources.iter().find(|log| {
+    let log = logs.iter().find(|log| {
         log.followed_epoch > Some(last_epoch)
             || log.end == end && log.lacks_last_segment && !has_intact_majority
     });

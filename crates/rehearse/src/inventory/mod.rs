@@ -36,7 +36,7 @@ use world::is_metadata_log;
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
 pub(crate) use self::comparison::{LogStatus, RunAudit, Uncertainty, UncommittedBatches};
-use self::comparison::{image_after, log_after};
+use self::comparison::{image_status, log_status};
 use self::contents::{Contents, Expectation};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
@@ -62,7 +62,7 @@ pub struct Inventory {
     obligations: Vec<Obligation>,
     /// A node and its folder that shows later records than any metadata log has.
     pub(crate) later_records: Option<(NodeId, String)>,
-    /// The offset from which the runs check images. Earlier ones can have errors of known bugs that the given log goes on to correct.
+    /// The offset from which the runs check metadata images. Known bugs can corrupt earlier images, which later input records correct.
     pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
     /// The folders of topics that disappear within a gap between two logs.
@@ -109,7 +109,7 @@ impl Inventory {
 
     pub(crate) fn of_copies(plan: &Plan, copies: &CopySummaries) -> Self {
         let (mut sources, mut directories) = (Vec::new(), Vec::new());
-        let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
+        let (mut folders, mut strays, mut renamed) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
             let logs = logs_of(node);
             for (dir, name) in &logs {
@@ -119,7 +119,7 @@ impl Inventory {
             dirs.dedup();
             folders.extend(folders::list(node, &dirs));
             strays.extend(folders::strays(node, &dirs));
-            unread.extend(folders::unread_logs(node, &sources));
+            renamed.extend(folders::renamed_logs(node, &sources));
             directories.push((node, dirs));
         }
         let mut servers = plan.servers();
@@ -161,7 +161,7 @@ impl Inventory {
             partitions.absent_brokers.remove(&node.id());
         }
         let damage = sources.iter().flat_map(|log| log.damage.clone());
-        let damage = damage.chain(unread).collect();
+        let damage = damage.chain(renamed).collect();
         let mut inventory = Inventory {
             uncommitted: UncommittedBatches::of(&sources, &voters),
             unverified_folders,
@@ -220,9 +220,9 @@ impl Inventory {
         for obligation in &mut obligations {
             let statuses = runs.iter().filter_map(|run| match obligation.scope {
                 ObligationScope::Log { index, .. } => {
-                    Some(log_after(run, index, &self.sources[index]))
+                    Some(log_status(run, index, &self.sources[index]))
                 }
-                ObligationScope::Image => Some(image_after(run)),
+                ObligationScope::Image => Some(image_status(run)),
                 ObligationScope::Absent(_) | ObligationScope::Cluster => None,
             });
             if let Some(worst) = statuses.max() {
@@ -232,7 +232,7 @@ impl Inventory {
         obligations
     }
 
-    /// For copies of running brokers: replicas that are prefixes of the longest one catch up with it.
+    /// Lets the partition replicas that were copied from running brokers catch up with the longest replica.
     pub fn catch_up_replicas(&mut self) {
         Arc::make_mut(&mut self.partitions).catch_up();
     }
@@ -256,7 +256,7 @@ impl Inventory {
         self.configured().flat_map(|log| &log.cluster_id).collect()
     }
 
-    /// The voters and the registered brokers that are not given.
+    /// The voters and the registered brokers that are not in the input.
     pub(crate) fn absent_nodes(&self) -> Vec<NodeId> {
         let absent = self
             .obligations
@@ -269,7 +269,7 @@ impl Inventory {
         self.histories.len() > 1
     }
 
-    /// Whether one undamaged log has all the given metadata.
+    /// Whether one undamaged log has all the input metadata.
     pub(crate) fn has_complete_log(&self) -> bool {
         let end = self.sources.iter().map(|log| log.end).max();
         let is_complete = |log: &StoredLog| !log.is_corrupt() && Some(log.end) == end;

@@ -18,13 +18,13 @@ pub(crate) struct Obligation {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ObligationScope {
-    /// A given log, with its index in the inventory.
+    /// An input log, with its index in the inventory.
     Log {
         node: NodeId,
         folder: String,
         index: usize,
     },
-    /// The log of a node that is not given.
+    /// The log of a node that is not in the input.
     Absent(NodeId),
     /// The entities of all logs and bootstrap files, which the active controller must have loaded.
     Image,
@@ -54,15 +54,11 @@ impl Obligation {
 }
 
 /// The voters that the configurations and the logs name, or the bootstrap files if no log has `contents`.
-pub(super) fn voters(
-    plan: &Plan,
-    sources: &[StoredLog],
-    contents: &[Contents],
-) -> BTreeSet<NodeId> {
+pub(super) fn voters(plan: &Plan, logs: &[StoredLog], contents: &[Contents]) -> BTreeSet<NodeId> {
     let listed = plan.servers().flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
     voters.extend(contents.iter().flat_map(|replayed| replayed.voters.keys()));
-    let files = sources.iter().flat_map(|log| &log.bootstrap);
+    let files = logs.iter().flat_map(|log| &log.bootstrap);
     for file in files.filter(|_| contents.is_empty()) {
         let mut formatted = Contents::default();
         formatted.replay(0, &file.batches);

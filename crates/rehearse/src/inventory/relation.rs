@@ -10,7 +10,7 @@ use super::entity::{Entity, State};
 /// Where two logs diverge, and whether their earlier records agree. The relation is symmetric.
 #[derive(Clone, Debug)]
 pub(crate) struct Relation {
-    /// The first offset at which they are known to differ. `None` does not prove that they agree: see `prefix`.
+    /// The first offset at which the logs are known to differ. `None` does not prove that they agree: see `prefix`.
     pub(crate) fork: Option<i64>,
     /// What is known of the records below the fork, or else below the end of the shorter log.
     pub(super) prefix: Prefix,
@@ -21,7 +21,7 @@ pub(super) enum Prefix {
     Shared(Evidence),
     /// The logs forked in records that are now only in snapshots. These entities differ.
     Forked(BTreeSet<Entity>),
-    /// These entities differ, and no file shows whether one history explains that.
+    /// These entities differ, but the files do not show whether the logs have forked.
     Unknown(BTreeSet<Entity>),
 }
 
@@ -38,7 +38,7 @@ pub(super) enum Evidence {
     ExtendedAcrossGap,
 }
 
-/// Cached comparisons of one log. All seeds and procedures repeat them, and each can cost the replay of a snapshot.
+/// The cached comparisons of one log. A comparison can replay a whole snapshot, and every run needs the same results.
 #[derive(Debug, Default)]
 pub(super) struct Cache {
     pub(super) relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,

@@ -1,5 +1,5 @@
-//! Finds the errors that known bugs cause when a node next replays its intact log. The runs compare only the leader's image, and can
-//! miss it.
+//! Predicts the metadata errors (hazards) that known Kafka bugs cause when a node replays its intact log at the next restart. A simulated
+//! run checks only the leader's image, and so can miss these errors.
 
 use std::collections::BTreeSet;
 
@@ -181,7 +181,7 @@ impl<'a> Replay<'a> {
         )
     }
 
-    /// The worst-case replay of a node that is not given: from the oldest snapshot of `longest` that could still be its latest.
+    /// The worst-case replay of a node that is not in the input: from the oldest snapshot of `longest` that could still be its latest.
     pub(crate) fn of_absent_node(longest: &'a StoredLog) -> Option<Self> {
         let is_old = |batch: &Batch| {
             batch.max_timestamp() < longest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
@@ -242,7 +242,7 @@ impl<'a> Replay<'a> {
         })
     }
 
-    /// The image if all batches share a delta; `None` if a record fails.
+    /// The image after replaying all batches as one metadata delta; `None` if a record cannot be applied.
     fn image(&self, rules: &Rules, orphans: &[VersionedRecord]) -> Option<MetadataImage> {
         let (dialect, mut image) = (Dialect::of(rules), MetadataImage::empty());
         for record in self.snapshot.iter().chain(orphans) {

@@ -31,7 +31,7 @@ pub(crate) struct StoredLog {
     pub(crate) dir: String,
     /// The name of the log's folder, which somebody may have changed.
     pub(crate) name: String,
-    /// Whether it has its usual name in the node's `metadata.log.dir`.
+    /// Whether the node opens this log, because it is `__cluster_metadata-0` in `metadata.log.dir`.
     pub(crate) is_configured: bool,
     pub(crate) is_controller: bool,
     pub(crate) cluster_id: Option<String>,
@@ -104,7 +104,7 @@ impl StoredLog {
         let meta = disk
             .peek(&meta)
             .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
-        let mut source = StoredLog {
+        let mut log = StoredLog {
             node: config.node_id(),
             dir: dir.to_owned(),
             name: name.to_owned(),
@@ -114,20 +114,20 @@ impl StoredLog {
             ..StoredLog::default()
         };
         let segments = files_by_offset(disk, &folder, ".log");
-        for (at, (base, file, bytes)) in segments.iter().enumerate() {
-            source.read_segment(*base, file, bytes, at + 1 == segments.len());
+        for (index, (base, file, bytes)) in segments.iter().enumerate() {
+            log.read_segment(*base, file, bytes, index + 1 == segments.len());
         }
-        let log_end = source.end;
-        source.read_snapshots(disk, &folder);
-        source.read_renamed_segments(disk, &folder, log_end);
-        source.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
+        let log_end = log.end;
+        log.read_snapshots(disk, &folder);
+        log.read_renamed_segments(disk, &folder, log_end);
+        log.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
         if let Some((base, _, bytes)) = segments.last() {
             let last_index = files_by_offset(disk, &folder, ".index").pop();
-            source.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
-                || source.snapshot_end() > log_end.max(*base)
-                || bytes.is_empty() && source.snapshot_end() < *base;
+            log.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
+                || log.snapshot_end() > log_end.max(*base)
+                || bytes.is_empty() && log.snapshot_end() < *base;
         }
-        Some(source)
+        Some(log)
     }
 
     pub(crate) fn folder(&self) -> String {
@@ -165,10 +165,10 @@ impl StoredLog {
     }
 
     pub(crate) fn epoch_at(&self, offset: i64) -> Option<i32> {
-        let found = self
+        let entry = self
             .known_epochs()
             .find(|(offsets, _)| offsets.contains(&offset));
-        found.map(|(_, epoch)| epoch)
+        entry.map(|(_, epoch)| epoch)
     }
 
     /// The offset below which a snapshot shows that the records are committed.
@@ -176,7 +176,6 @@ impl StoredLog {
         self.latest_snapshot().map_or(0, |(id, _)| id.offset)
     }
 
-    /// The newest undamaged snapshot.
     pub(super) fn latest_snapshot(&self) -> Option<&(OffsetAndEpoch, Snapshot)> {
         self.intact_snapshots().max_by_key(|(id, _)| id.offset)
     }
@@ -193,7 +192,7 @@ impl StoredLog {
         self.epochs.iter().cloned().chain(ends)
     }
 
-    /// Keeps the first fault of each file.
+    /// Records damage, unless the file already has an entry.
     fn add_damage(&mut self, file: &str, kind: DamageKind, reason: String) {
         if self.damage.iter().all(|known| known.file != file) {
             let (node, file) = (self.node, file.to_owned());
@@ -216,9 +215,9 @@ impl StoredLog {
         }
         let (mut next, mut after_gap) = (base, false);
         let mut no_op = Bytes::new();
-        let mut pieces = batches_and_gaps(file, bytes).peekable();
-        while let Some(piece) = pieces.next() {
-            let batch = match piece {
+        let mut entries = batches_and_gaps(file, bytes).peekable();
+        while let Some(entry) = entries.next() {
+            let batch = match entry {
                 Ok(batch) => batch,
                 Err(gap) if gap.is_torn_tail && is_last => {
                     return self.add_damage(file, DamageKind::TornTail, gap.reason);
@@ -234,7 +233,7 @@ impl StoredLog {
             if offset < next || (offset > next && !after_gap) {
                 let reason = format!("expected a batch at offset {next}, found one at {offset}");
                 self.add_damage(file, DamageKind::Corrupt, reason);
-                let following = pieces.peek().and_then(|piece| piece.as_ref().ok());
+                let following = entries.peek().and_then(|entry| entry.as_ref().ok());
                 let continues = following.map(Batch::base_offset) == Some(batch.next_offset());
                 if offset < next || !continues {
                     let is_repeated =
@@ -328,8 +327,8 @@ impl StoredLog {
 
     fn snapshot(&mut self, file: String, bytes: &Bytes) -> Snapshot {
         let (mut batches, mut fault) = (Vec::new(), None);
-        for piece in batches_and_gaps(&file, bytes) {
-            match piece {
+        for entry in batches_and_gaps(&file, bytes) {
+            match entry {
                 Ok(batch) => batches.push(batch),
                 Err(gap) => fault = fault.or(Some(gap.reason)),
             }

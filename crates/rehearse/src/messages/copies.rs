@@ -1,4 +1,4 @@
-//! Summaries of topic segments. The simulated disks do not hold the segments themselves.
+//! Summarizes the topic segments in directories that were copied from real nodes. The simulated disks omit the segments themselves.
 
 use std::collections::{BTreeMap, BTreeSet};
 

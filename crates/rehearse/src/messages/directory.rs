@@ -23,7 +23,7 @@ use crate::plan::PlannedNode;
 pub(crate) struct FileAnomalies {
     /// Damaged checkpoints and misnamed files, each with its node and its path.
     pub(crate) damaged: Vec<(NodeId, String, Corrupt)>,
-    /// Segments whose invalid end a start does not simply truncate: node, path, and the number of invalid bytes.
+    /// Segments with trailing invalid bytes that log recovery does not truncate: node, path, and the number of those bytes.
     pub(crate) padded: Vec<(NodeId, String, u64)>,
     /// The folders of assigned replicas under other names: node, path, and the right path.
     pub(crate) renamed: Vec<(NodeId, String, String)>,
@@ -80,7 +80,7 @@ pub(super) fn read_directory(
                 Some(id) if id == partition.record.topic_id => {
                     directory.add_replica(partition, folder, Folder::Present);
                 }
-                // It belongs to an earlier topic of this name.
+                // The folder belongs to an earlier topic of this name.
                 Some(_) => {}
             }
         } else if let Some(partition) =
@@ -176,7 +176,7 @@ impl Directory<'_> {
                 self.anomalies.renamed.push((id, from, to));
                 self.add_replica(partition, folder, Folder::Renamed);
             } else {
-                // No broker loads it, so damage in it stops nothing.
+                // No broker loads a stray folder, so its damage is not reported.
                 let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
                 let bytes = self.node.disk.peek(&file);
                 let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());

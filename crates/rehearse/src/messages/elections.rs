@@ -11,7 +11,7 @@ use super::partitions::Partitions;
 use super::placement::Placement;
 use super::shutdown::Shutdown;
 
-/// Brokers that start together, and the partitions that get a leader among all started ones before the next brokers start.
+/// One stage of a start order: the brokers to start, and the partitions whose leaders are elected before the next stage.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stage {
     pub(crate) brokers: Vec<NodeId>,
@@ -23,7 +23,7 @@ pub(crate) struct Stage {
 pub(crate) enum Candidacy {
     InSync,
     Eligible,
-    /// It is in the ELR, and its copy does not show whether it stays there.
+    /// The replica is in the ELR, but stays there only after a clean shutdown, which the input does not show.
     EligibleIfClean,
 }
 
@@ -46,7 +46,7 @@ impl PartitionAtRisk<'_> {
         elected.is_some_and(|id| !self.behind.contains_key(&id))
     }
 
-    /// Whether this broker would take the partition, or keep a better replica from being elected.
+    /// Whether this broker would lead the partition without having all records, or keep a better replica from being elected.
     fn is_harmed_by(&self, broker: NodeId) -> bool {
         let is_candidate = |id| id == broker || !self.behind.contains_key(&id);
         self.behind.contains_key(&broker)
@@ -60,7 +60,7 @@ impl Partitions {
             let origins = partition
                 .replicas()
                 .map(|id| (id, self.origin(partition, id, placement)));
-            // A replica that is not given may be the best one, but only a broker without any folder is surely behind it.
+            // A replica that is not in the input may be the best one, but only a broker without any folder is surely behind it.
             let has_empty = origins.clone().any(|(_, origin)| origin == Origin::Empty);
             let origins = origins.filter(|(_, origin)| has_empty || *origin != Origin::Unknown);
             let logs = origins.clone().map(|(_, origin)| partition.log(origin));
@@ -73,7 +73,7 @@ impl Partitions {
                 match missing.iter().find(|offsets| best.holds(offsets)) {
                     Some(first) => Some((id, first.start < best.high_watermark)),
                     // The follower of an empty partition has a folder without epochs, and is not behind.
-                    None => (origin == Origin::Empty && best.has_open_end())
+                    None => (origin == Origin::Empty && best.is_end_unknown())
                         .then(|| (id, *best == UNKNOWN)),
                 }
             });
@@ -144,7 +144,7 @@ impl Partitions {
         if unresolved.is_empty() {
             return stages;
         }
-        // The start of a broker that is not given cannot be delayed.
+        // The start of a broker that is not in the input cannot be delayed.
         let replicas = unresolved.iter().flat_map(|risk| risk.partition.replicas());
         let others: BTreeSet<NodeId> = replicas
             .filter(|id| !waiting.contains(id) && !placement.emptied.contains(id))

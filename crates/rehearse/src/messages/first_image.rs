@@ -12,7 +12,7 @@ use node::BrokerState;
 use records::metadata::MetadataRecord;
 use records::{NodeId, Uuid};
 
-/// For each broker, the number of its current process, and whether that process is still at risk.
+/// For each broker, its start count, and whether its current process can still load an outdated first image.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
 

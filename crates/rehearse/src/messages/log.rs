@@ -10,19 +10,19 @@ use super::UnknownReason;
 /// A replica's log, as derived from its checkpoint files and the batch headers at the ends of its segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Log {
-    /// `None` if `leader-epoch-checkpoint` is not given, or contradicts the other files.
+    /// `None` if `leader-epoch-checkpoint` is not in the input, or contradicts the other files.
     epochs: Option<Vec<EpochEntry>>,
     /// Retention has deleted the records below this offset.
     start: i64,
-    /// The offsets in its segments; `None` if those are not given.
+    /// The offsets in its segments; `None` if those are not in the input.
     segments: Option<Range<i64>>,
     /// The ranges within those offsets that no segment has, although the topic is not compacted.
     gaps: Vec<Range<i64>>,
     /// The offset that the log may have reached, if its last batch is incomplete.
     torn_end: Option<i64>,
-    /// Whether it was copied while its broker wrote to it, so that a torn end is no sign of a loss.
+    /// Whether the log was copied from a running broker, so that a torn end is no sign of a loss.
     pub(super) is_growing: bool,
-    /// Whether the metadata says that it has every committed record, and no file contradicts that.
+    /// Whether the metadata says that the replica has every committed record, and no file contradicts that.
     pub(super) is_in_sync: bool,
     evidence: Result<(), UnknownReason>,
     /// The checkpointed high watermark, which is a lower bound of the real one.
@@ -61,7 +61,7 @@ impl Log {
         start: i64,
         high_watermark: i64,
     ) -> Self {
-        let unread = segments.as_ref().err().copied();
+        let read_error = segments.as_ref().err().copied();
         let (segments, gaps, torn_end) = match segments {
             Ok(read) => (Some(read.offsets), read.gaps, read.torn_end),
             Err(_) => (None, Vec::new(), None),
@@ -78,7 +78,7 @@ impl Log {
         let has_epochs = epochs.as_ref().is_some_and(|epochs| !epochs.is_empty());
         let epochs =
             epochs.filter(|epochs| !has_records || !(epochs.is_empty() || is_start_wrong(epochs)));
-        let evidence = match unread {
+        let evidence = match read_error {
             Some(reason) => Err(reason),
             None if epochs.is_some() || segments.as_ref().is_some_and(Range::is_empty) => Ok(()),
             None if has_epochs => Err(UnknownReason::WrongLogStart),
@@ -121,8 +121,7 @@ impl Log {
         self.segments.is_some()
     }
 
-    /// Whether the log end offset is unknown.
-    pub(super) fn has_open_end(&self) -> bool {
+    pub(super) fn is_end_unknown(&self) -> bool {
         self.end().is_none()
     }
 
@@ -130,7 +129,7 @@ impl Log {
         self.end() == Some(0)
     }
 
-    /// Whether a follower with this log would change nothing.
+    /// Whether both logs have the same offsets, gaps and epochs.
     pub(super) fn is_equivalent(&self, other: &Log) -> bool {
         (&self.segments, &self.gaps, &self.epochs) == (&other.segments, &other.gaps, &other.epochs)
     }
@@ -155,7 +154,7 @@ impl Log {
         (!self.is_empty(), last_epoch, end, -missing)
     }
 
-    /// The offsets that it lacks before its last segment. A follower fetches only from its end, so these stay missing.
+    /// The offsets that the log lacks before its last segment. A follower fetches only from its end, so these stay missing.
     pub(super) fn holes(&self) -> impl Iterator<Item = Range<i64>> {
         let first = self.segments.as_ref().map_or(0, |stored| stored.start);
         let all = std::iter::once(0..first).chain(self.gaps.iter().cloned());
@@ -169,7 +168,7 @@ impl Log {
         end.or(without_epochs.then_some(self.start))
     }
 
-    /// The offset that it is known to have reached, even if its segments are gone.
+    /// The offset that the log is known to have reached, even if its segments are gone.
     pub(super) fn max_known_offset(&self) -> i64 {
         let last_epoch = self.epochs.iter().flatten().last();
         let known = [
@@ -217,7 +216,7 @@ impl Log {
         offsets
     }
 
-    /// Whether its segments have everything that its own files mention.
+    /// Whether the segments contain every offset that the replica's checkpoint files refer to.
     pub(super) fn is_undamaged(&self) -> bool {
         self.holes().next().is_none() && self.missing_from(self).is_empty()
     }

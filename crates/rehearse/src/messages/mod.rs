@@ -1,6 +1,6 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `directory`, `shutdown` and `partitions` (the given replicas),
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `directory`, `shutdown` and `partitions` (the input replicas),
 //! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
 //! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
@@ -31,18 +31,18 @@ pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 
-/// The comparison of each partition's leader with the given replicas.
+/// The comparison of each partition's leader with the input replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Messages {
     pub losses: BTreeSet<MessageLoss>,
-    /// The number of partitions without a leader, or with a replica whose log end or epochs are not given.
+    /// The number of partitions without a leader, or with a replica whose log end or epochs are not in the input.
     pub unchecked: usize,
-    /// The replicas of those partitions that lack evidence. Empty if no broker is given at all.
+    /// The replicas of those partitions that lack evidence. Empty if no broker is in the input at all.
     pub unknown: BTreeSet<UnknownReplica>,
-    /// Whether a registered broker is not given. Its disks may hold messages of partitions that the given metadata lacks.
+    /// Whether a registered broker is not in the input. Its disks may hold messages of partitions that the input metadata lacks.
     pub lacks_broker: bool,
-    /// False by default, so that only a comparison can give [`MessageState::Kept`].
+    /// Whether the replicas were compared with their leaders, which [`MessageState::Kept`] requires.
     is_compared: bool,
 }
 
@@ -66,11 +66,11 @@ pub struct MessageLoss {
     /// The nodes whose directories hold the records. Empty if they were gone before the start.
     #[serde(serialize_with = "crate::serial::ids")]
     pub held_by: Vec<NodeId>,
-    /// `None` if the given files do not show the offsets.
+    /// `None` if the input files do not show the offsets.
     pub first_offset: Option<i64>,
     pub last_offset: Option<i64>,
-    /// True if a run has lost them although they are below a checkpointed high watermark, and so were committed. False if they may
-    /// have been committed since, or if only another election loses them.
+    /// `true` if a run lost committed records: those below a checkpointed high watermark. `false` if the records may be uncommitted, or if
+    /// only a different election result would lose them.
     pub certain: bool,
 }
 
@@ -96,7 +96,7 @@ impl Messages {
         self.lacks_broker |= other.lacks_broker;
     }
 
-    /// The number of partitions that lose records which a given directory still holds.
+    /// The number of partitions that lose records which an input directory still holds.
     pub(crate) fn destroyed(&self) -> usize {
         let held = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
         let names: BTreeSet<&str> = held.map(|loss| loss.partition.as_str()).collect();

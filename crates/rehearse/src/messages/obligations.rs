@@ -15,7 +15,7 @@ use super::placement::Placement;
 use super::shutdown::Shutdown;
 use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica};
 
-/// A partition at the end of a phase.
+/// The state of one partition at the end of a phase, for comparing its leader's log with the input replicas.
 pub(super) struct Comparison<'a> {
     pub(super) input: &'a Partitions,
     pub(super) placement: &'a Placement,
@@ -40,7 +40,7 @@ enum Containment {
 }
 
 impl Messages {
-    /// Compares all given partitions. Nothing else can produce the state `Kept`.
+    /// Compares all input partitions. Nothing else can produce the state `Kept`.
     pub(super) fn of<'a>(
         input: &Partitions,
         placement: &Placement,
@@ -97,7 +97,7 @@ impl Comparison<'_> {
         for id in &undecided {
             unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
         }
-        // `LeaderLogUnknown` only follows from those of other replicas, and differs between seeds.
+        // `LeaderLogUnknown` is a consequence of another replica's reason, and differs between seeds, so the other reasons take priority.
         let is_cause =
             |(_, reason): &(NodeId, UnknownReason)| *reason != UnknownReason::LeaderLogUnknown;
         if unknown.iter().any(is_cause) {
@@ -167,7 +167,7 @@ impl Comparison<'_> {
 
     fn check_folder(&self, replica: &ReplicaFiles) -> Result<Containment, UnknownReason> {
         let partition = self.partition;
-        if self.input.is_only_restored(partition) {
+        if self.input.has_only_restored_replicas(partition) {
             return Err(UnknownReason::RestoredDisks);
         }
         let containment = self.containment(&replica.log)?;
@@ -177,7 +177,7 @@ impl Comparison<'_> {
             .any(|other| other.has_high_watermarks)
         {
             Err(UnknownReason::NoHighWatermarks)
-        } else if partition.has_other_records(replica) {
+        } else if partition.has_conflicting_batch(replica) {
             Err(UnknownReason::OtherRecords)
         } else if !replica.log.is_growing
             && replica.log.has_epoch_after(partition.record.leader_epoch)

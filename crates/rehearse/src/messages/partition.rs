@@ -1,4 +1,4 @@
-//! One partition, with the files of its replicas on the given disks.
+//! One partition, with the files of its replicas on the input disks.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -15,11 +15,11 @@ pub(super) struct Partition {
     pub(super) is_compacted: bool,
     pub(super) is_tiered: bool,
     pub(super) on_disk: Vec<ReplicaFiles>,
-    /// Its folders that a broker has set aside and replaced, or no longer needs.
+    /// The node and the log of each `-stray` folder of the partition.
     pub(super) strays: Vec<(NodeId, Log)>,
 }
 
-/// What one log directory has of a partition: its folder, or only its checkpointed high watermark if the folder is gone.
+/// A replica in one log directory: its folder, or only its checkpointed high watermark if the folder is gone.
 #[derive(Clone, Debug)]
 pub(super) struct ReplicaFiles {
     pub(super) node: NodeId,
@@ -34,7 +34,7 @@ pub(super) struct ReplicaFiles {
     pub(super) skips_offsets: bool,
     /// The offset, leader epoch and checksum of some batches. Empty if compaction may have rewritten them.
     pub(super) samples: Vec<((i64, i32), u16)>,
-    /// The offset up to which the cleaner has compacted it.
+    /// The offset up to which the cleaner has compacted the log.
     pub(super) cleaned: i64,
     /// The index of a longer log of the ISR, which this replica would have fetched by the time of the last copy.
     pub(super) catches_up_with: Option<usize>,
@@ -53,7 +53,7 @@ pub(super) enum Folder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     /// An index into `Partition::on_disk`.
-    Given(usize),
+    OnDisk(usize),
     Empty,
     Unknown,
 }
@@ -109,7 +109,7 @@ impl Partition {
     }
 
     /// Whether another replica has a different batch at the same offset and epoch, as after a file was replaced or an epoch was reused.
-    pub(super) fn has_other_records(&self, replica: &ReplicaFiles) -> bool {
+    pub(super) fn has_conflicting_batch(&self, replica: &ReplicaFiles) -> bool {
         let mut all = self.on_disk.iter().flat_map(|other| &other.samples);
         all.any(|(position, checksum)| {
             replica
@@ -185,7 +185,7 @@ impl Partition {
 
     pub(super) fn log(&self, origin: Origin) -> &Log {
         match origin {
-            Origin::Given(index) => &self.on_disk[index].log,
+            Origin::OnDisk(index) => &self.on_disk[index].log,
             Origin::Empty => &EMPTY,
             Origin::Unknown => &UNKNOWN,
         }

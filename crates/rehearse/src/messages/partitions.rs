@@ -1,4 +1,4 @@
-//! The partitions of the given metadata, and which broker starts with which of their replicas.
+//! The partitions of the input metadata, and which broker starts with which of their replicas.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +26,7 @@ pub(crate) struct Metadata {
     pub(crate) addresses: BTreeMap<NodeId, Vec<(String, u16)>>,
     /// The offset of the last registration of each broker.
     pub(crate) broker_epochs: BTreeMap<NodeId, i64>,
-    /// The end of the undamaged metadata log of each given node.
+    /// The end of the undamaged metadata log of each input node.
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
     /// The topics whose own `cleanup.policy` contains `compact`.
     pub(crate) compacted: BTreeSet<String>,
@@ -37,18 +37,18 @@ pub(crate) struct Metadata {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Partitions {
     pub(super) all: Vec<Partition>,
-    /// The number of partitions, if no broker is given and so `all` is empty.
+    /// The number of partitions, if no broker is in the input and so `all` is empty.
     pub(super) without_brokers: usize,
-    /// The registered brokers whose id no given configuration has.
+    /// The registered brokers whose id no input configuration has.
     pub(crate) absent_brokers: BTreeSet<NodeId>,
     /// Brokers of which only the metadata was copied.
     pub(crate) not_copied: BTreeSet<NodeId>,
-    /// Nodes with their old disks and a metadata log, but no trace of a partition. Beside whole directories of other brokers, their
-    /// replicas count as lost, although they may only be missing from the copy.
+    /// Nodes that have their registered disks and a metadata log, but no partition files. If other brokers have partition files, the
+    /// replicas of these nodes count as lost, although they may only be missing from the copy.
     only_metadata: BTreeSet<NodeId>,
-    /// The given node that has the disk of a broker, if its configuration has another `node.id`.
+    /// Maps a broker id to the input node that has the broker's disk under a different `node.id`.
     misplaced: BTreeMap<NodeId, NodeId>,
-    /// Brokers that are not given, and at whose registered address a node with new disks listens.
+    /// Brokers that are not in the input, and at whose registered address a node with new disks listens.
     pub(super) displaced: BTreeSet<NodeId>,
     pub(crate) anomalies: FileAnomalies,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
@@ -207,8 +207,8 @@ impl Partitions {
         self.find_restored();
     }
 
-    /// Whether restored disks are all that is left of a partition, so that nothing shows what it got after their backup.
-    pub(super) fn is_only_restored(&self, partition: &Partition) -> bool {
+    /// Whether all replicas of a partition are on restored disks, so that records written after the backup leave no trace.
+    pub(super) fn has_only_restored_replicas(&self, partition: &Partition) -> bool {
         let mut nodes = partition.on_disk.iter().map(|replica| replica.node);
         !partition.on_disk.is_empty() && nodes.all(|node| self.restored.contains(&node))
     }
@@ -249,14 +249,16 @@ impl Partitions {
             && partition.record.partition_epoch == 0
             && !partition.has_files_on(*node);
         match partition.on_disk.iter().position(is_loaded) {
-            Some(at) => Origin::Given(partition.on_disk[at].catches_up_with.unwrap_or(at)),
+            Some(index) => {
+                Origin::OnDisk(partition.on_disk[index].catches_up_with.unwrap_or(index))
+            }
             None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
             None => Origin::Empty,
         }
     }
 
-    /// The given replicas whose log ends were not read from their files, in the partitions that `is_affected` selects by their names
-    /// and by the given nodes that have or should have them.
+    /// The node and partition name of each replica whose log end was not read. A partition is included if `is_affected(name, node)` is true
+    /// for any of its replicas.
     pub(crate) fn unread_replicas(
         &self,
         placement: &Placement,
@@ -283,7 +285,7 @@ impl Partitions {
         unread
     }
 
-    /// The replicas of these partitions whose brokers are not given, and not declared lost.
+    /// The replicas of these partitions whose brokers are not in the input, and not declared lost.
     pub(crate) fn absent_replicas(
         &self,
         placement: &Placement,

@@ -8,10 +8,10 @@ use records::NodeId;
 
 use crate::plan::{Edit, Plan};
 
-/// Which broker reads which of the given directories.
+/// Which broker reads which of the input directories.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Placement {
-    /// By the id with which it starts: the given node, and its `log.dirs`.
+    /// Maps each broker's id after the edits to its id in the input and its `log.dirs`.
     pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
     /// Folders that get a new `partition.metadata`, or their name back.
     pub(super) repaired: BTreeSet<(NodeId, String)>,
@@ -54,7 +54,7 @@ impl Placement {
         placement
     }
 
-    /// Whether a broker starts with this file of a given node.
+    /// Whether a broker starts with this file of an input node.
     pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
         let mut dirs = self
             .brokers
@@ -67,7 +67,7 @@ impl Placement {
             && !is_removed(path::parent(file))
     }
 
-    /// The id in the given configuration of the broker that starts with this id.
+    /// The id in the input configuration of the broker that starts with this id.
     pub(crate) fn original_id(&self, id: NodeId) -> NodeId {
         self.brokers.get(&id).map_or(id, |(original, _)| *original)
     }

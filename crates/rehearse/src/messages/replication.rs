@@ -1,4 +1,4 @@
-//! Follows the logs of the replicas through a run. A follower truncates and catches up as soon as its leader serves.
+//! Models partition replication during a run. A follower truncates and catches up as soon as its leader is unfenced.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -57,7 +57,6 @@ impl Replication {
         replication
     }
 
-    /// Applies a new configuration of a node.
     pub(crate) fn configure(&mut self, server: &ServerConfig) {
         let id = server.node_id;
         let original_id = self.placement.original_id(id);
@@ -66,7 +65,6 @@ impl Replication {
         }
     }
 
-    /// Records that a node has lost its disks.
     pub(crate) fn wipe(&mut self, id: NodeId) {
         self.placement.emptied.insert(id);
         self.forget(id);
@@ -98,7 +96,6 @@ impl Replication {
         })
     }
 
-    /// Observes the run after an event.
     pub(crate) fn observe(&mut self, run: &Run) {
         for (broker, assigned) in self.first_images.observe(run) {
             for (index, Partition { record, .. }) in self.input.all.iter().enumerate() {
@@ -150,7 +147,7 @@ impl Replication {
         self.differing = differing;
     }
 
-    /// Compares the leaders with the given replicas. A loss is returned once.
+    /// Compares the leaders with the input replicas. Each loss is reported only once.
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
         let (image, serving) = (

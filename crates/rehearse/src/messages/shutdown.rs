@@ -1,4 +1,4 @@
-//! How a broker has stopped. After an unclean shutdown, the controller takes it out of the eligible leader replicas.
+//! Detects whether a broker shut down cleanly. After an unclean shutdown, the controller takes it out of the eligible leader replicas.
 
 use disk::path;
 use raft_log::offset_checkpoint::HIGH_WATERMARKS;
@@ -12,12 +12,12 @@ pub(super) enum Shutdown {
     Clean,
     /// The broker still runs, was killed, or has a directory without the marker of its last registration.
     Unclean,
-    /// The copy could not contain the marker, which would have this broker epoch.
+    /// The copied directories may omit the clean shutdown marker. The value is the broker epoch that the marker would contain.
     Unknown(i64),
 }
 
 impl Shutdown {
-    /// `epoch` is the broker epoch of the last registration. A complete copy lacks only the files that the node lacked.
+    /// Reads the shutdown markers. `epoch` is the last registered broker epoch, and `is_complete` means that the copy omits no file.
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
         let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));

@@ -22,7 +22,7 @@ pub enum UnreadFolder {
     WrongChecksum,
 }
 
-/// The evidence that is missing.
+/// Why a replica's messages could not be verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -41,7 +41,7 @@ pub enum UnknownReason {
     UncommittedRecords,
     /// Two replicas have different batches at the same offset and leader epoch.
     OtherRecords,
-    /// It has a leader epoch that the given metadata has not reached.
+    /// The replica has a leader epoch that the input metadata has not reached.
     NewerThanMetadata,
     StrayFolder,
     /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.

@@ -1,4 +1,4 @@
-//! Collects the findings about the given nodes, the root causes first.
+//! Collects the findings about the input nodes, the root causes first.
 
 use std::collections::BTreeSet;
 

@@ -1,7 +1,7 @@
-//! Withholds the procedures that depend on log ends which were not read.
+//! Filters out the recovery procedures that depend on partition log end offsets which could not be read from the input.
 //!
-//! Without its segments, a replica's end is guessed from its checkpoint files. A trial shares that guess, and so passes a procedure that
-//! makes a real cluster truncate acknowledged messages.
+//! Without segments, a replica's log end is estimated from its checkpoint files. The simulation uses the same estimate, and so could accept
+//! a procedure that makes a real cluster truncate acknowledged messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,14 +20,14 @@ use crate::verdict::{Inputs, named_brokers};
 
 /// Removes each procedure that concerns a partition with an unread replica, and returns those replicas by node. This runs after the
 /// search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
-pub(super) fn withhold(
+pub(super) fn remove_unverifiable(
     inputs: &Inputs,
     baseline: &Trial,
     procedures: &mut Vec<VerifiedProcedure>,
 ) -> BTreeMap<NodeId, BTreeSet<String>> {
     let (partitions, mut unread) = (&inputs.inventory.partitions, Vec::new());
     if procedures.is_empty() {
-        // The guesses may also be why no procedure against a loss has worked.
+        // A wrong estimate may also be the reason why no procedure prevented the loss.
         let losses = baseline.messages.losses.iter();
         let lossy: BTreeSet<&str> = losses.map(|loss| &*loss.partition).collect();
         unread = partitions.unread_replicas(&Placement::of(&inputs.plans[0]), |name, _| {
@@ -44,7 +44,7 @@ pub(super) fn withhold(
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
             affected.includes(name, node)
         });
-        // An unclean election takes the first replica that runs, and one that is not given may be the best or the worst.
+        // An unclean election takes the first replica that runs, and one that is not in the input may be the best or the worst.
         missing.extend(partitions.absent_replicas(&schedule.placement, &affected.elected));
         let is_supported = missing.is_empty();
         unread.extend(missing);
@@ -57,7 +57,7 @@ pub(super) fn withhold(
     by_node
 }
 
-/// The precondition of a procedure. Once a controller is active again, it can elect a damaged replica on a broker that is not given.
+/// The precondition of a procedure. Once a controller is active again, it can elect a damaged replica on a broker that is not in the input.
 pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
     let absent = unknown.filter(|replica| {
@@ -87,7 +87,7 @@ struct AffectedPartitions {
 impl AffectedPartitions {
     fn new(schedule: &Schedule) -> Self {
         let (plan, mut affected) = (&schedule.plan, AffectedPartitions::default());
-        affected.nodes.extend(schedule.held(0));
+        affected.nodes.extend(schedule.delayed(0));
         for step in &schedule.steps {
             if let ProcedureStep::Elect(partitions) = step {
                 let names = partitions

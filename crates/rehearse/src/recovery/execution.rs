@@ -18,7 +18,6 @@ use crate::plan::{Edit, Plan, StartEvent, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
 
-/// The state of a procedure that is being executed.
 struct Execution<'a, 'b> {
     runner: &'a mut PlanRunner<'b>,
     plan: &'b Plan,

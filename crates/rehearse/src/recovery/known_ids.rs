@@ -11,12 +11,12 @@ use crate::diagnose::{NodeFacts, RecoveryProcedure, UNKNOWN_CLUSTER_ID};
 use crate::plan::Edit;
 use crate::verdict::Inputs;
 
-/// The cluster ids and directory ids in the given files.
+/// The cluster ids and directory ids in the input files.
 pub(super) struct KnownIds {
     ids: BTreeSet<String>,
     /// Nodes whose files exist only in memory.
     in_memory: Vec<NodeId>,
-    /// Maps the `meta.properties` of a broker's only directory with partitions to its registered id, if no given file has that id.
+    /// Maps the `meta.properties` of a broker's only directory with partitions to its registered id, if no input file has that id.
     registered: BTreeMap<(NodeId, String), Uuid>,
 }
 

@@ -1,7 +1,7 @@
 //! Explains why a cluster does not work, and finds procedures that repair it.
 //!
 //! Reading order: [`Diagnosis`], `causes`, [`ProcedureStep`], `schedule` (from a proposal to steps), `execution` (the steps in the
-//! simulator), `search` (which procedures work), `evidence` (which of them the given files support), `script` (the steps as commands),
+//! simulator), `search` (which procedures work), `evidence` (which of them the input files support), `script` (the steps as commands),
 //! `report` (the JSON).
 
 mod causes;
@@ -38,7 +38,7 @@ use crate::{RunResults, ToolOutput, entity_list};
 #[non_exhaustive]
 pub struct Diagnosis<'a> {
     pub verdict: Verdict<'a>,
-    /// The nodes as they were found.
+    /// The on-disk state of each node before any repair.
     pub facts: Vec<NodeFacts>,
     /// A summary of the runs without any repair.
     pub now: Trial,
@@ -53,7 +53,7 @@ pub struct Diagnosis<'a> {
     pub backup: Vec<Instruction>,
 }
 
-/// A recovery procedure after which all given nodes were healthy in every seed.
+/// A recovery procedure after which all input nodes were healthy in every seed.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Procedure {
@@ -106,7 +106,7 @@ impl<'a> Diagnosis<'a> {
         let can_start =
             inputs.nodes_with(|node| node.exit.is_some()).is_empty() && results.count() > 0;
         let mut verified = search.verified_procedures(if can_start { &findings } else { &[] });
-        let unread_replicas = evidence::withhold(inputs, &now, &mut verified);
+        let unread_replicas = evidence::remove_unverifiable(inputs, &now, &mut verified);
         let procedures = verified.iter().map(|candidate| {
             let VerifiedProcedure {
                 procedure,
@@ -208,7 +208,7 @@ impl<'a> Diagnosis<'a> {
         majority_end(&facts)
     }
 
-    /// What Kafka's tools would print for the given nodes, if a run recorded it.
+    /// What Kafka's tools would print for the input nodes, if a run recorded it.
     pub fn tools(&self) -> &[ToolOutput] {
         let phases = self.verdict.timings.phase_outcomes(0);
         let mut all = phases.map(|phase| phase.tools.as_slice());
@@ -217,14 +217,14 @@ impl<'a> Diagnosis<'a> {
 }
 
 impl Procedure {
-    /// Whether no run lost anything or left a partition offline, and every given log is shown to be kept. Messages may be unchecked.
+    /// Whether no run lost anything or left a partition offline, and every input log is shown to be kept. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
         self.claim.finds_no_loss()
             && self.claim.input_uncertainty().is_none()
             && self.trial.offline == 0
     }
 
-    /// What becomes of the metadata.
+    /// Whether the procedure keeps the metadata.
     pub fn metadata(&self) -> MetadataState {
         self.claim.metadata
     }

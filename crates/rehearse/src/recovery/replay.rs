@@ -1,4 +1,4 @@
-//! Executes a procedure on other inputs than those for which it was found.
+//! Executes the steps of a recovery procedure on any inputs, not only on those from which the procedure was derived.
 
 use records::NodeId;
 
@@ -13,7 +13,7 @@ use crate::verdict::Inputs;
 /// Executes the steps with each seed until one step fails. Nodes that no step starts run from the beginning.
 ///
 /// # Panics
-/// If a step names a node that is neither given nor created.
+/// If a step names a node that is neither in the input nor created by a step.
 pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     let (mut procedure, mut abandoned_brokers) =
         (RecoveryProcedure::default(), Vec::<NodeId>::new());

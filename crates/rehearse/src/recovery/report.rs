@@ -169,8 +169,8 @@ fn node(facts: &NodeFacts) -> NodeReport<'_> {
         directory_id: facts.directory_id.map(|id| id.to_string()),
         kraft_version: facts.kraft_version,
         voters: numbers(&facts.voter_ids()),
-        log_start: facts.log.0,
-        log_end: facts.log.1,
+        log_start: facts.log_start(),
+        log_end: facts.log_end(),
         last_epoch: facts.last_epoch,
         voted_for: facts.vote.map(|(key, epoch)| VoteReport {
             node: key.id.0,
@@ -183,7 +183,7 @@ fn node(facts: &NodeFacts) -> NodeReport<'_> {
         damage: facts
             .damage
             .iter()
-            .map(|(place, why)| format!("{place}: {why}"))
+            .map(|(location, why)| format!("{location}: {why}"))
             .collect(),
     }
 }

@@ -1,6 +1,6 @@
 use crate::{Rehearsal, RunResults};
 
-/// Runs seeds. A program can run several at once, show its progress, and stop early.
+/// Executes a batch of simulation runs. An implementation can run them in parallel, show progress, and stop early.
 pub trait Runner {
     /// Collects `run(0)` to `run(count - 1)`. Returns `None` if it was stopped, because partial results do not show that a procedure
     /// works.

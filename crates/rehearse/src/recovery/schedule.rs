@@ -41,7 +41,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    /// Returns `None` if the procedure contradicts itself, leaves a given node stopped, or has no node to which `delay` applies.
+    /// Returns `None` if the procedure contradicts itself, leaves an input node stopped, or has no node to which `delay` applies.
     pub(super) fn of(
         inputs: &Inputs,
         procedure: &RecoveryProcedure,
@@ -104,24 +104,24 @@ impl Schedule {
     /// Describes the elections and the start order of the brokers.
     pub(super) fn elections(&self) -> Option<String> {
         let count: usize = self.stages.iter().map(|stage| stage.elect.len()).sum();
-        let (partitions, held) = (counted(count as u64, "partition"), self.held(0));
+        let (partitions, delayed) = (counted(count as u64, "partition"), self.delayed(0));
         let is_election = |step: &ProcedureStep| matches!(step, ProcedureStep::Elect(_));
-        Some(match (count, held.is_empty()) {
+        Some(match (count, delayed.is_empty()) {
             (0, true) if self.steps.iter().any(is_election) => {
                 "elect leaders for the partitions that begin empty".to_owned()
             }
             (0, true) => return None,
-            (0, false) => format!("start {} after the others", named_brokers(&held)),
+            (0, false) => format!("start {} after the others", named_brokers(&delayed)),
             (_, true) => format!("elect the best replicas of {partitions}"),
             (_, false) => format!(
                 "elect the best replicas of {partitions} before starting {}",
-                named_brokers(&held)
+                named_brokers(&delayed)
             ),
         })
     }
 
     /// The brokers that must still wait during `stage`.
-    pub(super) fn held(&self, stage: usize) -> Vec<NodeId> {
+    pub(super) fn delayed(&self, stage: usize) -> Vec<NodeId> {
         let later = self.stages.iter().skip(stage + 1);
         later.flat_map(|stage| stage.brokers.clone()).collect()
     }
@@ -152,7 +152,7 @@ impl Schedule {
     }
 
     /// The brokers that must start after the election. A broker with partitions and an empty metadata log can rename them as stray if it
-    /// starts before a leader. If a node is not given, a trial cannot show who wins that race.
+    /// starts before a leader. If a node is not in the input, a trial cannot show who wins that race.
     fn brokers_that_need_a_leader(&self, inputs: &Inputs) -> Vec<NodeId> {
         let inventory = &inputs.inventory;
         let is_at_risk = |id: &NodeId| {
@@ -184,7 +184,7 @@ impl Schedule {
         delay: BrokerDelay,
         late: &[NodeId],
     ) -> Option<()> {
-        let waiting = self.held(0);
+        let waiting = self.delayed(0);
         let is_last =
             |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
         let mut voting = waiting.clone();
@@ -217,7 +217,7 @@ impl Schedule {
                 let stopped = stage.brokers.iter().filter(|id| !voting.contains(id));
                 self.start(stopped.copied().collect());
             }
-            let absent = [self.held(index), self.abandoned_brokers.clone()].concat();
+            let absent = [self.delayed(index), self.abandoned_brokers.clone()].concat();
             if !absent.is_empty() {
                 self.wait_for_brokers(stage.brokers);
                 self.steps
@@ -328,21 +328,21 @@ impl Schedule {
         self.start(all);
     }
 
-    /// The given nodes that must not run while the procedure changes or copies their files, or that it starts in a certain order.
-    pub(super) fn touched(&self, original_plan: &Plan) -> BTreeSet<NodeId> {
-        let mut touched = BTreeSet::new();
+    /// The input nodes that must not run while the procedure changes or copies their files, or that it starts in a certain order.
+    pub(super) fn affected(&self, original_plan: &Plan) -> BTreeSet<NodeId> {
+        let mut affected = BTreeSet::new();
         for edit in &self.plan.edits {
-            touched.extend(edit.nodes());
+            affected.extend(edit.nodes());
             if let Edit::CopyLog { from, .. } = edit {
-                touched.insert(*from);
+                affected.insert(*from);
             }
         }
-        touched.extend(self.held(0));
+        affected.extend(self.delayed(0));
         let mut steps = self.plan.steps.iter();
         let is_restarted = steps.any(|step| matches!(step, Step::Restart(..)));
         let nodes = original_plan.nodes.iter().zip(&self.plan.nodes);
         let nodes = nodes.filter(|(old, new)| {
-            is_restarted || old.release != new.release || touched.contains(&old.id())
+            is_restarted || old.release != new.release || affected.contains(&old.id())
         });
         nodes.map(|(node, _)| node.id()).collect()
     }

@@ -69,7 +69,6 @@ fn has_violations(results: &RunResults) -> bool {
     results.count_where(|run| !run.violations.is_empty()) > 0
 }
 
-/// The search for the procedures of one cluster.
 pub(super) struct Search<'a> {
     pub(super) runner: &'a dyn Runner,
     pub(super) inputs: &'a Inputs,
@@ -102,11 +101,11 @@ impl Search<'_> {
                     .find(|procedure| procedure.kind() == kind)
             });
             let candidates = distinct(candidates);
-            let touched: Vec<_> = candidates
+            let affected: Vec<_> = candidates
                 .iter()
                 .flat_map(|procedure| procedure.affected_nodes(self.plan()))
                 .collect();
-            let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
+            let are_disjoint = affected.iter().collect::<BTreeSet<_>>().len() == affected.len();
             let is_joined =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
             if is_joined && let Some(candidate) = self.verify(&combine(&candidates)) {
@@ -307,10 +306,10 @@ impl Search<'_> {
     pub(super) fn preparation(&self, candidate: &VerifiedProcedure) -> Vec<ProcedureStep> {
         let (schedule, trial) = (&candidate.schedule, &candidate.trial);
         let procedure = &candidate.procedure;
-        let (touched, plan) = (schedule.touched(self.plan()), self.plan());
+        let (affected, plan) = (schedule.affected(self.plan()), self.plan());
         let all = || plan.node_ids();
         let is_safe = is_harmless(trial) && !schedule.has_stages();
-        let others: Vec<NodeId> = all().filter(|id| !touched.contains(id)).collect();
+        let others: Vec<NodeId> = all().filter(|id| !affected.contains(id)).collect();
         let may_run =
             |results: RunResults| is_healthy(&results) && is_harmless(&Trial::of(&results));
         let is_partial = is_safe
@@ -319,9 +318,9 @@ impl Search<'_> {
                 .run(schedule, &schedule.plan, &others, self.seeds)
                 .is_some_and(may_run);
         let stopped: Vec<NodeId> = all()
-            .filter(|id| !is_partial || touched.contains(id))
+            .filter(|id| !is_partial || affected.contains(id))
             .collect();
-        // What a broker does with its partitions after such a change is known only if their logs are.
+        // If the messages could not be verified, a procedure that changes files needs a backup of the partitions too.
         let is_unknown = trial.messages.state() != MessageState::Kept
             && procedure.kind() >= ProcedureKind::MoveDirectory;
         let writes_partition = |edit: &Edit| match edit {

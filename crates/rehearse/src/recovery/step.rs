@@ -8,14 +8,14 @@ use releases::Release;
 use crate::diagnose::CreatedNode;
 use crate::plan::{Edit, Step};
 
-/// One action of an operator. A node is identified by the id in its given configuration, even if a step changes `node.id`.
+/// One action of an operator. A node is identified by the id in its input configuration, even if a step changes `node.id`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ProcedureStep {
     /// A clean shutdown of the listed nodes that are running.
     Stop(Vec<NodeId>),
     Backup(NodeId, BackupScope),
-    /// These brokers are not given, and never start again.
+    /// Abandons brokers that are missing from the input. They must never start again.
     GiveUp(Vec<NodeId>),
     Create(CreatedNode),
     /// A change to the configuration or the disk of a stopped node.
@@ -30,7 +30,7 @@ pub enum ProcedureStep {
     Request(Step),
 }
 
-/// What is copied besides the configuration.
+/// What a backup contains in addition to the configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum BackupScope {

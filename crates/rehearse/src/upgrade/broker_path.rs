@@ -1,4 +1,4 @@
-//! Upgrade paths of whole clusters.
+//! Extends an upgrade path of controllers to a cluster with brokers.
 
 use std::fmt;
 
@@ -21,7 +21,7 @@ pub struct BrokerPath {
 }
 
 impl BrokerPath {
-    /// This path in a cluster with these brokers.
+    /// Combines the controllers' path with a broker topology.
     pub fn new(path: Path, topology: Topology) -> Self {
         BrokerPath { path, topology }
     }
@@ -48,7 +48,7 @@ impl BrokerPath {
             step,
             trouble: None,
         };
-        let mut legs = vec![without_fault(Step::CreateTopic("orders".to_owned(), 4))];
+        let mut steps = vec![without_fault(Step::CreateTopic("orders".to_owned(), 4))];
         for mut entry in self.path.legs.iter().cloned() {
             let mut roll = None;
             match &mut entry.step {
@@ -65,12 +65,12 @@ impl BrokerPath {
                 }
                 _ => {}
             }
-            legs.extend(roll.take_if(|_| self.topology.brokers_first));
-            legs.push(entry);
-            legs.extend(roll);
+            steps.extend(roll.take_if(|_| self.topology.brokers_first));
+            steps.push(entry);
+            steps.extend(roll);
         }
         Path {
-            legs,
+            legs: steps,
             ..self.path.clone()
         }
     }

@@ -161,7 +161,7 @@ impl PathBuilder {
         self.with_fault(PhaseFault::Crash(node, DiskPoint { what, nth: 1 }))
     }
 
-    /// New leaders are cut off for some seconds.
+    /// Isolates newly elected leaders from the network for a few seconds.
     pub fn with_leaders_cut_off(self) -> Self {
         self.with_fault(PhaseFault::LeadersCutOff)
     }

@@ -213,18 +213,18 @@ impl Outcome {
 
     /// The same path without the injected bugs; `None` if there are none.
     fn without_injected_bugs(&self) -> Option<Outcome> {
-        let mut quirks = self.quirks.clone();
-        quirks.with.drain(..).next()?;
+        let mut overrides = self.quirks.clone();
+        overrides.with.drain(..).next()?;
         let seed = self.rehearsal.seed;
-        Some(run_in(&self.path, self.topology, seed, &quirks, &[]))
+        Some(run_in(&self.path, self.topology, seed, &overrides, &[]))
     }
 
     fn without(&self, bugs: &[&str], seed: u64) -> Outcome {
-        let mut quirks = self.quirks.clone();
-        quirks
+        let mut overrides = self.quirks.clone();
+        overrides
             .without
             .extend(bugs.iter().map(|id| (*id).to_owned()));
-        run_in(&self.path, self.topology, seed, &quirks, &[])
+        run_in(&self.path, self.topology, seed, &overrides, &[])
     }
 }
 
@@ -237,7 +237,7 @@ impl Rerunnable for Outcome {
         is_present && !lists_bug(&self.quirks.without)
     }
 
-    /// No path has a power loss.
+    /// Always `false`, because upgrade paths inject no power loss.
     fn loses_unsynced_tail(&self) -> bool {
         false
     }

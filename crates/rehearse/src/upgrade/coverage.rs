@@ -34,10 +34,10 @@ pub const STEPS: [&str; 7] = [
 pub fn fault_names() -> Vec<String> {
     let crashes = CRASH_POINTS.iter();
     let crashes = crashes.map(|(operation, file)| crash_name(*operation, file));
-    crashes.chain([CUT_OFF.to_owned()]).collect()
+    crashes.chain([LEADER_ISOLATION.to_owned()]).collect()
 }
 
-const CUT_OFF: &str = "new leaders cut off";
+const LEADER_ISOLATION: &str = "new leaders cut off";
 
 fn crash_name(operation: Operation, file: &str) -> String {
     format!("crash at {} of {file}", operation.name())
@@ -104,7 +104,7 @@ impl Outcome {
                 Some((operation, file)) => crash_name(*operation, file),
                 None => point.to_string(),
             },
-            PhaseFault::LeadersCutOff => CUT_OFF.to_owned(),
+            PhaseFault::LeadersCutOff => LEADER_ISOLATION.to_owned(),
         })
     }
 }

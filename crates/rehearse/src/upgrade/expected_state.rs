@@ -44,7 +44,7 @@ impl Path {
             std::iter::once(first).chain(self.legs.iter().map(|entry| state.apply(&entry.step)));
         phases
             .enumerate()
-            .filter_map(|(at, phase)| Some((at, phase.err()?)))
+            .filter_map(|(index, phase)| Some((index, phase.err()?)))
             .collect()
     }
 }

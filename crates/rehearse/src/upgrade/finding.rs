@@ -73,7 +73,7 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
 }
 
 impl Finding {
-    /// Whether a rehearsal fails in the way of this finding. [`Outcome::causes`](super::Outcome::causes) checks the path, too.
+    /// Whether a rehearsal shows this finding's symptom. [`Outcome::causes`](super::Outcome::causes) also checks its preconditions.
     pub fn matches(&self, rehearsal: &Rehearsal) -> bool {
         let failures = failures_of(rehearsal);
         let row = KnownFailure::named(self.name);

@@ -152,7 +152,7 @@ fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
 impl UnsupportedOperation {
     /// Whether a path with this operation may have this outcome. `docs/random-testing.md#upgrade-paths` shows how often it does. No
     /// operation excuses a violation.
-    pub fn allows(self, ending: OutcomeKind) -> bool {
+    pub fn allows(self, kind: OutcomeKind) -> bool {
         use OutcomeKind::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
         let allowed: &[OutcomeKind] = match self {
             Self::OlderThanTool | Self::UnknownLevel => {
@@ -167,7 +167,7 @@ impl UnsupportedOperation {
             Self::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
             Self::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
         };
-        allowed.contains(&ending)
+        allowed.contains(&kind)
     }
 
     /// Whether a process on such a path may exit for this reason.
@@ -193,50 +193,50 @@ pub fn run(path: &Path, seed: u64) -> Outcome {
 ///
 /// # Panics
 ///
-/// If [`Path::check`] fails, or if a name in `quirks` is not known.
-pub fn run_with(path: &Path, seed: u64, quirks: &BugOverrides) -> Outcome {
-    run_with_invariants(path, seed, quirks, &[])
+/// If [`Path::check`] fails, or if a name in `bugs` is not known.
+pub fn run_with(path: &Path, seed: u64, bugs: &BugOverrides) -> Outcome {
+    run_with_invariants(path, seed, bugs, &[])
 }
 
-/// Like [`run_with`], and a copy of each of these invariants must hold from the first start on.
+/// Like [`run_with`], but also checks the custom `invariants` from the first start on.
 ///
 /// A violation of one of them ends the path as [`OutcomeKind::Violated`], and has no known [cause](Outcome::causes).
 pub fn run_with_invariants(
     path: &Path,
     seed: u64,
-    quirks: &BugOverrides,
+    bugs: &BugOverrides,
     invariants: &[&dyn CustomInvariant],
 ) -> Outcome {
-    run_in(path, Topology::default(), seed, quirks, invariants)
+    run_in(path, Topology::default(), seed, bugs, invariants)
 }
 
 pub(super) fn run_in(
     path: &Path,
     topology: Topology,
     seed: u64,
-    quirks: &BugOverrides,
+    bugs: &BugOverrides,
     invariants: &[&dyn CustomInvariant],
 ) -> Outcome {
     if let Err(error) = path.check() {
         panic!("{error}");
     }
     // A misspelled name would give a run without the bug, which passes.
-    if let Err(error) = quirks.rules(path.tool) {
+    if let Err(error) = bugs.rules(path.tool) {
         panic!("{error}");
     }
-    let mut cluster = path.cluster(topology, seed, quirks);
+    let mut cluster = path.cluster(topology, seed, bugs);
     cluster.add_invariants(invariants);
     let has_brokers = topology.brokers > 0 || topology.is_combined;
     let audit = topology
         .is_audited
         .then(|| StepAudit::new(seed, has_brokers));
-    let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks), audit);
+    let rehearsal = rehearse_in(cluster, &path.plan(seed, bugs), audit);
     Outcome {
         path: path.clone(),
         beyond: path.expected_state().1,
         ending: OutcomeKind::of(path, &rehearsal),
         rehearsal,
-        quirks: quirks.clone(),
+        quirks: bugs.clone(),
         topology,
     }
 }
@@ -263,7 +263,6 @@ impl Outcome {
         &self.rehearsal.violations
     }
 
-    /// The violations of the caller's invariants.
     pub(super) fn custom_violations(&self) -> impl Iterator<Item = &Violation> {
         let all = self.violations().iter();
         all.filter(|violation| matches!(violation.breach, Breach::Own { .. }))

@@ -13,7 +13,6 @@ use search::cluster::{Cluster, ClusterShape, Supervision};
 use super::topology::Topology;
 use crate::{PhaseFault, Plan, Step};
 
-/// Simulated time that a phase may take.
 const PHASE_LIMIT: Time = Time::from_secs(30);
 
 /// A leader accepts kraft.version 1 only after every voter has reported its supported range, which takes a few seconds.
@@ -91,10 +90,10 @@ impl Path {
             .filter_map(|(phase, fault)| Some((phase, fault.as_ref()?)))
     }
 
-    pub(super) fn plan(&self, seed: u64, quirks: &BugOverrides) -> Plan {
+    pub(super) fn plan(&self, seed: u64, bugs: &BugOverrides) -> Plan {
         let mut plan = Plan::new(Vec::new());
         plan.seed = seed;
-        plan.quirks = quirks.clone();
+        plan.quirks = bugs.clone();
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = ATTEMPTS;
         plan.steps = self.legs.iter().map(|entry| entry.step.clone()).collect();
@@ -104,7 +103,7 @@ impl Path {
     }
 
     /// The formatted nodes, none of them started.
-    pub(super) fn cluster(&self, topology: Topology, seed: u64, quirks: &BugOverrides) -> Cluster {
+    pub(super) fn cluster(&self, topology: Topology, seed: u64, bugs: &BugOverrides) -> Cluster {
         let rules = self.start.release.rules();
         let mut shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
         for _ in 0..self.observers {
@@ -121,7 +120,7 @@ impl Path {
         let release_version = self.metadata_version.map(version_name);
         let shape = shape.formatted_by(self.tool, release_version);
         shape
-            .with_bug_overrides(quirks.clone())
+            .with_bug_overrides(bugs.clone())
             .cluster(Supervision::OfTheKilled)
     }
 }

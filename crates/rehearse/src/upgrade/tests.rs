@@ -35,7 +35,7 @@ fn simpler_paths_are_smaller_and_stay_supported() {
 
 #[test]
 fn display_labels_are_separate_from_stored_names() {
-    let texts = |ending: OutcomeKind| [ending.name(), ending.label()];
+    let texts = |kind: OutcomeKind| [kind.name(), kind.label()];
     assert_eq!(texts(OutcomeKind::AsAsked), ["as asked", "as requested"]);
     assert_eq!(
         texts(OutcomeKind::NotAsAsked),
@@ -60,12 +60,12 @@ fn display_labels_are_separate_from_stored_names() {
 #[test]
 fn an_unsupported_operation_is_reported() {
     let is_removal = |entry: &PathStep| matches!(entry.step, Step::RemoveVoter(_));
-    let found = (0..200).find_map(|seed| {
+    let example = (0..200).find_map(|seed| {
         let path = Path::generate(seed, Scope::Beyond);
         let is_wanted = path.expected_state().1 == Some(UnsupportedOperation::StaticVoters);
         (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
     });
-    let (seed, path) = found.expect("some path ends with the removal of a static voter");
+    let (seed, path) = example.expect("some path ends with the removal of a static voter");
     let outcome = run(&path, seed);
     assert_eq!(outcome.ending, OutcomeKind::Refused, "{outcome}");
 }

@@ -15,8 +15,8 @@ pub struct Topology {
     pub is_combined: bool,
     /// Whether the brokers are rolled before the controllers.
     pub brokers_first: bool,
-    /// Whether the run is strict, changes metadata of every kind, and compares it with the reference model after each step. Only
-    /// violations count then, and the outcome is ignored.
+    /// Whether the run changes metadata of every kind, and checks it against a reference model after each step. Such a run is judged only
+    /// by its invariant violations, not by its final state.
     pub is_audited: bool,
 }
 

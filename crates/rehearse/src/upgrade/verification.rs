@@ -1,4 +1,4 @@
-//! Computes the verdict on a path of the profile `upgrade`, for both the program and the library.
+//! Decides whether an upgrade path passes, for `kraftsim explore --profile upgrade` and for the library.
 
 use determinism::Time;
 use engine::judge::{Checks, Judgement, Status};
@@ -9,7 +9,7 @@ use super::broker_path::BrokerPath;
 use super::outcome::{Outcome, run_with_invariants};
 use super::path::Path;
 
-/// A path with its audited run, and the verdict on both.
+/// The plain run of a path, its audited run (which also changes and checks metadata), and the verdict on both.
 #[derive(Clone, Debug)]
 #[doc(hidden)]
 #[non_exhaustive]

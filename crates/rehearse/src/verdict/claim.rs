@@ -6,12 +6,12 @@ use crate::diagnose::Cause;
 use crate::inventory::{LogStatus, Obligation, ObligationScope, Uncertainty};
 use crate::{MessageState, Messages};
 
-/// What becomes of the metadata, ordered from the best to the worst.
+/// Whether the metadata survives, ordered from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum MetadataState {
-    /// Every node is given, and the final leader of every run is shown to have the changes of every log.
+    /// Every node is in the input, and the final leader of every run is shown to have the changes of every log.
     Kept,
     /// No loss was found, but the evidence does not rule one out.
     Unknown,
@@ -23,7 +23,7 @@ pub enum MetadataState {
 pub(crate) struct Claim {
     pub(crate) obligations: Vec<Obligation>,
     pub(crate) metadata: MetadataState,
-    /// The most serious reason among the unknown obligations.
+    /// The most serious reason why an obligation (a log or image that must be verified) could not be verified.
     uncertainty: Option<Uncertainty>,
     messages: MessageState,
 }
@@ -85,13 +85,12 @@ impl Claim {
             && self.uncertainty <= Some(Uncertainty::Gap)
     }
 
-    /// Why a given log may not be kept; `None` if the only doubts are absent nodes or empty logs.
+    /// Why an input log may not be kept; `None` if the only doubts are absent nodes or empty logs.
     pub(crate) fn input_uncertainty(&self) -> Option<Uncertainty> {
         self.uncertainty
             .filter(|uncertainty| *uncertainty > Uncertainty::NoContent)
     }
 
-    /// Whether every obligation, of logs and of replicas, is kept.
     pub(crate) fn keeps_everything(&self) -> bool {
         (self.metadata, self.messages) == (MetadataState::Kept, MessageState::Kept)
     }

@@ -92,8 +92,8 @@ fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pr
 fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     let mut ignored = BTreeSet::new();
     for (config, release) in plan.nodes.iter().flat_map(|node| plan.starts(node)) {
-        let read = config.server().reparse_with(&release.rules());
-        ignored.extend(read.iter().flat_map(removed_properties));
+        let server = config.server().reparse_with(&release.rules());
+        ignored.extend(server.iter().flat_map(removed_properties));
     }
     ignored
 }
@@ -131,8 +131,8 @@ pub(super) fn run_problems(plan: &Plan, results: &RunResults) -> Vec<Problem> {
             }
         }
     }
-    let endings = results.endings.iter().rev();
-    let violations = endings.flat_map(|group| &group.example.violations);
+    let groups = results.endings.iter().rev();
+    let violations = groups.flat_map(|group| &group.example.violations);
     let violations: BTreeMap<&str, &Violation> = violations
         .map(|violation| (violation.id, violation))
         .collect();
@@ -270,7 +270,7 @@ fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind>
         .last()
         .filter(|code| **code != engine::observer::ResponseCode::NONE);
     kinds.extend(refusal.map(|_| ProblemKind::Refused));
-    // The removal of a node that is neither given nor a dynamic voter cannot even be sent: it has no directory id.
+    // The removal of a node that is neither in the input nor a dynamic voter cannot even be sent: it has no directory id.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
     kinds.extend((is_unsent && phase.leader.is_some()).then_some(ProblemKind::Refused));
     if !kinds.iter().any(explains_missing_effect) {

@@ -1,4 +1,4 @@
-//! The inputs of a verdict.
+//! Collects and cross-checks the plans and the copied node directories from which a verdict is computed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
@@ -22,9 +22,9 @@ pub struct NodeInput {
     pub has_links: bool,
     /// For the path of each partition folder, the offsets in its segments. Messages count as checked only with these.
     pub segments: BTreeMap<String, SegmentOffsets>,
-    /// The partition folders that `segments` lacks although their segments were there, by path.
+    /// The partition folders whose segments exist but could not be read, by path.
     pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
-    /// Whether a file that its copy lacks was absent on the node too, as with `kraftsim collect`. A copy with segments implies this.
+    /// Whether the copy omits none of the node's files, as with `kraftsim collect`. A copy with segments counts as complete.
     pub is_complete: bool,
     /// Whether the node is known to have been stopped when it was copied.
     pub was_stopped: bool,
@@ -46,7 +46,7 @@ pub struct NodeInput {
     pub without_volume: Vec<String>,
     /// Whether its disk was formatted in memory, so that the real node does not have these files.
     pub is_formatted_in_memory: bool,
-    /// The variable from which its image takes the cluster id.
+    /// The environment variable from which the container image takes the cluster id.
     pub cluster_id_variable: Option<&'static str>,
     /// Directories on its disk that its configuration lacks.
     pub other_directories: Vec<String>,
@@ -73,7 +73,7 @@ impl EarlyExit {
     }
 }
 
-/// The given nodes, read and cross-checked once.
+/// The input nodes, read and cross-checked once.
 #[derive(Clone, Debug)]
 pub struct Inputs {
     pub(crate) plans: Vec<Plan>,
@@ -88,7 +88,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Copies of stopped nodes. All plans have the same nodes, and `nodes` may leave some out.
+    /// Reads copies of stopped nodes. All plans have the same nodes, and `nodes` may leave some out.
     ///
     /// # Panics
     /// If there is no plan.
@@ -96,7 +96,7 @@ impl Inputs {
         Self::new(plans, nodes, false)
     }
 
-    /// Copies of running nodes, taken at different moments: shorter logs first catch up with the longest.
+    /// Reads copies of running nodes, taken at different moments: shorter logs first catch up with the longest.
     ///
     /// # Panics
     /// If there is no plan.

@@ -41,6 +41,7 @@ use crate::{Messages, Plan, RunResults, entity_list};
 #[non_exhaustive]
 pub struct Verdict<'a> {
     pub plan: &'a Plan,
+    /// The results of all runs, grouped by outcome.
     pub timings: &'a RunResults,
     /// The problems, the most severe first.
     pub problems: Vec<Problem>,
@@ -123,7 +124,7 @@ impl<'a> Verdict<'a> {
             }
             (Requirement::Available, Kind::Fault(finding)) => finding.cause == Cause::Configuration,
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
-            // The claim decides, and the problem only explains it.
+            // `unproven` decides whether the requirement fails. The matching problem only supplies the message.
             (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
                 unproven.is_some() && (kind.is_loss() || self.hides_loss(problem))
             }
@@ -213,8 +214,7 @@ impl<'a> Verdict<'a> {
             })
     }
 
-    /// The problem that the first line names. An unmet requirement is explained by the problem behind it, and so is a violated
-    /// invariant.
+    /// The problem for the headline. For an unmet requirement or a violated invariant, the underlying problem is preferred.
     pub fn worst(&self) -> Option<&Problem> {
         use ProblemKind as Kind;
         let all = || {
@@ -253,7 +253,7 @@ impl<'a> Verdict<'a> {
             // The shorter variant omits the cause after the colon, which is also printed separately.
             Some((_, text)) => vec![text.clone(), text.split(": ").take(1).collect()],
         };
-        // No other problem may hide an irreversible change that the user has not asked for.
+        // No other problem may hide an irreversible change that the user has not requested.
         let is_side_effect = |problem: &&Problem| {
             problem.kind
                 == ProblemKind::DynamicQuorum {
@@ -282,7 +282,7 @@ impl<'a> Verdict<'a> {
         remedies
     }
 
-    /// A first line from the longest of these wordings that fits, and the kinds of the assumptions.
+    /// Builds a headline from the first candidate that fits, followed by the kinds of unconfirmed assumptions.
     pub(crate) fn with_assumptions(&self, candidates: &[String]) -> String {
         let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
         kinds.sort_unstable();
@@ -297,7 +297,7 @@ impl<'a> Verdict<'a> {
 }
 
 fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
-    // An archive of `collect` says itself whether its node was running.
+    // An archive from `kraftsim collect` records whether its node was running.
     let is_collected = !inputs.nodes_with(|node| node.is_complete).is_empty();
     let skew = inputs.inventory.skew();
     let skew = skew.filter(|_| inputs.is_live || !inputs.inventory.differences().is_empty());

@@ -27,7 +27,7 @@ const STAY_STATIC: &str = "--release-version also raises kraft.version (KAFKA-21
 #[non_exhaustive]
 pub struct Problem {
     pub kind: ProblemKind,
-    /// The index of its phase; `None` for a problem of the input or of whole runs.
+    /// The step in which the problem occurs, where 0 is the first start; `None` for a problem of the input or of whole runs.
     pub step: Option<usize>,
     /// The number of runs in which it occurs, or `None` if it does not depend on the runs.
     pub runs: Option<usize>,
@@ -46,32 +46,31 @@ pub enum ProblemKind {
     NoVolume {
         node: NodeId,
         dir: String,
-        /// Whether a step replaces the container, and with it the given data.
+        /// Whether a step replaces the container, and with it the input data.
         is_replaced: bool,
     },
     Damage(FileDamage),
-    /// Several nodes are given, and each log ends in an incomplete batch. One crash explains one such log, but here the copies may
-    /// have been truncated, and no node shows what followed.
+    /// The logs of all these nodes end in an incomplete batch. A single crash cannot explain that, so the copies may be truncated.
     AllLogsTorn(Vec<NodeId>),
     /// This folder of this node shows that the cluster had later metadata records than any log has.
     MissingLogEnd(NodeId, String),
-    /// Given facts contradict each other, whatever the runs show.
+    /// A fault in the input files or configurations, which is reported even if no run shows its effect.
     Fault(Finding),
     /// A finding that is harmful only if a run shows its effect.
     Irregularity(Finding),
     Assumption(Assumption),
-    /// A start script exits before Kafka runs. The simulation does not model this.
+    /// The container entry point or start script exits before Kafka runs. The simulation still starts the node.
     EntryPoint(NodeId, EarlyExit),
     Violation(Violation),
     /// An unmet requirement, with the headline of the problem that violates it.
     Unmet(Requirement, String),
     NoController,
-    /// No run lost anything, but a run with another seed can.
+    /// These voters lack records and form a majority, so they can elect a leader that loses the records.
     MajorityBehind(Vec<NodeId>),
     NoMetadataVersion,
     RollStopped,
     NodesDown(Vec<NodeId>),
-    /// A controller is active, but has not loaded its metadata.
+    /// The metadata was not compared with the input, because the active controller had not loaded it.
     NotCompared,
     Refused,
     /// Every node follows the leader in spite of a finding.
@@ -98,7 +97,7 @@ pub enum ProblemKind {
     Leftover(LeftoverRegistration),
     /// Enabling eligible leader replicas removes these settings of single brokers.
     RemovedConfigs(BTreeSet<Entity>),
-    /// Nothing fails in a step, but the cluster is not what the step asked for.
+    /// Nothing fails in a step, but the cluster is not what the step requested.
     NoEffect(MissingEffect),
     /// No file shows whether the leader has the changes in the logs of these nodes.
     UnknownLogs(Vec<NodeId>),
@@ -208,7 +207,7 @@ impl ProblemKind {
         )
     }
 
-    /// The lines that explain it, unless the findings and responses of its step already do.
+    /// The lines that explain the problem, unless the findings and responses of its step already do.
     pub fn details(&self) -> Vec<String> {
         match self {
             Self::Loss { missing, ranges } => {
@@ -260,7 +259,7 @@ impl ProblemKind {
         }
     }
 
-    /// What the operator can do about it, if that needs no recovery procedure.
+    /// What the operator can do about the problem, if that needs no recovery procedure.
     pub fn remedy(&self) -> Option<String> {
         match self {
             Self::Leftover(leftover) => Some(leftover.remedy()),
@@ -339,7 +338,7 @@ impl Problem {
         use ProblemKind as Kind;
         let in_runs = self.runs.map(|runs| text::frequency(runs, results));
         let in_runs = in_runs.unwrap_or_default();
-        let step = self.step.map_or(0, |at| at + 1);
+        let step = self.step.map_or(0, |index| index + 1);
         let when = if step == results.active.len() {
             "at the end".to_owned()
         } else {

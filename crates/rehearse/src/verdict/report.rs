@@ -145,7 +145,7 @@ impl Verdict<'_> {
         let problems = problems.map(|problem| ProblemReport {
             kind: problem.kind.name(),
             status: problem.kind.status(),
-            step: problem.step.map(|at| at + 1),
+            step: problem.step.map(|index| index + 1),
             runs: problem.runs,
             text: problem.headline(self.timings),
             details: problem.kind.details(),

@@ -16,7 +16,7 @@ pub enum Status {
 }
 
 impl Status {
-    /// Its name in `--json`.
+    /// The name in `--json`.
     pub fn name(self) -> &'static str {
         match self {
             Status::Passed => "passed",
@@ -44,7 +44,7 @@ pub enum Requirement {
 }
 
 impl Requirement {
-    /// A value that `--require` accepts for it. For [`Self::Rollback`], this is the older alias `way-back`.
+    /// The argument of `--require`. For [`Self::Rollback`], this is the older alias `way-back`.
     pub fn name(self) -> &'static str {
         match self {
             Requirement::Active => "active",

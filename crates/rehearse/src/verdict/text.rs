@@ -9,13 +9,11 @@ use records::NodeId;
 use crate::diagnose::Assumption;
 use crate::{Loss, LossCause, MessageLoss, RunResults};
 
-/// The maximum number of message losses that one line lists.
 const MAX_NAMED_LOSSES: usize = 8;
 
-/// The maximum number of characters in the first line.
 const MAX_HEADLINE_CHARS: usize = 160;
 
-/// The first of the wordings that fits into the first line together with `suffix`. If none does, the last one is cut.
+/// Returns the first candidate that fits into the headline, followed by `suffix`. If none fits, the last one is truncated.
 pub(super) fn fit_headline(candidates: &[String], suffix: &str) -> String {
     let max_chars = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
     if let Some(whole) = candidates
@@ -161,7 +159,7 @@ mod tests {
             fit_headline(&[long.clone(), "short".to_owned()], "!"),
             "short!"
         );
-        let cut = fit_headline(&[long], "!");
-        assert!(cut.ends_with("nœud …!") && cut.chars().count() <= 160);
+        let truncated = fit_headline(&[long], "!");
+        assert!(truncated.ends_with("nœud …!") && truncated.chars().count() <= 160);
     }
 }

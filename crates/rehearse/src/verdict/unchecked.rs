@@ -20,7 +20,7 @@ const MAX_NAMED_BROKERS: usize = 6;
 pub struct Unchecked {
     name: &'static str,
     description: String,
-    /// Empty if it concerns the whole cluster.
+    /// The affected nodes; empty if the whole cluster is affected.
     nodes: BTreeSet<NodeId>,
 }
 
@@ -112,9 +112,9 @@ pub(super) fn all(
     all
 }
 
-/// What the runs leave out, if they have a real node.
-pub(super) fn on_real_nodes(timings: &RunResults) -> Option<Unchecked> {
-    let mut runs = timings.endings.iter().map(|group| &group.example);
+/// The checks that are skipped on nodes that run real Kafka jars; `None` without such a node.
+pub(super) fn on_real_nodes(results: &RunResults) -> Option<Unchecked> {
+    let mut runs = results.endings.iter().map(|group| &group.example);
     runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
             name: "real-nodes",
@@ -181,7 +181,7 @@ fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
 
 /// The nodes that name a voter address which no controller lists. A run can miss this, because a listener without a host matches by
 /// port alone.
-fn with_other_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
+fn nodes_with_unknown_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     let is_listed = move |voter| {
         inputs.plans[0].servers().any(|server| {
             server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
@@ -199,16 +199,16 @@ fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Optio
     if let Some(description) = describe_brokers(&brokers) {
         add("brokers", description, None);
     }
-    let mut given_brokers = inputs.inventory.brokers();
-    given_brokers.retain(|id| {
+    let mut input_brokers = inputs.inventory.brokers();
+    input_brokers.retain(|id| {
         inputs.inventory.partitions.not_copied.contains(id)
             && inputs.inventory.lacks_partitions(*id)
     });
-    for id in given_brokers {
+    for id in input_brokers {
         let description = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
         add("no-partitions", description.to_owned(), Some(id));
     }
-    for id in with_other_voters(inputs) {
+    for id in nodes_with_unknown_voters(inputs) {
         let description = "whether brokers reach the voters at addresses that no controller lists";
         add("voter-addresses", description.to_owned(), Some(id));
     }

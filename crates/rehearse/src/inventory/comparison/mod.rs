@@ -1,7 +1,7 @@
 //! Compares metadata logs. No other module can declare a log kept or lost, because no other can construct a [`Proof`].
 //!
-//! [`Relation`] compares two given logs, once for all runs. The leader of a run continues one of them, its origin, up to some offset.
-//! So [`compare_with_leader`] only has to find that origin, and to relate each log to it.
+//! [`Relation`] compares two input logs. The leader's log in a run starts with a prefix of one input log, which is called the origin.
+//! [`compare_with_leader`] finds the origin, and then compares every input log with it.
 
 mod pairs;
 mod status;
@@ -34,7 +34,6 @@ pub(crate) struct RunAudit<'a> {
     pub(crate) is_end_compared: bool,
 }
 
-/// The result of comparing one input log with the leader's log.
 #[derive(Clone, Debug)]
 pub(super) struct LogResult {
     pub(super) status: LogStatus,
@@ -42,12 +41,12 @@ pub(super) struct LogResult {
     pub(super) lost: Option<(i64, i64)>,
 }
 
-/// A given log, and the offset below which the leader is shown to have its records.
+/// An input log, and the end offset of the prefix that it is known to share with the leader's log.
 type Anchor<'a> = (&'a StoredLog, i64);
 
-/// Compares each log with the leader's. The results are in the order of `sources`.
+/// Compares each log with the leader's. The results are in the order of `logs`.
 pub(super) fn compare_with_leader(
-    sources: &[StoredLog],
+    logs: &[StoredLog],
     histories: &[History],
     uncommitted: &UncommittedBatches,
     leader: &Machine,
@@ -56,13 +55,13 @@ pub(super) fn compare_with_leader(
         status: LogStatus::Unknown(Uncertainty::NoOrigin, BTreeSet::new()),
         lost: None,
     };
-    let mut results = vec![unknown; sources.len()];
+    let mut results = vec![unknown; logs.len()];
     let empty = StoredLog::default();
-    let mut anchors = Vec::from_iter(origin(sources, leader, &empty));
-    let mut order: Vec<usize> = (0..sources.len()).collect();
-    order.sort_by_key(|index| Reverse(sources[*index].end));
+    let mut anchors = Vec::from_iter(origin(logs, leader, &empty));
+    let mut order: Vec<usize> = (0..logs.len()).collect();
+    order.sort_by_key(|index| Reverse(logs[*index].end));
     for index in order {
-        let log = &sources[index];
+        let log = &logs[index];
         let mut histories = histories.iter();
         let Some(history) = histories.find(|history| history.members.contains(&index)) else {
             // Only an empty log belongs to no history.
@@ -85,16 +84,12 @@ pub(super) fn compare_with_leader(
     results
 }
 
-/// The given log with the longest prefix in the leader's log, or `empty` if the leader began a new log. `None` if retention has removed
+/// The input log with the longest prefix in the leader's log, or `empty` if the leader began a new log. `None` if retention has removed
 /// the evidence.
-fn origin<'a>(
-    sources: &'a [StoredLog],
-    leader: &Machine,
-    empty: &'a StoredLog,
-) -> Option<Anchor<'a>> {
-    sources.first()?;
+fn origin<'a>(logs: &'a [StoredLog], leader: &Machine, empty: &'a StoredLog) -> Option<Anchor<'a>> {
+    logs.first()?;
     let batches = LogBatches::read(leader.disk(), leader.partition_dir());
-    let candidates = sources.iter().map(|log| {
+    let candidates = logs.iter().map(|log| {
         let snapshots = log.intact_snapshots().filter(|(_, snapshot)| {
             let file = path::join(leader.partition_dir(), path::file_name(&snapshot.file));
             let content = leader.disk().peek(&file);
@@ -157,11 +152,11 @@ fn compare_log(
         }
     };
     let holes = history.holes.iter().filter(|hole| hole.start < log.end);
-    let unread = holes
+    let unreadable = holes
         .map(|hole| (hole.start, hole.end.min(log.end) - 1))
         .chain(loses_snapshot.then(|| (end, end.max(log.snapshot_end() - 1))));
     let tail = history.batches.range(end.min(log.end)..log.end);
-    let lost = lost_span(tail.map(|(_, batch)| batch), unread, uncommitted);
+    let lost = lost_span(tail.map(|(_, batch)| batch), unreadable, uncommitted);
     let status = match (lost, &relation.prefix) {
         (None, Prefix::Shared(_)) => LogStatus::Kept(Proof(())),
         (Some(_), Prefix::Shared(_)) => LogStatus::Lost(Proof(()), BTreeSet::new()),
@@ -176,10 +171,10 @@ fn compare_log(
 /// The first and the last offset of the batches and the unreadable ranges that a leader lacks. `None` if they change no metadata.
 pub(crate) fn lost_span<'a>(
     batches: impl Iterator<Item = &'a Batch>,
-    unread: impl IntoIterator<Item = (i64, i64)>,
+    unreadable: impl IntoIterator<Item = (i64, i64)>,
     uncommitted: &UncommittedBatches,
 ) -> Option<(i64, i64)> {
-    let mut spans = Vec::from_iter(unread);
+    let mut spans = Vec::from_iter(unreadable);
     let mut is_loss = !spans.is_empty();
     for batch in batches {
         is_loss = is_loss || changes_state(batch) && !uncommitted.has(batch);
@@ -192,7 +187,7 @@ pub(crate) fn lost_span<'a>(
 }
 
 /// The status of a log after a whole run. A later step can lose records that the first leader had.
-pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &StoredLog) -> LogStatus {
+pub(super) fn log_status(run: &RunAudit<'_>, index: usize, log: &StoredLog) -> LogStatus {
     let mut losses = run.losses.iter();
     let is_truncated = losses.any(|loss| {
         log.is_configured && loss.held_by.contains(&log.node) && loss.offsets.0 < log.end
@@ -205,8 +200,8 @@ pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &StoredLog) -> Lo
     }
 }
 
-/// Whether the active controller has every expected entity after each step of a run, and no step loses records.
-pub(super) fn image_after(run: &RunAudit<'_>) -> LogStatus {
+/// The status of the metadata image after a run: lost if any step lost metadata, and unknown if the final image was not compared.
+pub(super) fn image_status(run: &RunAudit<'_>) -> LogStatus {
     if run.loses_metadata {
         LogStatus::Lost(Proof(()), BTreeSet::new())
     } else if run.is_end_compared {

@@ -1,4 +1,4 @@
-//! Relates two metadata logs to each other.
+//! Compares two metadata logs to find the offset at which they diverge (the fork), and whether the records before it agree.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError};
@@ -70,7 +70,7 @@ fn relate(log: &StoredLog, other: &StoredLog) -> Relation {
     }
 }
 
-/// The first batch or epoch of `log` that `other` cannot have.
+/// The offset of the first batch or epoch of `log` that conflicts with `other`.
 fn first_contradiction(log: &StoredLog, other: &StoredLog) -> Option<i64> {
     let batch = log.batches.iter().find(|(offset, batch)| {
         other.batches.get(offset).map(batch_hash) != Some(batch_hash(batch)) && other.has(**offset)

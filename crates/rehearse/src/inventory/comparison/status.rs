@@ -9,8 +9,7 @@ use crate::inventory::entity::Entity;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Proof(pub(super) ());
 
-/// The result for one log or obligation, ordered from the best to the worst. The entities are those in which the snapshots of a log
-/// differ from the leader's.
+/// Whether metadata survives a run, from best to worst. The sets list the entities in which the log's snapshots and the leader's differ.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum LogStatus {
     Kept(Proof),
@@ -18,13 +17,13 @@ pub(crate) enum LogStatus {
     Lost(Proof, BTreeSet<Entity>),
 }
 
-/// Why an obligation is unknown, from the mildest reason to the most serious.
+/// Why a [`LogStatus`] is unknown, from the mildest reason to the most serious.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Uncertainty {
     BrokerNotGiven,
     VoterNotGiven,
-    /// Deleted logs look like those of a new cluster.
+    /// All input logs are empty, either because the cluster is new or because they were deleted.
     NoContent,
     NoOrigin,
     Gap,

@@ -24,9 +24,9 @@ pub(crate) struct UncommittedBatches {
 }
 
 impl UncommittedBatches {
-    pub(crate) fn of(sources: &[StoredLog], voters: &BTreeSet<NodeId>) -> Self {
+    pub(crate) fn of(all_logs: &[StoredLog], voters: &BTreeSet<NodeId>) -> Self {
         // An empty or corrupt log may have had the batches.
-        let logs = sources.iter().filter(|log| {
+        let logs = all_logs.iter().filter(|log| {
             log.is_configured && voters.contains(&log.node) && log.end > 0 && !log.is_corrupt()
         });
         let mut result = Self::default();

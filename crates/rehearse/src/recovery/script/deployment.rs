@@ -1,4 +1,4 @@
-//! Where an operator finds the files of the nodes.
+//! Locates the configuration files and directories of the nodes on their hosts.
 
 use std::collections::BTreeMap;
 
@@ -56,6 +56,6 @@ pub enum Syntax {
     Properties,
     /// A line may end in a backslash.
     PropertiesWithContinuations,
-    /// No command can edit it, so a change is only described.
+    /// No generated command can edit the file, so a change is only described.
     Other,
 }

@@ -98,7 +98,7 @@ impl Script<'_> {
         self.add(Some(id), Action::Edit, text, shell);
     }
 
-    /// Returns the new path, if there was something to move.
+    /// Moves a file into the backup folder. Returns its new path, or `None` if the file does not exist.
     pub(super) fn move_aside(&mut self, id: NodeId, file: &str) -> Option<String> {
         self.exists(id, file).then(|| {
             let name = path::file_name(file);

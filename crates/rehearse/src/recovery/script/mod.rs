@@ -41,7 +41,7 @@ pub enum Action {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Instruction {
-    /// The node on whose host it runs, by the id in the given configuration, or `None` for the whole cluster.
+    /// The node on whose host the command runs, by the id in the input configuration, or `None` for the whole cluster.
     #[serde(serialize_with = "serial::optional_id")]
     pub node: Option<NodeId>,
     pub action: Action,
@@ -59,7 +59,6 @@ pub struct Instruction {
     pub nodes: Vec<NodeId>,
 }
 
-/// Builds the instructions of a procedure.
 struct Script<'a> {
     inputs: &'a Inputs,
     deployment: &'a dyn Deployment,
@@ -99,7 +98,7 @@ pub(super) fn instructions(
             .for_each(|file| digest.write_bytes(file.name.as_bytes()));
     }
     for facts in facts {
-        digest.write_i64(facts.log.1);
+        digest.write_i64(facts.log_end());
     }
     let mut script = Script {
         inputs,
@@ -144,7 +143,7 @@ impl<'a> Script<'a> {
         });
     }
 
-    /// The node as it was given; `None` if the procedure creates it.
+    /// The node before any edit; `None` if the procedure creates it.
     fn input_node(&self, id: NodeId) -> Option<&'a PlannedNode> {
         self.inputs.plans[0].node(id)
     }
