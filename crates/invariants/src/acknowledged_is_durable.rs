@@ -6,8 +6,7 @@ use records::NodeId;
 use super::inspection::Inspection;
 use super::{Breach, Checker, Context, Observed};
 
-/// Before a process sends a message, the facts in the message must be durable: the vote and the epoch in
-/// quorum-state, and the batches that it appended to its log.
+/// Checks that the vote, the epoch and all appended batches are durable before a process sends a message.
 ///
 /// Batches that a process finds in its log at startup are excluded, because Kafka does not sync them again (see [`super`]).
 #[derive(Clone, Debug, Default)]

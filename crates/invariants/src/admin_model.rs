@@ -1,4 +1,4 @@
-//! Requests and responses in the form that the [reference model](crate::controller_model) uses for LIN-2.
+//! The requests and responses that invariant LIN-2 compares with the [reference model](crate::controller_model).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -119,7 +119,7 @@ pub struct Server {
     pub has_live_brokers: bool,
     /// `unstable.feature.versions.enable`
     pub unstable_feature_versions: UnstableFeatureVersions,
-    /// Whether the request adds a voter without an endpoint for the listener of this server, such as a broker.
+    /// Whether the request adds a voter that has no endpoint for this server's controller listener.
     pub new_voter_lacks_endpoint: bool,
     /// Whether the request adds a voter whose release has no dynamic quorums.
     pub new_voter_is_too_old: bool,

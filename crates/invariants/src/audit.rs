@@ -7,7 +7,7 @@ use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersion
 use records::metadata::{VersionedRecord, record_version_for};
 use releases::Rules;
 
-use crate::content::{CommittedBatch, newer_builds};
+use crate::content::{CommittedBatch, introducing_builds};
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
@@ -72,24 +72,23 @@ fn find_snapshot_difference(
         Err(error) => return Some(format!("a record cannot be decoded: {error}")),
     };
     let mut capable_readers = readers.iter().filter(|rules| supports(rules, state));
-    // A custom build can give a level number another meaning than a later release does, so only that build must read
-    // its records.
-    let is_new = |record: &VersionedRecord| {
-        record.as_opaque().is_some() || newer_builds(record).next().is_some()
+    // A custom Kafka build and a later release may use the same level for different features, so only the build must load its records.
+    let is_custom_record = |record: &VersionedRecord| {
+        record.as_opaque().is_some() || introducing_builds(record).next().is_some()
     };
-    if let Some(rules) = build_rules(state, readers)
-        && (capable_readers.clone().next().is_none() || records.iter().any(is_new))
+    if let Some(rules) = custom_build_rules(state, readers)
+        && (capable_readers.clone().next().is_none() || records.iter().any(is_custom_record))
     {
-        return read_as_build(state, &records, &rules);
+        return load_with_custom_build(state, &records, &rules);
     }
     capable_readers.find_map(|rules| {
-        let difference = read_as_release(state, &records, rules).err()?;
+        let difference = load_with_release(state, &records, rules).err()?;
         Some(format!("as {} reads it, {difference}", rules.release))
     })
 }
 
 /// The rules of a custom build that supports the finalized levels although the release that it is based on does not.
-fn build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
+fn custom_build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
     Build::all().find_map(|build| {
         let base_rules = readers
             .iter()
@@ -100,7 +99,11 @@ fn build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
     })
 }
 
-fn read_as_build(state: &State, records: &[VersionedRecord], rules: &Rules) -> Option<String> {
+fn load_with_custom_build(
+    state: &State,
+    records: &[VersionedRecord],
+    rules: &Rules,
+) -> Option<String> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
     let result = records
         .iter()
@@ -122,7 +125,7 @@ fn supports(rules: &Rules, state: &State) -> bool {
     })
 }
 
-fn read_as_release(
+fn load_with_release(
     state: &State,
     records: &[VersionedRecord],
     rules: &Rules,
@@ -136,7 +139,7 @@ fn read_as_release(
         }
         let kind = record.record.kind();
         let max_record_version = |version| record_version_for(rules.features.line, kind, version);
-        // A release can read records that none of its controllers writes.
+        // Skip the version check for record types that this release reads but never writes.
         if max_record_version(MetadataVersion(i16::MAX)).is_some()
             && Some(record.version) > max_record_version(version)
         {

@@ -4,19 +4,18 @@ use std::collections::BTreeMap;
 
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{newer_builds, sets_metadata_version};
+use super::content::{introducing_builds, sets_metadata_version};
 use super::{Breach, Checker, Context, Coverage, ExpectedBootstrap, Observed, ObservedActivation};
 use crate::SourceKind;
 
-/// The committed bootstrap records must be those that the leader's disk and release prescribe. They must be committed only
-/// once, and either all or none of them.
+/// Checks that the bootstrap records are committed once, atomically, and as expected from the disk and release of the leader.
 #[derive(Clone, Debug, Default)]
 pub struct BootstrapAsFormatted {
     /// Epoch and start offset of the open bootstrap transaction.
     open_transaction: Option<(i32, i64)>,
     /// The committed records of the open bootstrap transaction.
     transaction_records: Vec<VersionedRecord>,
-    /// Offset of the valid bootstrap records.
+    /// The offset at which the bootstrap records were committed; `None` until then.
     bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
     atomic_writes: Vec<(i32, usize)>,
@@ -91,10 +90,10 @@ impl BootstrapAsFormatted {
             .written
             .iter()
             .filter(|record| !is_transaction_marker(record));
-        self.compare(epoch, &written.cloned().collect::<Vec<_>>())
+        self.check_records(epoch, &written.cloned().collect::<Vec<_>>())
     }
 
-    fn compare(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
+    fn check_records(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
         match self.expected.get(&epoch) {
             Some(expected) if !are_as_expected(written, &expected.records) => {
                 Err(Breach::OtherBootstrapRecords {
@@ -124,7 +123,7 @@ impl BootstrapAsFormatted {
                 offset,
                 in_batch: records.len(),
             }),
-            Some(count) => self.compare(epoch, &records[..count]),
+            Some(count) => self.check_records(epoch, &records[..count]),
             None => Ok(()),
         }
     }
@@ -149,7 +148,7 @@ impl BootstrapAsFormatted {
             MetadataRecord::EndTransaction(_) => match self.open_transaction.take() {
                 Some((began_in, began)) => {
                     self.mark_bootstrapped(began)?;
-                    self.compare(began_in, &self.transaction_records)
+                    self.check_records(began_in, &self.transaction_records)
                 }
                 None => Ok(()),
             },
@@ -157,7 +156,6 @@ impl BootstrapAsFormatted {
         }
     }
 
-    /// Handles a record that is not a transaction record.
     fn on_data_record(
         &mut self,
         epoch: i32,
@@ -182,7 +180,7 @@ impl BootstrapAsFormatted {
         let is_atomic = self.open_transaction.is_none() && sets_metadata_version(record);
         if is_atomic && self.atomic_count(epoch).is_some() {
             self.atomic_writes
-                .retain(|(written_in, _)| *written_in != epoch);
+                .retain(|(write_epoch, _)| *write_epoch != epoch);
             return self.mark_bootstrapped(offset);
         }
         Ok(())
@@ -209,7 +207,7 @@ impl BootstrapAsFormatted {
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
     let all_match = written.iter().all(|record| {
-        let is_newer = newer_builds(record).next().is_some();
+        let is_newer = introducing_builds(record).next().is_some();
         let entry = rest.next_if(|next| {
             next.record == record.record && (is_newer || next.version == record.version)
         });

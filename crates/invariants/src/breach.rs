@@ -22,8 +22,7 @@ macro_rules! breaches {
         #[non_exhaustive]
         pub enum Breach {
             $(#[doc = $name] $variant { $($field: $kind),* },)*
-            /// [`Self::ImageDiffers`] on a real node, with the record that differs. It has the same symptom and text, so that a
-            /// transcript fits both kinds of nodes.
+            /// Like [`Self::ImageDiffers`], with the differing record. Used in runs with real Kafka nodes.
             RecordDiffers { offset: i64, difference: String },
         }
 
@@ -69,7 +68,7 @@ macro_rules! breaches {
     };
 }
 
-// Some released variants store a frozen text in place of typed data. Only those fields go through `standard_wording`.
+// Variant and field names are public API. Some fields hold text in the frozen wording, which `standard_wording` converts.
 breaches! {
     ActiveWithoutVersion "active-without-version" { epoch: i32, end_offset: i64 } => (
         "it is active in epoch {epoch}, all that it wrote is committed up to offset {end_offset}, and the committed log \
@@ -224,7 +223,7 @@ breaches! {
     FormatRefused "format-refused" { error: String } => ("the storage tool refuses valid options: {error}");
     FormattedCredential "formatted-credential" { user: String } => ("the credential of {user} is not written");
 
-    // Liveness properties. The variant is the state of the cluster; `unmet` describes the condition that did not hold.
+    // Liveness violations. The variant names the diagnosed cause, and `unmet` describes the condition that did not hold.
     ProcessExits "process-exits" { reason: ExitReason, unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
     ClockBehind "clock-behind" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
     NoActiveController "no-active-controller" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
@@ -236,6 +235,7 @@ breaches! {
     NoProgress "no-progress" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
     LeaderDeposed "leader-deposed" { unmet: String } => ("{unmet}") standard ("{}", standard_wording(unmet));
 
+    // The violation of a custom invariant.
     Own "own-invariant" { what: String } => ("{what}");
     EarlierEpochCommitted "earlier-epoch-committed" { offset: i64, epoch: i32, found: i32 } => (
         "it leads epoch {epoch} with the high watermark {offset}, and the record before that is of epoch {found}");

@@ -7,11 +7,10 @@ use records::NodeId;
 use super::observation::{AdminChange, AdminOutcome, Leadership};
 use super::{Breach, Checker, Context, Observed};
 
-/// A leader must resign if no majority of the voters fetches from it any more, and if an administrator removed it from the
-/// voters.
+/// Checks that a leader resigns when a majority of the voters stops fetching, or when it is removed from the voter set.
 ///
-/// The leader resets its timer when a majority has fetched since the last reset. Two rounds of this timer can therefore
-/// pass before it resigns. A process that was paused also needs time to notice the expired timer.
+/// The leader resets its check-quorum timer once a majority has fetched, so up to two timer periods can pass before it resigns. A paused
+/// process also needs time to notice that the timer has expired.
 #[derive(Clone, Debug, Default)]
 pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
@@ -48,9 +47,12 @@ impl Checker for CheckQuorum {
                 }
                 return Ok(());
             }
-            Observed::Answered { number, answer } => {
+            Observed::Answered {
+                number,
+                answer: outcome,
+            } => {
                 let removal = self.removals.remove(&number);
-                let confirmed = removal.filter(|_| answer == AdminOutcome::Confirmed);
+                let confirmed = removal.filter(|_| outcome == AdminOutcome::Confirmed);
                 self.removed_voters.extend(confirmed);
                 return Ok(());
             }
@@ -72,8 +74,8 @@ impl Checker for CheckQuorum {
             self.overdue.remove(&cx.node);
             return Ok(());
         }
-        let before = self.overdue.get(&cx.node);
-        let count = before.filter(|(last_epoch, _)| *last_epoch == epoch);
+        let previous = self.overdue.get(&cx.node);
+        let count = previous.filter(|(last_epoch, _)| *last_epoch == epoch);
         let count = count.map_or(1, |(_, count)| count + 1);
         self.overdue.insert(cx.node, (epoch, count));
         if count < MAX_OVERDUE_OBSERVATIONS {

@@ -1,4 +1,4 @@
-//! The lists of the built-in checkers.
+//! Lists the built-in checkers, and dispatches events to them.
 
 use records::NodeId;
 
@@ -14,7 +14,7 @@ use super::{
     partitions, reported_features, responses_match_log, single_leader, versions_allowed,
 };
 
-/// A checker, and whether it has compared anything.
+/// A checker with its coverage, which records whether the run has exercised the check.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TrackedChecker<C> {
     pub(crate) checker: C,
@@ -43,7 +43,7 @@ macro_rules! checkers {
         }
 
         impl $group {
-            /// Each checker, the input that it needs, and whether it has compared anything.
+            /// Returns each checker with a description of its required input, and its coverage.
             pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Coverage)> {
                 vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.coverage),)*]
             }

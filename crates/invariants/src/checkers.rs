@@ -35,8 +35,8 @@ pub struct Invariants {
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<PedanticChecks>,
     pub(crate) reports: Reports,
-    /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
-    nodes: BTreeSet<NodeId>,
+    /// The nodes that have started at least once.
+    started_nodes: BTreeSet<NodeId>,
     replaced_disks: BTreeSet<NodeId>,
 }
 
@@ -50,7 +50,6 @@ impl Checkers {
     }
 }
 
-/// A custom invariant that the caller has added.
 #[derive(Clone, Debug)]
 struct CustomChecker {
     /// The initial state of the invariant, which is restored when all disks are replaced.
@@ -161,19 +160,19 @@ impl Invariants {
         &self.reports.remarks.process_exits
     }
 
-    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 go to [`Remarks::exits`], so that stored runs keep their hashes.
+    /// The nodes whose exit, disk and snapshot violations are excluded from the run hash and recorded in [`Remarks::exits`].
     #[doc(hidden)]
     pub fn unhashed_nodes_mut(&mut self) -> &mut BTreeSet<NodeId> {
         &mut self.reports.unhashed_nodes
     }
 
-    /// Records that a circumstance of the whole cluster holds from now on.
+    /// Records that a cluster-wide precondition of a known failure holds from `now` on.
     #[doc(hidden)]
     pub fn begin_circumstance(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.begin(now, circumstance);
     }
 
-    /// Records that a circumstance of the whole cluster no longer holds.
+    /// Records that a cluster-wide precondition of a known failure no longer holds.
     #[doc(hidden)]
     pub fn end_circumstance(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.end(now, circumstance);
@@ -245,7 +244,7 @@ impl Invariants {
         }
     }
 
-    /// Records that a wait or an expectation has tested the liveness property `id`.
+    /// Records that a scenario has tested the liveness property `id`.
     #[doc(hidden)]
     pub fn record_liveness_check(&mut self, id: &str) {
         let mut ids = LIVENESS_PROPERTIES.iter().map(|property| property.id);
@@ -273,14 +272,14 @@ impl Invariants {
             .find_map(|(other_id, input)| (other_id == id).then_some(input))
     }
 
-    /// [`Self::violations`], and then the [unhashed violations](Remarks::exits).
+    /// Returns [`Self::violations`], followed by the [violations that the run hash excludes](Remarks::exits).
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
         self.violations().iter().chain(&self.reports.remarks.exits)
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
     pub fn effect_check_counts(&self) -> (u64, u64) {
-        self.checkers.history().exact_checks()
+        self.checkers.history().effect_check_counts()
     }
 
     /// Adds a custom invariant, which receives all later observations.
@@ -377,8 +376,7 @@ impl Invariants {
         !self.custom.is_empty() || self.logs.begins_at_zero()
     }
 
-    /// Like [`Self::needs_checkpoint_records`], for the snapshot with this end offset and these encoded records. A snapshot that is
-    /// known to be correct needs no decoding.
+    /// Whether the snapshot that ends at `end` must be decoded, because its encoded records `values` are not enough to check it.
     pub fn needs_records_of_checkpoint(
         &mut self,
         end: i64,
@@ -396,12 +394,14 @@ impl Invariants {
                 if let Some(pedantic) = &mut self.pedantic {
                     pedantic.on_process_start(observation.node);
                 }
-                self.nodes.insert(observation.node);
+                self.started_nodes.insert(observation.node);
                 self.replaced_disks.remove(&observation.node);
             }
             Observed::DiskReplaced => {
                 self.replaced_disks.insert(observation.node);
-                if !self.nodes.is_empty() && self.nodes.is_subset(&self.replaced_disks) {
+                if !self.started_nodes.is_empty()
+                    && self.started_nodes.is_subset(&self.replaced_disks)
+                {
                     self.reports.remarks.checked = self.checked_ids();
                     if !self.logs.committed().is_empty() {
                         self.skip(Skip::NewCluster);

@@ -6,8 +6,7 @@ use records::control::{ControlRecord, VotersRecord};
 
 use super::{Breach, Checker, Context, Coverage, Observed};
 
-/// The voter set in a snapshot must be the one that applies at its end offset. A replica that starts from this snapshot has no other
-/// information about the voters.
+/// Compares the voter set in each new snapshot with the last voter set committed before its end offset.
 #[derive(Clone, Debug, Default)]
 pub struct CheckpointVoters {
     /// The committed voter sets, with their offsets.
@@ -56,13 +55,13 @@ impl CheckpointVoters {
         };
         coverage.mark();
         match voters.map(members) {
-            Some(found) if found == *expected => Ok(()),
-            Some(found) => {
+            Some(actual) if actual == *expected => Ok(()),
+            Some(actual) => {
                 let ids =
                     |members: &Members| -> Vec<i32> { members.iter().map(|(id, _)| *id).collect() };
                 Err(Breach::SnapshotVoters {
                     end: end_offset,
-                    found: ids(&found),
+                    found: ids(&actual),
                     offset: *voters_offset,
                     expected: ids(expected),
                 })

@@ -74,7 +74,7 @@ fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Resu
     let mut offset = from;
     while offset < end {
         if let Some(range) = logs.committed_range_at(offset) {
-            // Before the start of the log, a snapshot covers the batches.
+            // Batches before the log start offset are covered by a snapshot.
             let snapshot_end = || {
                 Some(range.prefix(log.start_offset())?.last().next_offset())
                     .filter(|end| *end > offset)

@@ -51,7 +51,7 @@ impl Deref for CommittedBatch {
 }
 
 /// The batches that end at `offset` or later.
-pub(super) fn from_offset(log: &[CommittedBatch], offset: i64) -> &[CommittedBatch] {
+pub(super) fn batches_from(log: &[CommittedBatch], offset: i64) -> &[CommittedBatch] {
     &log[partition_point_near_end(log, |batch| batch.last_offset() < offset)..]
 }
 
@@ -68,10 +68,10 @@ fn decode_records(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
     values.map_while(|value| Schemas::Declared.decode(&value).ok())
 }
 
-/// The custom Kafka builds that may have added the version of this record.
-pub(crate) fn newer_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
+/// The custom Kafka builds that may have introduced this record's version.
+pub(crate) fn introducing_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
     let kind = record.record.kind();
-    // Kafka also writes and reads a version that no schema declares.
+    // A version that no release's schema declares can come from any build, because Kafka does not reject undeclared versions.
     let is_unknown = move || {
         let mut version_ranges = Line::ALL
             .into_iter()

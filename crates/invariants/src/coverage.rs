@@ -22,14 +22,14 @@ impl Coverage {
     }
 }
 
-/// Hides the mark from state fingerprints, because it does not affect the rest of a run.
+/// Omits the flag, because `Debug` output is hashed to compare simulation states, and coverage does not affect a run.
 impl fmt::Debug for Coverage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("_")
     }
 }
 
-/// A comparison that the observer or a node makes. The checker receives only its failures, so its coverage is reported separately.
+/// A check that runs outside this crate. Its checker receives only failures, so coverage must be reported separately.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Comparison {

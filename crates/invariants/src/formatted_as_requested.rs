@@ -8,8 +8,6 @@ use super::observation::FormattedDisk;
 use super::{Breach, Checker, Context, Observed};
 
 /// The storage tool must write all requested voters, and the default level of each feature for which no other level was requested.
-///
-/// The tests of the tool compare its files with those of Kafka's tool byte by byte. This invariant sees the files of every run.
 #[derive(Clone, Debug, Default)]
 pub struct FormattedAsRequested;
 

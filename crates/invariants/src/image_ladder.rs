@@ -22,8 +22,8 @@ pub(crate) type TransactionsAreHidden = ImageChecker<TXN_1>;
 pub(crate) type StableStateIsCommitted = ImageChecker<BOOT_2>;
 pub(crate) type ImagesMatchLog = ImageChecker<SNAP_3>;
 
-/// The invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three use the same two replays: one with Kafka's rules and
-/// the same types as the nodes, and one into a plain map.
+/// Checks the invariant that `K` selects: TXN-1 (1), BOOT-2 (2) or SNAP-3 (3). All three compare a node with two independent replays of
+/// the log: one into a `MetadataImage`, and one into a flat map (`PlainState`).
 #[derive(Clone, Debug, Default)]
 pub struct ImageChecker<const K: u8>;
 
@@ -98,7 +98,7 @@ impl<const K: u8> ImageChecker<K> {
         let replays = logs.replays();
         let offset = view.offset;
         // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
-        if K == BOOT_2 && view.rules.release.is_jars() && replays.has_had_tokens() {
+        if K == BOOT_2 && view.rules.release.is_jars() && replays.has_token_records() {
             return Ok(());
         }
         let result = replays.result_at(view);
@@ -106,8 +106,7 @@ impl<const K: u8> ImageChecker<K> {
             result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
         );
         match (K, result) {
-            // The active controller has replayed the end of its own transaction before the first part is committed, so
-            // its stable state may be from inside it.
+            // Only published images are checked. The active controller's stable offset may lie inside its own transaction.
             (TXN_1, Some(ReplayResult::InsideTransaction))
                 if logs.pruned_epoch_at(offset).is_none() =>
             {

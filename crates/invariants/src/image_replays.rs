@@ -8,7 +8,7 @@ use image::{Delta, Dialect, MetadataImage};
 use records::metadata::MetadataRecord;
 use releases::SupportedConfigs;
 
-use super::content::{CommittedBatch, from_offset};
+use super::content::{CommittedBatch, batches_from};
 use super::observation::{Observed, ObservedImage};
 use super::offset_map::OffsetMap;
 use super::plain_state::PlainHistory;
@@ -29,20 +29,17 @@ pub(super) enum ReplayResult {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain_history: PlainHistory,
-    /// The hashes of the images that match a plain state, each with the index of that state. This avoids repeated comparisons, because
-    /// most nodes have the same images.
+    /// The pairs of image hash and plain state index that are known to match, and need no further comparison.
     verified_images: BTreeSet<(u64, usize)>,
     /// How the last observed image differs from the expected metadata.
     difference: Option<String>,
-    /// Caches the differing record by the difference of the two hashes. A hash is a sum over entries, so that key stays
-    /// the same while the same records differ.
+    /// Caches the description of the differing record. The key is the expected hash minus the actual hash, which is constant while the
+    /// same records differ, because an image hash is a sum over its entries.
     differing_records: BTreeMap<u64, Option<String>>,
-    /// Whether comparisons are disabled. Nodes may have loaded records that are not in the log, as releases up to
-    /// 4.2 do with the zero checkpoint of a newer tool. Or the log has a config that some releases drop, so that an image depends on
-    /// which release wrote the underlying snapshot.
+    /// Whether comparisons are disabled because the log does not determine the image. This happens if a node loads records that are not
+    /// in the log, or if the log has a config that some releases drop.
     is_disabled: bool,
-    /// Whether a node has run real Kafka jars. Failures are then attributed by their differing record, even on modelled
-    /// nodes.
+    /// Whether any node runs real Kafka. If so, every mismatch is reported with the differing record.
     has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
     pub(super) verified_snapshot: Option<i64>,
@@ -56,13 +53,13 @@ struct ImageReplay {
     pre_transaction: Option<MetadataImage>,
     /// The hash of the image after each record.
     hashes: OffsetMap<u64>,
-    /// The replays of shared batches, which have the hashes for their own offsets.
+    /// The cached replays of imported log ranges, each with the hashes for its range.
     shared: Vec<Arc<ImageReplay>>,
     /// The offset after the last replayed batch.
     next_offset: i64,
     /// Whether a replayed config is one that some releases drop.
     has_unsupported_config: bool,
-    has_had_tokens: bool,
+    has_token_records: bool,
 }
 
 impl ImageReplays {
@@ -82,15 +79,16 @@ impl ImageReplays {
         Some(hash.map_or(ReplayResult::InsideTransaction, ReplayResult::Hash))
     }
 
-    /// How the last observed image differs: from the plain state if it has the hash of the replay, and otherwise, for a real node, from
-    /// the replay.
+    /// Describes how the last observed image differs from the expected metadata; `None` if no difference was identified.
     pub(super) fn difference(&self) -> Option<&str> {
         self.difference.as_deref()
     }
 
     /// Whether a delegation token was replayed.
-    pub(super) fn has_had_tokens(&self) -> bool {
-        self.by_release.values().any(|replay| replay.has_had_tokens)
+    pub(super) fn has_token_records(&self) -> bool {
+        self.by_release
+            .values()
+            .any(|replay| replay.has_token_records)
     }
 
     /// The plain states; `None` if a comparison is impossible.
@@ -187,7 +185,7 @@ impl ImageReplays {
         self.difference = self
             .plain_history
             .state(committed, index)
-            .difference_of_image(view.image);
+            .image_difference(view.image);
         if self.difference.is_none() {
             self.verified_images.insert((view.hash, index));
         }
@@ -195,7 +193,6 @@ impl ImageReplays {
 }
 
 impl ImageReplay {
-    /// Replays the new committed batches.
     fn catch_up(
         &mut self,
         committed: &[CommittedBatch],
@@ -212,7 +209,7 @@ impl ImageReplay {
     }
 
     fn apply_new_batches(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
-        for batch in from_offset(committed, self.next_offset) {
+        for batch in batches_from(committed, self.next_offset) {
             self.apply_batch(batch, dialect);
             self.next_offset = batch.next_offset();
         }
@@ -244,7 +241,7 @@ impl ImageReplay {
         );
         self.next_offset = range.last().next_offset();
         self.has_unsupported_config |= range_replay.has_unsupported_config;
-        self.has_had_tokens |= range_replay.has_had_tokens;
+        self.has_token_records |= range_replay.has_token_records;
         self.shared.push(range_replay);
     }
 
@@ -258,7 +255,7 @@ impl ImageReplay {
                 self.has_unsupported_config |=
                     !SupportedConfigs::in_every_release(config.resource_type, &config.name);
             }
-            self.has_had_tokens |= matches!(record.record, MetadataRecord::DelegationToken(_));
+            self.has_token_records |= matches!(record.record, MetadataRecord::DelegationToken(_));
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => {
                     self.pre_transaction = Some(self.image.clone());

@@ -21,20 +21,21 @@ use crate::observation::ObservedImage;
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Inspection<'a> {
-    /// A leader whose release must first commit a record of its own epoch has a new high watermark.
+    /// A leader's high watermark advanced. Reported only for releases in which a leader must first commit a record of its own epoch.
     Committed { offset: i64, epoch: i32 },
-    /// A running process after one of its events.
+    /// A process has handled an event.
     Event {
         now: Time,
         node: NodeView<'a>,
         /// The epoch in which its controller was active before the event.
+        #[deprecated = "RENAME previous_active_epoch"]
         claimed: Option<i32>,
         /// Its latest durable snapshot.
         snapshot: Option<OffsetAndEpoch>,
         /// Whether a disk fault or an unexpected error was injected.
         has_injected_error: bool,
     },
-    /// A process without a disk fault, once in each [`PERIOD`] in which it is not paused.
+    /// Reported once per [`PERIOD`] for each process that is not paused and has no disk fault.
     Periodic {
         node: NodeView<'a>,
         /// The ids of the voters in its files, sorted.
@@ -64,12 +65,14 @@ pub enum Inspection<'a> {
         number: u32,
         /// The full controller request; `None` if the request is not for the quorum controller.
         request: Option<&'a ControllerRequest>,
-        /// The receiver, if nothing else can change its metadata now.
+        /// The receiving controller; `None` unless it is idle, so that only this request can change its metadata.
+        #[deprecated = "RENAME idle_controller"]
         idle: Option<&'a ActiveController<'a>>,
     },
     /// The request has completed or failed.
     Received {
         number: u32,
+        #[deprecated = "RENAME response"]
         reply: Option<Reply<'a>>,
         /// Whether the client gave up on a request that may still reach the controller.
         is_lost: bool,
@@ -82,19 +85,19 @@ pub enum Inspection<'a> {
         end: i64,
         /// The encoded metadata records.
         values: &'a [Vec<u8>],
-        /// The releases that must read it if they support its feature levels.
+        /// The releases that must be able to load the snapshot if they support its feature levels.
         readers: &'a [Rules],
     },
 }
 
-/// A process that has exited without being stopped or has refused to start, with the evidence that can excuse it.
+/// An unrequested process exit or a failed start, with the facts that decide whether it is expected.
 #[derive(Clone, Debug)]
 pub struct Exit {
     pub reason: ExitReason,
     pub description: String,
     pub is_refused_start: bool,
     pub damage: BTreeSet<Damage>,
-    /// Whether the committed log or its own files have a feature level that is too new for its release.
+    /// Whether the committed log or the node's files have a feature level that is too new for the node's release.
     pub has_too_new_level: bool,
     /// Whether the quorum was unavailable so recently that the process had no time to retry.
     pub had_outage: bool,
@@ -113,7 +116,7 @@ pub enum Damage {
     Election,
     /// Another file was changed, added or removed.
     Content,
-    /// The files come from elsewhere, and may be unreadable or belong to another node.
+    /// The files were imported from outside the simulation, and may be unreadable or belong to another node.
     Imported,
     /// Imported files have replaced the files on which the node had run.
     Rewound,
@@ -139,12 +142,13 @@ pub struct ActiveController<'a> {
     pub epoch: i32,
     pub state: ControllerState,
     pub config: &'a ServerConfig,
-    /// The offset of its last change that no request has caused. A modelled controller makes none in runs without brokers.
+    /// The offset of the last change made by a periodic task and not by a request; `None` if there was none.
     pub last_periodic_change: Option<i64>,
 }
 
 /// The response of a controller that is still active.
 #[derive(Clone, Copy, Debug)]
+#[deprecated = "RENAME ObservedResponse"]
 pub struct Reply<'a> {
     /// The request as a command of a scenario.
     pub command: &'a str,

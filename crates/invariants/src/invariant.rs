@@ -91,7 +91,7 @@ pub trait CustomInvariant: Invariant + fmt::Debug + Send + Sync {
         self.copied()
     }
 
-    /// The released name of [`Self::clone_box`]. It stays the required method, because existing implementations define it.
+    /// The former name of [`Self::clone_box`]. It remains the required method for backward compatibility.
     #[doc(hidden)]
     fn copied(&self) -> Box<dyn CustomInvariant>;
 }

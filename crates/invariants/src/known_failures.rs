@@ -1,7 +1,7 @@
 //! The table of Kafka's known failures. A failure that matches no row is new.
 //!
-//! A row with a fix explains a failure only if the failure disappears with that fix. A row without one explains it if its
-//! circumstances held for that node at that time.
+//! A row that lists bugs matches a failure only if the failure disappears when the model runs with the bug fixed. Any other row matches
+//! if its preconditions held. A finding is a failure that kraftsim has discovered in Kafka.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,7 @@ pub enum Circumstance {
     Reformat,
     /// A replica that has just responded to `BeginQuorumEpoch` was removed from the voters.
     Removal,
-    /// The process knows that its log holds the voters.
+    /// The process has read a voter set from its log.
     VoterSetInLog,
     /// The voters do not come from a static configuration, or the process knows no voters.
     DynamicVoters,
@@ -49,7 +49,7 @@ pub enum Circumstance {
     LostUnsyncedTail,
     /// A node that leads or has led the epoch of the process, or a later one, is not among the voters in its files.
     LeaderOutsideVoters,
-    /// Releases of more than one line have run.
+    /// The run has used more than one minor version of Kafka.
     MixedReleases,
     /// A stopped non-voting controller is still registered, and does not support an awaited feature level.
     RetiredController,
@@ -77,8 +77,7 @@ pub struct KnownFailure {
     pub needs: &'static [Circumstance],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
-    /// If all circumstances of any group hold, run hashes and the verdicts of version 1 scenarios omit the exit, for
-    /// compatibility.
+    /// Sets of preconditions. If any set holds, run hashes and version 1 scenarios ignore the exit, for backward compatibility.
     unhashed_if: &'static [&'static [Circumstance]],
 }
 
@@ -185,7 +184,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
     bugs(&["REFUSED-UPGRADE"]).symptoms(&[&[WrongResponse, WrongResult, FeatureChangePending]]),
-    // The fix adds a sync to every start, and so changes every run.
+    // A rerun alone cannot confirm this bug, because its fix adds a sync at startup and so changes every run.
     bugs(&["UNSYNCED-TAIL"]).symptoms(&[LOST_RECORDS, DIVERGED_METADATA]).needs(&[LostUnsyncedTail]),
     bugs(&["KAFKA-12619"]).symptoms(&[LOST_RECORDS, DIVERGED_METADATA, &[HighWatermarkDecreased]]),
     bugs(&["VOTERS-AFTER-CHECKPOINT"]).symptoms(&[WRONG_VOTERS, &[NoActiveController]]),
@@ -330,7 +329,7 @@ pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
     })
 }
 
-/// Whether the batches from index `first` on begin [`Circumstance::ClearedElrAfterDeletion`].
+/// Whether a batch at index `first` or later clears the ELRs of all topics after a topic deletion.
 pub(crate) fn clears_elr_after_deletion(log: &[CommittedBatch], first: usize) -> bool {
     let records = |from: usize| {
         log[from..]

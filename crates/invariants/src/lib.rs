@@ -1,4 +1,4 @@
-//! The invariants. They must hold in every simulated world, and are checked after every event.
+//! The invariants that a simulation checks after every event.
 //!
 //! The observer reports the events of the world as [`Observation`]s, one by one. Each invariant receives all of them,
 //! stores the data that it needs, and returns a [`Violation`] or nothing. The work is proportional to the number of
@@ -30,11 +30,11 @@
 //! | TOOL-1 | [`formatted_as_requested`] | |
 //! | TXN-1 | [`image_ladder`] | |
 //!
-//! No single event can violate LDR-3 and LIVE-1 to LIVE-4. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
-//! Each [`StrictProperty`] is checked only on request. LIN-1 to LIN-3 share `history` and the [`controller_model`], TOOL-2 has the
-//! [`format_model`], and the others are in `strict`.
+//! LDR-3 and LIVE-1 to LIVE-4 are [liveness properties](LIVENESS_PROPERTIES), which are checked by waiting for a condition with a
+//! timeout. Each [`StrictProperty`] is checked only on request. LIN-1 to LIN-3 use the [`controller_model`], and TOOL-2 the
+//! [`format_model`].
 //!
-//! An invariant reports every violation, even one that a known bug of Kafka causes. The search matches it against [`known_failures`].
+//! Violations that known Kafka bugs cause are reported too. Callers can match them against [`known_failures`].
 //!
 //! DUR-1 does not cover batches that a process finds in its log, because Kafka does not sync them. The previous
 //! process may have died between the write and the sync of a batch. The recovery reads the batch without syncing it

@@ -1,5 +1,4 @@
-//! Guesses the known cause of a violation in a run with real nodes. A rerun cannot confirm the guess, so it does not
-//! excuse the violation.
+//! Suggests known bugs as causes of a violation on real Kafka nodes. The suggestion is unconfirmed, so the run still fails.
 
 use node::ExitReason;
 use raft::Assertion;
@@ -76,8 +75,7 @@ const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
     ("LIVE-5/raft-spins", &["KAFKA-21657"]),
 ];
 
-/// Signature prefixes that indicate a bug only under a precondition: the prefix, the precondition and the bug. The first matching row
-/// applies.
+/// Rows of signature prefix, required precondition and bug. The first matching row applies.
 #[rustfmt::skip]
 const CONDITIONAL_SIGNATURES: &[(&str, Circumstance, &str)] = &[
     ("LIVE-3/node-behind", Circumstance::RemovedLeader, "TIMED-OUT-REMOVAL"),
@@ -156,7 +154,7 @@ pub fn likely_causes(
     }
     let exit = violation.breach.exit_reason();
     let circumstances = remarks.circumstances_at(violation.at, exit);
-    // No model has KAFKA-20247, so its circumstance includes the release.
+    // No modelled release has KAFKA-20247, so `is_present` does not apply. Its precondition already checks the release.
     if let Some((.., name)) = CONDITIONAL_SIGNATURES
         .iter()
         .find(|(pattern, precondition, name)| {
@@ -173,7 +171,7 @@ pub fn likely_causes(
     let exit = throw_site
         .map(|(_, assertion)| ExitReason::Assertion(*assertion))
         .or(exit);
-    // Kafka refuses a level that is too old in the same place as one that is too new.
+    // Kafka throws from the same method whether a level is too old or too new.
     let is_too_old = exit == Some(ExitReason::LevelTooNew)
         && circumstances.contains(&Circumstance::OldFirstLevel);
     let exit = if is_too_old {

@@ -16,8 +16,7 @@ use super::{Breach, Checker, Context, Coverage, Observed};
 pub struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
     batches: Vec<BatchDigest>,
-    /// Ranges of imported batches, in the order of their observation. If a position is also in `batches`, that entry is the earlier
-    /// one.
+    /// Ranges of imported batches, in observation order. An entry in `batches` for the same position takes precedence.
     ranges: Vec<ObservedRange>,
 }
 
@@ -34,7 +33,7 @@ struct BatchDigest {
     position: (i64, i32),
     /// The first node that had the batch.
     node: NodeId,
-    identity: u64,
+    hash: u64,
     /// The digest of this batch and all earlier ones; 0 if the log does not begin at offset 0.
     prefix: u64,
 }
@@ -44,7 +43,7 @@ impl BatchDigest {
         BatchDigest {
             position: (stored.batch.last_offset(), stored.batch.leader_epoch()),
             node,
-            identity: batch_hash(&stored.batch),
+            hash: batch_hash(&stored.batch),
             prefix: if starts_at_zero { stored.prefix } else { 0 },
         }
     }
@@ -82,11 +81,11 @@ impl LogMatching {
         new: BatchDigest,
         coverage: &mut Coverage,
     ) -> Result<(), Breach> {
-        let is_forgotten = |batch: &BatchDigest| batch.position.0 < logs.pruned_before();
-        if self.batches.first().is_some_and(is_forgotten) {
-            self.batches.retain(|batch| !is_forgotten(batch));
+        let is_pruned = |batch: &BatchDigest| batch.position.0 < logs.pruned_before();
+        if self.batches.first().is_some_and(is_pruned) {
+            self.batches.retain(|batch| !is_pruned(batch));
         }
-        if is_forgotten(&new) {
+        if is_pruned(&new) {
             return Ok(());
         }
         let Some(first) = self.find_or_insert(new) else {
@@ -94,7 +93,7 @@ impl LogMatching {
         };
         coverage.mark();
         let prefixes_differ = new.prefix != 0 && first.prefix != 0 && new.prefix != first.prefix;
-        if first.identity == new.identity && !prefixes_differ {
+        if first.hash == new.hash && !prefixes_differ {
             return Ok(());
         }
         Err(Breach::LogsDiffer {
@@ -102,12 +101,11 @@ impl LogMatching {
             second: new.node,
             offset: new.position.0,
             epoch: new.position.1,
-            earlier: first.identity == new.identity,
+            earlier: first.hash == new.hash,
         })
     }
 
-    /// Handles the shared batches that were just appended to a node's log. It compares only the batches at which a difference can
-    /// begin.
+    /// Checks the imported range that was just appended to the log of `node`, at the offsets where logs can start to diverge.
     pub(super) fn observe_shared(
         &mut self,
         logs: &Logs,
@@ -153,9 +151,8 @@ impl LogMatching {
     }
 }
 
-/// The offsets to compare, among the positions that both ranges have from `offset` on: the start of each run of equal batches, and the
-/// first position with different batches. The offset after a run is included too, because from there on the comparison may be with a
-/// third log, whose prefix is known.
+/// Returns the offsets, from `offset` on, at which two ranges can start to diverge: the start of each run of equal batches, the offset
+/// after each run, and the first position with different batches.
 fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
     let mut offsets = Vec::new();
     while let (Some(first), Some(other)) = (first.suffix(offset), other.suffix(offset)) {

@@ -1,8 +1,7 @@
 //! The batches in the log of every replica, and the committed batches.
 //!
-//! An idle quorum writes two no-op records in each second. They are pruned some time after a snapshot covers them on every
-//! node, so the memory of the invariants does not grow with time. All other batches stay, and so do the epochs of the
-//! pruned ones. Only their timestamps cannot be compared any more, except by LOG-2 in logs that begin at offset 0.
+//! An idle quorum writes two no-op records per second. To bound memory use, no-op batches are pruned once a snapshot covers them on every
+//! node. Only their epochs are kept.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -11,7 +10,7 @@ use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
 pub use super::content::batch_hash;
-use super::content::{CommittedBatch, from_offset, is_no_op};
+use super::content::{CommittedBatch, batches_from, is_no_op};
 use super::image_replays::ImageReplays;
 use super::observation::{Observation, Observed};
 use super::offset_map::OffsetMap;
@@ -35,7 +34,7 @@ pub struct Logs {
     committed_ranges: Vec<SharedBatches>,
     /// The epochs of the pruned no-op records.
     pruned_epochs: OffsetMap<i32>,
-    forgotten_before: i64,
+    pruned_before: i64,
     committed_end: i64,
     imported_end: i64,
     replays: ImageReplays,
@@ -58,7 +57,7 @@ impl Logs {
 
     /// The committed batch that contains `offset`.
     pub fn committed_at(&self, offset: i64) -> Option<&Batch> {
-        match from_offset(&self.committed, offset).first() {
+        match batches_from(&self.committed, offset).first() {
             Some(next) if next.base_offset() <= offset => Some(next),
             _ => {
                 let range = self.committed_range_at(offset)?;
@@ -67,7 +66,7 @@ impl Logs {
         }
     }
 
-    /// The committed shared batches around `offset`.
+    /// The committed range of imported batches that contains `offset`.
     pub(super) fn committed_range_at(&self, offset: i64) -> Option<&SharedBatches> {
         let ranges = &self.committed_ranges;
         let range =
@@ -101,9 +100,9 @@ impl Logs {
         self.pruned_epochs.at(offset)
     }
 
-    /// Before this offset, batches of no-op records can be missing, among the committed ones and in each log.
+    /// The offset below which no-op batches may have been pruned.
     pub fn pruned_before(&self) -> i64 {
-        self.forgotten_before
+        self.pruned_before
     }
 
     /// The highest high watermark so far.
@@ -111,8 +110,7 @@ impl Logs {
         self.committed_end
     }
 
-    /// The end of the newest snapshot that a process found at startup. If it is beyond [`Self::committed_end`], an earlier cluster
-    /// committed it, and a replica can fetch it before the current cluster has a high watermark.
+    /// The highest end offset of a snapshot found at startup. It exceeds [`Self::committed_end`] if an imported cluster committed more.
     pub(super) fn imported_end(&self) -> i64 {
         self.imported_end
     }
@@ -132,7 +130,7 @@ impl Logs {
         &self.replays
     }
 
-    /// Handles an observation, and returns the number of committed batches before it.
+    /// Applies an observation, and returns the index of the first newly committed batch.
     pub(super) fn observe(&mut self, observation: &Observation<'_>) -> usize {
         let log = self.replicas.entry(observation.node).or_default();
         match observation.what {
@@ -191,10 +189,10 @@ impl Logs {
         let end = ends
             .fold(self.committed_end, i64::min)
             .saturating_sub(KEPT_RECORDS);
-        if end < self.forgotten_before + KEPT_RECORDS {
+        if end < self.pruned_before + KEPT_RECORDS {
             return;
         }
-        let from = std::mem::replace(&mut self.forgotten_before, end);
+        let from = std::mem::replace(&mut self.pruned_before, end);
         for batch in prune_no_ops(&mut self.committed, |batch| batch, from..end) {
             self.pruned_epochs.push(
                 batch.base_offset()..batch.next_offset(),
@@ -202,9 +200,9 @@ impl Logs {
             );
         }
         for log in self.replicas.values_mut() {
-            // LOG-1 has not compared the later batches yet.
+            // Keep the batches above the replica's high watermark, which are still to be compared with the committed log.
             let end = end.min(log.high_watermark.unwrap_or(0));
-            let from = std::mem::replace(&mut log.forgotten_before, end);
+            let from = std::mem::replace(&mut log.pruned_before, end);
             prune_no_ops(&mut log.entries, |entry| &entry.batch, from..end);
         }
     }

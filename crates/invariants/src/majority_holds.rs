@@ -5,8 +5,7 @@ use records::NodeId;
 use super::inspection::Inspection;
 use super::{Breach, Checker, Context, Observed};
 
-/// Records that a leader treats as committed must be in the logs of a majority of the current voters. DUR-1 checks
-/// that they were durable there.
+/// Checks that a majority of the current voters has the records that a leader treats as committed.
 #[derive(Clone, Debug, Default)]
 pub struct MajorityHolds;
 
@@ -29,6 +28,7 @@ impl Checker for MajorityHolds {
                 .replica(**id)
                 .is_some_and(|log| log.end_offset() >= offset)
         };
+        // `at_home` lists the voters whose disks still have the directory id from the voter set.
         let current_voters = voters.at_home;
         let replica_count = current_voters.iter().filter(has_offset).count();
         if replica_count > voters.count / 2 {

@@ -3,8 +3,7 @@
 use super::observation::ElectionState;
 use super::{Breach, Checker, Context, Observed};
 
-/// After every event, the durable files of a process must match its memory: its epoch, the leader, its vote, and the end of its log.
-/// Otherwise the next process on this disk contradicts the messages of this one.
+/// Checks that the epoch, the leader, the vote and the log end offset of a process are the same in memory and on disk.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryIsStored;
 
@@ -17,6 +16,7 @@ impl Checker for MemoryIsStored {
 
     #[inline]
     fn check(&mut self, cx: &mut Context<'_>, event: &Observed<'_>) -> Result<(), Breach> {
+        // `Beliefs` carries the election state as held in memory and as stored on disk.
         let Observed::Beliefs { memory, files } = *event else {
             return Ok(());
         };

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{CommittedBatch, from_offset, sets_metadata_version};
+use super::content::{CommittedBatch, batches_from, sets_metadata_version};
 use super::logs::Logs;
 use super::observation::SnapshotContent;
 use super::{Breach, Checker, Context, Coverage, Observed};
@@ -28,7 +28,6 @@ pub struct MetadataVersionFirst {
     pending_activations: BTreeMap<NodeId, (i32, i64)>,
 }
 
-/// The effects of an open transaction.
 #[derive(Clone, Debug, Default)]
 struct OpenTransaction {
     has_version: bool,
@@ -66,7 +65,7 @@ impl Checker for MetadataVersionFirst {
             }
             Observed::HighWatermark(_) => self.check_activation(cx.logs, cx.node, cx.coverage),
             Observed::Appended(batch) => {
-                // Another epoch has taken the offsets of records that were never appended.
+                // Drop a pending activation if a later epoch has written at the offsets of its records.
                 let is_superseded = |(epoch, end): &(i32, i64)| {
                     batch.leader_epoch() > *epoch && batch.base_offset() < *end
                 };
@@ -80,8 +79,7 @@ impl Checker for MetadataVersionFirst {
                 Ok(())
             }
             Observed::Truncated(_) => {
-                // The node has lost the records of its activation, or will lose them. A later write is not its first
-                // one any more.
+                // A truncation removes the records of a pending activation, so there is nothing left to check.
                 self.pending_activations.remove(&cx.node);
                 Ok(())
             }
@@ -115,18 +113,18 @@ impl MetadataVersionFirst {
         if high_watermark.is_none_or(|high_watermark| high_watermark < end_offset) {
             return Ok(());
         }
-        // The batches below this high watermark are observed immediately after it.
-        let unobserved = from_offset(logs.committed(), self.next_offset);
+        // The `Committed` events for this high watermark have not been delivered yet, so look ahead in the log.
+        let unobserved = batches_from(logs.committed(), self.next_offset);
         let has_pending_version = self
             .transaction
             .as_ref()
             .is_some_and(|transaction| transaction.has_version);
-        let is_version_imminent = unobserved
+        let has_unobserved_version = unobserved
             .iter()
             .any(|batch| sets_version(batch) || has_pending_version && ends_transaction(batch));
         self.pending_activations.remove(&node);
         coverage.mark();
-        if is_version_imminent || self.has_version_on(node) {
+        if has_unobserved_version || self.has_version_on(node) {
             return Ok(());
         }
         Err(Breach::ActiveWithoutVersion { epoch, end_offset })
@@ -210,7 +208,6 @@ mod tests {
         }
     }
 
-    /// One node appends and commits these batches.
     fn commit(
         batches: &[&[VersionedRecord]],
     ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
@@ -257,9 +254,8 @@ mod tests {
         assert_eq!(aborted.1, Ok(()), "aborted records are ignored");
     }
 
-    /// Only the snapshot has the records before the start of such a log.
     #[test]
-    fn a_log_whose_beginning_was_deleted() {
+    fn the_snapshot_must_set_the_version_if_the_log_prefix_is_deleted() {
         for (content, is_valid) in [
             (SnapshotContent::WithMetadataVersion, true),
             (SnapshotContent::WithoutMetadataVersion, false),

@@ -52,14 +52,13 @@ pub enum Observed<'a> {
     LogStart(i64),
     /// The high watermark changed.
     HighWatermark(i64),
-    /// A batch was committed: a high watermark covers it for the first time. Batches are reported in the order of
-    /// their offsets.
+    /// A high watermark covers this batch for the first time. Batches are reported in offset order.
     Committed(&'a CommittedBatch),
     /// A controller completed its activation.
     Activated(&'a ObservedActivation),
     /// The controller loaded a snapshot of committed records. The value says whether it sets metadata.version.
     SnapshotLoaded(SnapshotContent),
-    /// A snapshot that counts as committed contained records that are in no log.
+    /// A node loaded the bootstrap records of the zero checkpoint as committed, although they are in no log.
     RecordsFromZeroCheckpoint,
     /// The high watermark of a leader changed.
     Commits {
@@ -108,7 +107,7 @@ pub enum Observed<'a> {
     Responded { number: u32, response: &'a Response },
     /// A client received the finalized features from a node.
     ToldFeatures {
-        /// The offset up to which the node knew the metadata; `None` if it did not know them.
+        /// The finalized features epoch, which is a log offset; `None` if the node has not loaded metadata.
         epoch: Option<i64>,
         /// The levels without kraft.version.
         levels: &'a BTreeMap<String, i16>,
@@ -175,11 +174,11 @@ pub struct Leadership {
 /// The options of the storage tool, and the content that it wrote.
 #[derive(Clone, Copy, Debug)]
 pub struct FormattedDisk<'a> {
-    /// The voters of the new quorum.
+    /// The initial voters requested on the command line.
     pub given_voters: &'a [NodeId],
     /// The voters on the disk, if there are any.
     pub voters: Option<&'a VotersRecord>,
-    /// The features with a level above 0, except kraft.version and those whose level was given.
+    /// The expected default feature levels above 0. Excludes kraft.version and features with an explicitly requested level.
     pub levels: &'a [(&'a str, i16)],
     /// The bootstrap records on the disk.
     pub records: &'a [VersionedRecord],

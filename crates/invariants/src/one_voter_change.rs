@@ -8,8 +8,8 @@ use super::checkpoint_voters::{Members, voter_sets};
 use super::logs::Logs;
 use super::{Breach, Checker, Context, Observed};
 
-/// A leader must not change the members of a voter set before the previous set is committed. Then any two majorities
-/// overlap. A new leader can write the same members again immediately, with new addresses for itself.
+/// Checks that each change adds or removes one voter, and starts only after the previous voter set is committed, so that any two
+/// majorities overlap. Rewriting the same members with new endpoints is always allowed.
 #[derive(Clone, Debug, Default)]
 pub struct OneVoterChange {
     /// The epoch in which each node leads.
@@ -35,7 +35,7 @@ impl Checker for OneVoterChange {
             Observed::Leads(epoch) => {
                 self.leader_epochs.insert(cx.node, epoch);
             }
-            // The log begins again at a snapshot. The voter sets before it are in no batch of this log.
+            // A snapshot replaces the start of the log, and may contain voter changes that this node never appended.
             Observed::LogStart(_) => voter_history.clear(),
             Observed::Truncated(end) => voter_history.retain(|(offset, _)| *offset < end),
             Observed::Appended(batch) if batch.is_control() => {
@@ -63,7 +63,6 @@ impl Checker for OneVoterChange {
     }
 }
 
-/// Checks whether one voter set can follow another.
 fn check_change(
     logs: &Logs,
     (previous_offset, before): (i64, &Members),
@@ -93,9 +92,8 @@ mod tests {
     use super::{Observed, OneVoterChange};
     use crate::testing::{Harness, voters};
 
-    /// Between the two sets, a snapshot replaced the log, with changes that no batch of this log shows.
     #[test]
-    fn voter_sets_before_and_after_a_snapshot() {
+    fn voter_sets_are_not_compared_across_a_snapshot() {
         let after = |event: Option<Observed<'_>>| {
             let mut harness = Harness::<OneVoterChange>::default();
             harness.append(1, &voters(0, 1, &[1, 2, 3]));
@@ -110,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn two_uncommitted_voter_sets() {
+    fn a_change_requires_the_previous_voter_set_to_be_committed() {
         let mut harness = Harness::<OneVoterChange>::default();
         harness.accept(1, Observed::Leads(3));
         harness.append(1, &voters(0, 3, &[1, 2]));

@@ -18,9 +18,9 @@ pub(super) struct Partitions {
     has_brokers: bool,
     /// Whether the run has used a release that elects the last known leader at its registration, while it is still fenced.
     elects_fenced: bool,
-    /// Whether a release has run that leaves the partitions unchanged if a new process replaces an unfenced one.
+    /// Whether the run has used a release in which a broker keeps its leaderships when it re-registers while unfenced.
     keeps_leaders: bool,
-    /// The unfenced brokers that a new process replaced under `keeps_leaders`, until they are unfenced again.
+    /// The brokers that re-registered while unfenced on such a release. They count as unfenced until they really are again.
     replaced_brokers: BTreeSet<i32>,
     /// The number of states that were accepted only because of `elects_fenced` or `keeps_leaders`.
     pub(super) tolerated_states: usize,

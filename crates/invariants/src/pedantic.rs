@@ -1,4 +1,4 @@
-//! The checks of a run that declares `pedantic`. They report defects of published releases that lose no data.
+//! Optional checks that a scenario enables with `pedantic`. They report minor defects of released Kafka versions.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ impl PedanticChecks {
         self.0.remove(&id);
     }
 
-    /// Calls `report` with each result, and not at all for an invariant that had nothing to compare.
+    /// Runs the checks that apply to `event`, and passes each result to `report`.
     pub(crate) fn inspect(
         &mut self,
         id: NodeId,
@@ -109,8 +109,7 @@ impl Process {
         (is_eligible && self.resigned_epoch == Some(epoch)).then_some(result)
     }
 
-    /// Finds a partition that the last event has added with another number of replicas than partition 0. Neither of them may have
-    /// changed meanwhile.
+    /// Finds a newly added partition whose replication factor differs from that of partition 0, unless either has changed since.
     fn find_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
         if self.image.hash() == image.hash() {
             return None;

@@ -12,13 +12,13 @@ use imbl::OrdMap;
 use records::Uuid;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::content::{CommittedBatch, from_offset};
+use super::content::{CommittedBatch, batches_from};
 use super::plain_entries::{Key, entries_of_image, entries_of_record};
 
 /// Finalized features, controllers, brokers, topics, configs, SCRAM credentials and producer ids. For partitions, the map has only the
 /// partition ids. It does not contain quotas, access control entries and tokens.
 ///
-/// A copy shares its entries with the original, because there is one state for each record.
+/// Clones share structure, which makes it cheap to keep one state per record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PlainState {
     entries: OrdMap<Key, Entry>,
@@ -43,15 +43,15 @@ impl PlainState {
         state
     }
 
-    /// Whether these encoded records only set entries, and exactly those of this state.
+    /// Whether the encoded records produce exactly this state. Returns false if any record removes an entry or cannot be decoded.
     pub(crate) fn matches_records(&self, values: impl Iterator<Item = impl AsRef<[u8]>>) -> bool {
-        // Most records of a snapshot were in the previous one too.
+        // Hash sums are cached, because consecutive snapshots share most records.
         thread_local!(static SUMS: RecentResults<u64> = const { RecentResults::new() });
         let sum_of = |value: &[u8]| {
             let record = VersionedRecord::decode(value).map_err(drop)?.record;
             let mut sum = 0_u64;
-            let only_sets = entries_of_record(&record, &mut |_, hash| sum = sum.wrapping_add(hash));
-            only_sets.then_some(sum).ok_or(())
+            let is_upsert = entries_of_record(&record, &mut |_, hash| sum = sum.wrapping_add(hash));
+            is_upsert.then_some(sum).ok_or(())
         };
         let sum = SUMS.with(|recent| {
             let mut sums = values
@@ -62,7 +62,7 @@ impl PlainState {
     }
 
     /// The first entry in which an image differs from this state.
-    pub(crate) fn difference_of_image(&self, image: &MetadataImage) -> Option<String> {
+    pub(crate) fn image_difference(&self, image: &MetadataImage) -> Option<String> {
         let mut sum = 0_u64;
         entries_of_image(image, &mut |_, hash| sum = sum.wrapping_add(hash));
         if sum == self.sum {
@@ -75,11 +75,11 @@ impl PlainState {
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
         let topic = topic.map(Arc::from);
-        let before = self.entries.insert(key.into_owned(), Entry { hash, topic });
+        let previous = self.entries.insert(key.into_owned(), Entry { hash, topic });
         self.sum = self
             .sum
             .wrapping_add(hash)
-            .wrapping_sub(before.map_or(0, |entry| entry.hash));
+            .wrapping_sub(previous.map_or(0, |entry| entry.hash));
     }
 
     fn remove(&mut self, key: &Key) -> Option<Entry> {
@@ -176,7 +176,7 @@ pub(super) struct PlainHistory {
     states: Vec<(i64, Option<PlainState>)>,
     current: PlainState,
     /// The state before the open transaction.
-    before: Option<PlainState>,
+    previous: Option<PlainState>,
     /// The offset after the last replayed batch.
     next_offset: i64,
 }
@@ -184,7 +184,7 @@ pub(super) struct PlainHistory {
 impl PlainHistory {
     /// Replays the new committed batches. Before `imported_end`, only one state in [`STATE_INTERVAL`] is kept.
     pub(super) fn catch_up(&mut self, committed: &[CommittedBatch], imported_end: i64) {
-        for batch in from_offset(committed, self.next_offset) {
+        for batch in batches_from(committed, self.next_offset) {
             for (offset, record) in batch.with_offsets() {
                 if self.replay(&record.record) {
                     let is_kept =
@@ -201,14 +201,14 @@ impl PlainHistory {
     fn replay(&mut self, record: &MetadataRecord) -> bool {
         match record {
             MetadataRecord::NoOp(_) => return false,
-            MetadataRecord::BeginTransaction(_) => self.before = Some(self.current.clone()),
-            MetadataRecord::EndTransaction(_) => self.before = None,
+            MetadataRecord::BeginTransaction(_) => self.previous = Some(self.current.clone()),
+            MetadataRecord::EndTransaction(_) => self.previous = None,
             MetadataRecord::AbortTransaction(_) => {
-                self.current = self.before.take().unwrap_or_default();
+                self.current = self.previous.take().unwrap_or_default();
             }
             record => self.current.apply(record),
         }
-        self.before.is_none()
+        self.previous.is_none()
     }
 
     /// The index of the state after the record at `offset`. Records of an open transaction have no effect.
@@ -232,7 +232,7 @@ impl PlainHistory {
             current,
             ..PlainHistory::default()
         };
-        let records = from_offset(committed, checkpoint_offset)
+        let records = batches_from(committed, checkpoint_offset)
             .iter()
             .flat_map(CommittedBatch::with_offsets);
         for (offset, record) in records.take_while(|(offset, _)| offset <= last) {

@@ -13,10 +13,9 @@ use crate::violation::Violation;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Remarks {
-    /// The violations that run hashes and version 1 scenarios omit. Most are exits: at most one for each node, reason
-    /// and set of circumstances. The rest include EXIT-2, DUR-3 and SNAP-6 on a broker or on a replaced disk.
+    /// The violations, mostly process exits, that run hashes and version 1 scenarios ignore for backward compatibility.
     pub exits: Vec<Violation>,
-    /// The preconditions of known failures that held at any time. Those of one violation are [`Self::circumstances_at`].
+    /// The preconditions of known failures that held at any time. See also [`Self::circumstances_at`].
     pub circumstances: BTreeSet<Circumstance>,
     pub skipped: BTreeSet<Skip>,
     /// For each violated invariant, the time of its latest new symptom.
@@ -34,8 +33,8 @@ pub struct Remarks {
 }
 
 impl Remarks {
-    /// The circumstances at time `at`, of the cluster and of the process that last exited for the reason `exit`. If
-    /// several processes exited at that moment, only their common circumstances count.
+    /// Returns the preconditions that held at time `at` for the cluster, and for the process that last exited with reason `exit`. If
+    /// several processes exited simultaneously, only their common preconditions are included.
     pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
         let exits = self.process_exits.iter().rev().filter(|earlier_exit| {
             earlier_exit.violation.at <= at && earlier_exit.violation.breach.exit_reason() == exit

@@ -89,7 +89,7 @@ pub struct ReplicaLog {
     pub(super) high_watermark: Option<i64>,
     /// The end of the latest durable snapshot, or 0; `None` if no process has opened the log.
     pub(super) snapshot_end: Option<i64>,
-    pub(super) forgotten_before: i64,
+    pub(super) pruned_before: i64,
 }
 
 impl ReplicaLog {
@@ -108,11 +108,11 @@ impl ReplicaLog {
     pub fn batch_at(&self, offset: i64) -> Option<&StoredBatch> {
         let at =
             partition_point_near_end(&self.entries, |entry| entry.batch.last_offset() < offset);
-        let single = self
+        let entry = self
             .entries
             .get(at)
             .filter(|entry| entry.batch.base_offset() <= offset);
-        single.or_else(|| self.range_at(offset)?.batch_at(offset))
+        entry.or_else(|| self.range_at(offset)?.batch_at(offset))
     }
 
     fn index_at(&self, offset: i64) -> usize {
@@ -162,20 +162,18 @@ impl ReplicaLog {
             return self.entries.last();
         };
         let shared = range.entry(range.batches.count() - 1);
-        let single = self
+        let entry = self
             .entries
             .last()
             .filter(|entry| entry.batch.base_offset() > shared.batch.base_offset());
-        single.or(Some(shared))
+        entry.or(Some(shared))
     }
 
     pub fn high_watermark(&self) -> Option<i64> {
         self.high_watermark
     }
 
-    /// Returns the prefix digest before `batch`, and sets the start offset if the log is empty.
-    /// The digest is a sum of batch hashes, so a whole range can be added in one step. The hashes cover
-    /// offsets, so the order still counts.
+    /// Returns the digest of the log before `batch`, which is the sum of all batch hashes. Sets the start offset if the log is empty.
     fn begin_append(&mut self, batch: &Batch) -> u64 {
         if let Some(last) = self.last() {
             return last.prefix;
@@ -208,10 +206,10 @@ impl ReplicaLog {
         self.start = start;
     }
 
-    fn narrow_ranges(&mut self, part: impl Fn(&SharedBatches) -> Option<SharedBatches>) {
+    fn narrow_ranges(&mut self, subrange: impl Fn(&SharedBatches) -> Option<SharedBatches>) {
         let narrow = |range: StoredRange| {
             Some(StoredRange {
-                batches: part(&range.batches)?,
+                batches: subrange(&range.batches)?,
                 ..range
             })
         };

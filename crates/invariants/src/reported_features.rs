@@ -17,8 +17,7 @@ type Levels = BTreeMap<String, i16>;
 #[derive(Clone, Debug, Default)]
 pub struct ReportedFeatures {
     current: Levels,
-    /// The levels before the open transaction.
-    before: Option<Levels>,
+    before_transaction: Option<Levels>,
     /// Each change, with its offset and the levels after it.
     history: Vec<(i64, Levels)>,
     /// Whether some metadata is unknown: the log does not begin at offset 0, or a node loaded records from elsewhere.
@@ -55,13 +54,15 @@ impl Checker for ReportedFeatures {
 impl ReportedFeatures {
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
         match record {
-            MetadataRecord::BeginTransaction(_) => self.before = Some(self.current.clone()),
-            MetadataRecord::EndTransaction(_) if self.before.take().is_some() => {
+            MetadataRecord::BeginTransaction(_) => {
+                self.before_transaction = Some(self.current.clone())
+            }
+            MetadataRecord::EndTransaction(_) if self.before_transaction.take().is_some() => {
                 self.history.push((offset, self.current.clone()));
             }
             MetadataRecord::AbortTransaction(_) => {
-                if let Some(before) = self.before.take() {
-                    self.current = before;
+                if let Some(before_transaction) = self.before_transaction.take() {
+                    self.current = before_transaction;
                 }
             }
             MetadataRecord::FeatureLevel(record) if record.name != KRAFT_VERSION => {
@@ -71,7 +72,7 @@ impl ReportedFeatures {
                     self.current
                         .insert(record.name.clone(), record.feature_level);
                 }
-                if self.before.is_none() {
+                if self.before_transaction.is_none() {
                     self.history.push((offset, self.current.clone()));
                 }
             }

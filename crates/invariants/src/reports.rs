@@ -57,7 +57,7 @@ impl Reports {
         }
         let has_id = |list: &[Violation]| list.iter().any(|other| other.id == id);
         if has_id(&self.violations) {
-            // A failure that a baseline shares, or that the user accepts, must not hide a different failure of the same invariant.
+            // With real Kafka nodes, keep one violation per signature, so that an accepted failure cannot hide a different one.
             if self.remarks.skipped.contains(&Skip::RealNode) {
                 let new_violation = Violation::new(at, node, definition, breach);
                 let mut other = self.violations.iter().chain(&self.remarks.exits);
@@ -101,8 +101,8 @@ impl Reports {
     /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
-        if let Some(excuse) = last.justification {
-            self.remarks.skipped.extend(match excuse {
+        if let Some(cause) = last.justification {
+            self.remarks.skipped.extend(match cause {
                 ExitJustification::DiskFault | ExitJustification::OtherCluster => {
                     Some(Skip::DiskFault)
                 }
@@ -139,7 +139,7 @@ impl Reports {
 /// Whether the run hashes of kraftsim 0.1.2 leave out such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_unhashed_exit(exit.reason, &exit.circumstances)
-        // On a node whose exits are hashed, only an ignored sync causes this damage.
+        // Election and content damage are exempt, because on a hashed node they can only come from an ignored fsync.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)

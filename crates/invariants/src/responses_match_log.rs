@@ -6,8 +6,8 @@ use super::{Breach, Checker, Context, Observed};
 
 /// A change that was confirmed must be committed, and a change that was refused must never be committed.
 ///
-/// A response such as a timeout is inconclusive, so both results are valid. If the same change was requested twice, the other request
-/// may have caused it.
+/// After an inconclusive response (`SaysNothing`), such as a timeout, the change may or may not be committed. A refused change may still
+/// be committed if another request asked for it too.
 #[derive(Clone, Debug, Default)]
 pub struct ResponsesMatchLog(pub(crate) History);
 

@@ -9,7 +9,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::content::{CommittedBatch, batch_hash, records, sets_metadata_version};
 
-/// Number of batches for each stored sum.
+/// The number of batches per chunk. The summary stores one prefix sum of batch hashes per chunk.
 pub(super) const CHUNK_BATCHES: usize = 64;
 
 /// A range of batches with the summary of their file.
@@ -151,13 +151,12 @@ impl SharedBatches {
         rest.fold(self.summary.sums[chunk], u64::wrapping_add)
     }
 
-    /// The end offset of the run of equal batches that starts at `offset` in both ranges; `None` if they differ or have
-    /// no batch there.
+    /// The end offset of the batches that both ranges have in common from `offset` on; `None` if there are none.
     pub fn common_end(&self, other: &Self, offset: i64) -> Option<i64> {
         let ours = self.slice(self.find(offset)?..self.count())?;
         let other = other.slice(other.find(offset)?..other.count())?;
         let (mut equal_count, mut max) = (0, ours.count().min(other.count()));
-        // Logs usually agree, so all batches are tried first.
+        // Binary search, which tries the full length first because logs usually agree.
         let mut count = max;
         while equal_count < max {
             if ours.sum(count) == other.sum(count) {
@@ -186,11 +185,10 @@ impl SharedBatches {
         self.batches_in(&self.summary.quorum_changes, 0)
     }
 
-    /// The batches that the built-in invariants must see when the range is committed: the first, the last, and all that are not
-    /// routine.
+    /// The batches that checkers must see when the range is committed: the first, the last, and all but repeated routine batches.
     ///
-    /// A routine batch has only no-op records and partition changes. Apart from the replay into an image, invariants look only at
-    /// the epoch, the kind and the version of these. Repetitions are therefore left out, until [`changes_context`].
+    /// A routine batch has only no-op records and partition changes. It is omitted if an earlier batch had the same epoch, record types
+    /// and versions, and no feature or transaction record lies between the two.
     pub(super) fn significant(&self) -> Vec<CommittedBatch> {
         let (significant, decoded) = (&self.summary.significant, &self.summary.decoded);
         let decode = |batch: &Batch| CommittedBatch::new(batch.clone(), None);

@@ -1,4 +1,4 @@
-//! Failure signatures. Two builds of Kafka are compared by signature, because bugs cannot be switched off in jars.
+//! Computes failure signatures: short keys that identify the same failure across runs and across Kafka builds.
 
 use node::ExitReason;
 use raft::message::Errors;
@@ -70,7 +70,7 @@ fn details(breach: &Breach) -> Vec<String> {
         | Breach::PartitionState { what: detail, .. }
         | Breach::FormatAccepted { reason: detail } => vec![(*detail).to_owned()],
         Breach::FeatureChangePending { unmet } => {
-            // The text ends with a feature name and its level, and only kraft.version has the same levels in every run.
+            // The text ends with a feature name and a level. The level is kept only for kraft.version, as other levels vary by run.
             let (name, level) = unmet
                 .rsplit(": ")
                 .next()
@@ -110,7 +110,7 @@ fn error_code(response: &str) -> String {
 }
 
 fn difference_kind(difference: &str) -> String {
-    // The fields of a record are in braces, and only the owner of a config is in backquotes.
+    // Skip record fields, which are in braces. A word in backquotes is the resource name of a config.
     let mut depth = 0;
     let words = difference.split(' ').filter_map(|word| {
         depth += word.matches('{').count();

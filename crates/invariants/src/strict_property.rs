@@ -1,5 +1,4 @@
-/// An invariant that holds only if the faults stay within the fault model. Scenarios may exceed that model on purpose, so only runs that
-/// declare `strict` check them.
+/// An invariant that faults outside the supported fault model can violate. It is checked only in runs that declare `strict`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StrictProperty {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use records::NodeId;
 use records::build::Schemas;
 
-use crate::content::{CommittedBatch, newer_builds};
+use crate::content::{CommittedBatch, introducing_builds};
 use crate::image_replays::{ImageReplays, ReplayResult};
 use crate::observation::{Observation, Observed};
 use crate::remarks::Skip;
@@ -21,7 +21,7 @@ pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
         .iter()
         .filter_map(|record| match record.as_opaque() {
             Some(_) => Some(Skip::UnknownRecord),
-            None => newer_builds(record)
+            None => introducing_builds(record)
                 .next()
                 .and(Some(Skip::UnknownRecordVersion)),
         })
@@ -33,7 +33,8 @@ pub(crate) fn skips(event: Observed<'_>) -> impl Iterator<Item = Skip> {
 pub(crate) struct UnknownRecords {
     /// The offsets of the records that no controller's image has covered yet, ascending.
     unconfirmed_offsets: Vec<i64>,
-    /// The nodes that have been active. The image of a modelled broker is no evidence, because it makes the same assumption.
+    /// The nodes that have been the active controller. Only their images confirm a record, as simulated brokers also ignore unknown
+    /// records.
     controllers: BTreeSet<NodeId>,
 }
 

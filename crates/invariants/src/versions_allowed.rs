@@ -9,18 +9,17 @@ use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
-use super::content::newer_builds;
+use super::content::introducing_builds;
 use super::logs::Logs;
 use super::{Breach, Checker, Context, Coverage, Observed};
 
-/// Every committed record must have a version that the current metadata.version allows. While kraft.version is 0, no
-/// voter set must be committed.
+/// Checks record versions against metadata.version, voter sets against kraft.version, and request versions against the receiver.
 #[derive(Clone, Debug, Default)]
 pub struct VersionsAllowed {
     /// The finalized level; 0 until it is known.
     metadata_version: i16,
     /// The level before the open transaction.
-    before: Option<i16>,
+    previous_version: Option<i16>,
     kraft_version: i16,
     /// The last committed level of each other feature.
     levels: BTreeMap<String, i16>,
@@ -93,11 +92,11 @@ impl VersionsAllowed {
         Ok(())
     }
 
-    /// Whether a custom build may write a record version that it has added. That needs a finalized level which its base
-    /// release does not support, because that release could still be running otherwise.
+    /// Whether a custom Kafka build may write a record version that it introduced. This requires a finalized level that its base release
+    /// does not support, which ensures that no node still runs that release.
     fn allows_build_version(&self, record: &VersionedRecord) -> bool {
         let version = MetadataVersion(self.metadata_version);
-        newer_builds(record).any(|build| {
+        introducing_builds(record).any(|build| {
             let since = build
                 .record(record.record.api_key(), record.version)
                 .and_then(|new| new.since);
@@ -149,11 +148,13 @@ impl VersionsAllowed {
             }
         }
         match &record.record {
-            MetadataRecord::BeginTransaction(_) => self.before = Some(self.metadata_version),
-            MetadataRecord::EndTransaction(_) => self.before = None,
+            MetadataRecord::BeginTransaction(_) => {
+                self.previous_version = Some(self.metadata_version)
+            }
+            MetadataRecord::EndTransaction(_) => self.previous_version = None,
             MetadataRecord::AbortTransaction(_) => {
-                if let Some(before) = self.before.take() {
-                    self.metadata_version = before;
+                if let Some(previous_version) = self.previous_version.take() {
+                    self.metadata_version = previous_version;
                 }
             }
             MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version" => {

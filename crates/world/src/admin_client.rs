@@ -54,7 +54,7 @@ impl World {
         std::mem::take(&mut self.administrator.responses)
     }
 
-    /// Number of requests without a response.
+    /// The number of admin requests that await a response.
     pub fn pending_admin_requests(&self) -> u32 {
         self.administrator.request_count - self.administrator.response_count
     }
@@ -63,7 +63,7 @@ impl World {
         let Envelope {
             direction,
             connection,
-            sender,
+            sender_rules,
             content,
             ..
         } = self.messages.remove(message);
@@ -77,7 +77,7 @@ impl World {
             }
             Delivery::Message(payload) => {
                 payload.digest(&mut self.digest);
-                let rules = &*sender;
+                let rules = &*sender_rules;
                 let decoded = match self.wire {
                     Wire::Off => Ok(payload),
                     Wire::On => transit::round_trip(payload, rules, rules),

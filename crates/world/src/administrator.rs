@@ -23,11 +23,11 @@ pub enum AdminRequest {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AdminResponse {
     Raft(Response),
-    /// The controller's reply to a feature change.
+    /// The controller's response to a feature change.
     Features(Result<ControllerResponse, RequestError>),
     /// The response to [`AdminRequest::Features`]: the finalized features on the node.
     Told(FinalizedFeatures),
-    /// The controller's reply to any other request.
+    /// The controller's response to any other request.
     Controller(Result<ControllerResponse, RequestError>),
     /// The process that received the request has exited.
     Disconnected,

@@ -15,7 +15,7 @@ pub(super) struct Alarms {
 struct Alarm {
     /// `Time::MAX` if the thread has no work.
     at: Time,
-    /// A random number that decides which of two events at the same time is first.
+    /// A random tie-breaker for simultaneous events. The lowest rank runs first.
     rank: u32,
     /// The thread is busy with an event until this time.
     busy_until: Time,
@@ -71,7 +71,6 @@ impl Alarms {
         (next.at < Time::MAX).then_some(next)
     }
 
-    /// Every thread that has work.
     pub(super) fn pending(&self) -> impl Iterator<Item = Wakeup> {
         let alarms = self
             .slots
@@ -109,8 +108,8 @@ impl Alarms {
     }
 
     /// Extends the thread's busy period.
-    pub(super) fn delay(&mut self, machine: u16, thread: Thread, by: Time) {
-        self.alarm_mut(machine, thread).busy_until += by;
+    pub(super) fn delay(&mut self, machine: u16, thread: Thread, duration: Time) {
+        self.alarm_mut(machine, thread).busy_until += duration;
     }
 
     fn alarm_mut(&mut self, machine: u16, thread: Thread) -> &mut Alarm {

@@ -6,7 +6,7 @@ use crate::{Machine, World};
 
 impl World {
     /// Adds all state that affects later events. Worlds with equal fingerprints behave identically from now on.
-    pub fn fingerprint(&self, into: &mut Fingerprint) {
+    pub fn fingerprint(&self, hasher: &mut Fingerprint) {
         let World {
             now,
             machines,
@@ -22,50 +22,50 @@ impl World {
             wire,
             wire_faults,
             may_reject,
-            parts,
+            components,
             // History, and scratch state that each event resets.
             event_count: _,
-            sent: _,
+            messages_sent: _,
             digest: _,
             trace: _,
-            touched: _,
+            touched_machine: _,
             touched_thread: _,
-            lag: _,
+            disk_latency: _,
         } = self;
-        into.add(&(
+        hasher.add(&(
             now, by_id, network, scheduler, alarms, messages, in_flight, clients,
         ));
-        into.add(&(
+        hasher.add(&(
             root_rng,
             administrator,
             wire,
             wire_faults,
             may_reject,
-            parts,
+            components,
         ));
         for machine in machines {
-            machine.fingerprint(into);
+            machine.fingerprint(hasher);
         }
     }
 }
 
 impl Machine {
-    fn fingerprint(&self, into: &mut Fingerprint) {
+    fn fingerprint(&self, hasher: &mut Fingerprint) {
         let Machine {
             id,
             config,
             rules,
             disk,
             process,
-            halting,
+            halt_reason,
             stopped_threads,
             pause_generation,
             starts,
-            started_unsynced,
+            started_with_unsynced_log,
             lost_unsynced_log,
             buffered_messages,
             wall_clock,
-            correct_start_ms,
+            unskewed_start_ms,
             clock_behind_until,
             busy_until,
             resumed_at,
@@ -73,31 +73,31 @@ impl Machine {
             // Derived from the configuration, or held by the process too.
             reparsed_config: _,
             partition_dir: _,
-            started: _,
+            startup_settings: _,
             // For an exited process, only the exit reason matters.
             refusal: _,
             exited_process: _,
             // Used only in diagnostics.
             epoch_responses: _,
         } = self;
-        disk.fingerprint(into);
-        into.add(&(
+        disk.fingerprint(hasher);
+        hasher.add(&(
             id,
             config,
             rules,
             process,
             self.exit_reason(),
-            halting,
+            halt_reason,
             stopped_threads,
             pause_generation,
             starts,
         ));
-        into.add(&(
-            started_unsynced,
+        hasher.add(&(
+            started_with_unsynced_log,
             lost_unsynced_log,
             buffered_messages,
             wall_clock,
-            correct_start_ms,
+            unskewed_start_ms,
             clock_behind_until,
             busy_until,
             resumed_at,

@@ -17,7 +17,7 @@ struct PendingRequest {
 /// Each request has its own connection. A response to an exited process can therefore never reach its successor.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InFlight {
-    waiting: BTreeMap<Connection, PendingRequest>,
+    pending: BTreeMap<Connection, PendingRequest>,
     connection_count: u64,
 }
 
@@ -26,25 +26,25 @@ impl InFlight {
     pub(super) fn open(&mut self, direction: Direction, request: RequestId) -> Connection {
         self.connection_count += 1;
         let connection = Connection(self.connection_count);
-        self.waiting
+        self.pending
             .insert(connection, PendingRequest { direction, request });
         connection
     }
 
     /// Closes the connection of a request. Returns whether the sender still waited for the response.
     pub(super) fn close(&mut self, connection: Connection) -> bool {
-        self.waiting.remove(&connection).is_some()
+        self.pending.remove(&connection).is_some()
     }
 
     /// Whether the sender still waits for the response.
     pub(super) fn is_open(&self, connection: Connection) -> bool {
-        self.waiting.contains_key(&connection)
+        self.pending.contains_key(&connection)
     }
 
     pub(super) fn has_requests(&self, direction: Direction) -> bool {
-        self.waiting
+        self.pending
             .values()
-            .any(|waiting| waiting.direction == direction)
+            .any(|pending| pending.direction == direction)
     }
 
     /// The connections with pending Raft requests in this direction.
@@ -52,32 +52,32 @@ impl InFlight {
         &self,
         direction: Direction,
     ) -> impl Iterator<Item = Connection> {
-        self.waiting
+        self.pending
             .iter()
-            .filter_map(move |(connection, waiting)| {
-                let is_raft = matches!(waiting.request, RequestId::Raft(_));
-                (is_raft && waiting.direction == direction).then_some(*connection)
+            .filter_map(move |(connection, pending)| {
+                let is_raft = matches!(pending.request, RequestId::Raft(_));
+                (is_raft && pending.direction == direction).then_some(*connection)
             })
     }
 
     /// Closes the connections of all requests in this direction. Returns the requests.
     pub(super) fn close_all(&mut self, direction: Direction) -> Vec<RequestId> {
-        self.waiting
-            .extract_if(.., |_, waiting| waiting.direction == direction)
-            .map(|(_, waiting)| waiting.request)
+        self.pending
+            .extract_if(.., |_, pending| pending.direction == direction)
+            .map(|(_, pending)| pending.request)
             .collect()
     }
 
     /// Drops the requests that `node` sent. Returns the sender, id and connection of each pending request to `node`.
     pub(super) fn on_process_exit(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
-        self.waiting
-            .retain(|_, waiting| waiting.direction.from != node);
-        let received = self
-            .waiting
+        self.pending
+            .retain(|_, pending| pending.direction.from != node);
+        let inbound = self
+            .pending
             .iter()
-            .filter(|(_, waiting)| waiting.direction.to == node);
-        received
-            .map(|(connection, waiting)| (waiting.direction.from, waiting.request, *connection))
+            .filter(|(_, pending)| pending.direction.to == node);
+        inbound
+            .map(|(connection, pending)| (pending.direction.from, pending.request, *connection))
             .collect()
     }
 }

@@ -29,13 +29,14 @@ pub struct LoadedNode {
     pub notes: Vec<String>,
 }
 
-/// A directory of a configuration, as it was read.
+/// The result of reading one configured directory.
 #[derive(Debug)]
 pub struct ScannedDirectory {
     /// The path in the configuration.
     pub dir: String,
-    /// The location from which it was read, for messages.
+    /// The location from which the directory was read, for use in messages.
     pub place: String,
+    /// The contents of the directory, or the read error.
     pub reading: Result<TreeContents, DiskError>,
 }
 
@@ -44,8 +45,8 @@ pub type EntryFilter<'a> = dyn FnMut(&str, &Candidate) -> ReadPolicy + 'a;
 
 /// Copies the files that a controller reads from the configured directories. `read` receives their paths and a filter for their entries.
 ///
-/// Of every other folder, such as a topic's partition, only the name, `partition.metadata` and the leader epochs are kept.
-/// Index files are skipped, because Kafka rebuilds them at startup. `read` may return more directories than it was asked for.
+/// For unrelated folders, such as topic partitions, only the name, `partition.metadata` and the leader epochs are copied. Index files are
+/// skipped, because Kafka rebuilds them at startup. `read` may return additional directories.
 pub fn load(
     config: ServerConfig,
     read: impl FnOnce(&[String], &mut EntryFilter) -> Vec<ScannedDirectory>,
@@ -179,7 +180,7 @@ fn filter_entry(dir: &str, entry: &Candidate, notes: &mut Vec<String>) -> ReadPo
     let in_partition = match entry.path.split_once('/') {
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
-        // An archive offers all its entries, whereas a directory walk offers only those of the directories that were accepted.
+        // Skip deeper entries, which an archive lists even if their parent directory was skipped.
         Some(_) => return ReadPolicy::Nothing,
     };
     let mut skip = |why: String| {

@@ -9,8 +9,8 @@ use super::pending_message::Delivery;
 use crate::Direction;
 
 impl World {
-    /// Makes the network client fail every lost raft request. By default it fails only auto-join requests, where the error makes the node
-    /// try another peer; the others are left to raft's own timeout.
+    /// Makes the network client report an error for every lost raft request. By default, only voter additions and removals get one, and
+    /// other requests wait for raft's request timeout.
     pub fn fail_all_lost_requests(&mut self) {
         self.clients.fails_all_requests = true;
     }
@@ -29,13 +29,15 @@ impl World {
             return;
         };
         let timeouts = Timeouts::from_config(machine.started_config().server());
-        let sender = machine.rules.clone();
-        let mut rng = self.root_rng.fork(&format!("network client {}", self.sent));
+        let sender_rules = machine.rules.clone();
+        let mut rng = self
+            .root_rng
+            .fork(&format!("network client {}", self.messages_sent));
         let at = self
             .clients
             .fails_at(direction, self.now, timeouts, &mut rng);
         let connection = self.in_flight.open(direction, request);
         let content = Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE);
-        self.schedule_arrival(at, direction.reversed(), connection, sender, content);
+        self.schedule_arrival(at, direction.reversed(), connection, sender_rules, content);
     }
 }

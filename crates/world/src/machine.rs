@@ -23,7 +23,7 @@ pub enum DownReason {
     NeverStarted,
     /// The last process refused to start.
     Refused(StartRefusal),
-    /// The last process ended by itself, or completed its clean stop.
+    /// The last process exited, either on its own or after a clean shutdown.
     Ended(Termination),
     Killed,
 }
@@ -61,7 +61,7 @@ impl fmt::Display for DownReason {
         match self {
             DownReason::NeverStarted => f.write_str("never started"),
             DownReason::Refused(refusal) => write!(f, "{refusal}"),
-            DownReason::Ended(ended) => write!(f, "{ended}"),
+            DownReason::Ended(termination) => write!(f, "{termination}"),
             DownReason::Killed => f.write_str("killed"),
         }
     }
@@ -93,7 +93,7 @@ pub struct Machine {
     /// `config`, parsed again for the release in `rules`.
     pub(super) reparsed_config: Option<Arc<NodeConfig>>,
     /// The configuration and release rules of the last start. A scenario can change `config` and `rules` while the process runs.
-    pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
+    pub(super) startup_settings: (Arc<NodeConfig>, Arc<Rules>),
     pub(super) partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
@@ -102,22 +102,21 @@ pub struct Machine {
     pub(super) exited_process: Option<AnyNode>,
     /// The reason and the exception with which a real Kafka process has refused to start.
     pub(super) refusal: Option<(ExitReason, Option<&'static str>)>,
-    /// Why the process will halt.
-    pub(super) halting: Option<Termination>,
+    pub(super) halt_reason: Option<Termination>,
     /// Threads with a fatal fault.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
     /// Incremented by every pause and resume, to invalidate scheduled resumes.
     pub(super) pause_generation: u32,
     pub(super) starts: u32,
     /// Whether the last process found a segment that was not durable.
-    pub(super) started_unsynced: bool,
-    /// Whether the machine ever lost power while `started_unsynced` was set.
+    pub(super) started_with_unsynced_log: bool,
+    /// Whether the machine ever lost power while `started_with_unsynced_log` was set.
     pub(super) lost_unsynced_log: bool,
     /// Messages that arrived during a pause.
     pub(super) buffered_messages: Vec<u32>,
     pub(super) wall_clock: WallClock,
-    /// The correct wall-clock time at the start of the run.
-    pub(super) correct_start_ms: i64,
+    /// The wall-clock time at the start of the run, without clock skew.
+    pub(super) unskewed_start_ms: i64,
     /// The time at which the wall clock catches up after a backward jump.
     pub(super) clock_behind_until: Time,
     /// The time until which a thread is blocked on disk I/O.
@@ -131,11 +130,11 @@ pub struct Machine {
 
 impl Machine {
     pub fn started_config(&self) -> &NodeConfig {
-        &self.started.0
+        &self.startup_settings.0
     }
 
     pub fn started_rules(&self) -> &Rules {
-        &self.started.1
+        &self.startup_settings.1
     }
 
     /// Why the process exited by itself, hangs or did not start.
@@ -185,7 +184,7 @@ impl Machine {
     pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
         Machine {
             reparsed_config: None,
-            started: (config.clone(), rules.clone()),
+            startup_settings: (config.clone(), rules.clone()),
             id,
             partition_dir: partition_dir(&config),
             config,
@@ -194,15 +193,15 @@ impl Machine {
             process: ProcessState::Down(DownReason::NeverStarted),
             exited_process: None,
             refusal: None,
-            started_unsynced: false,
+            started_with_unsynced_log: false,
             lost_unsynced_log: false,
-            halting: None,
+            halt_reason: None,
             stopped_threads: [false; Thread::ALL.len()],
             pause_generation: 0,
             starts: 0,
             buffered_messages: Vec::new(),
             wall_clock: WallClock::starting_at(EPOCH_MS),
-            correct_start_ms: EPOCH_MS,
+            unskewed_start_ms: EPOCH_MS,
             clock_behind_until: Time::ZERO,
             busy_until: Time::ZERO,
             resumed_at: Time::ZERO,
@@ -211,7 +210,7 @@ impl Machine {
         }
     }
 
-    /// The node id of its processes.
+    /// The node id of the machine.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -238,8 +237,8 @@ impl Machine {
         &self.partition_dir
     }
 
-    /// How a connection to `address` would reach the process, according to the configuration of its start.
-    pub(super) fn reached_at(&self, address: &Address) -> AddressMatch {
+    /// How `address` matches the listeners of the running process, or of the next one if none is running.
+    pub(super) fn match_address(&self, address: &Address) -> AddressMatch {
         self.process()
             .map_or(&*self.config, NodeView::config)
             .match_address(address)
@@ -275,8 +274,7 @@ impl Machine {
             .or_else(|| self.exited_process.as_ref().map(AnyNode::view))
     }
 
-    /// The internals of the running process; `None` also if it runs real Kafka classes. Prefer [`Self::process`], which is
-    /// `None` only if the node is down.
+    /// The running simulated node; `None` if the node is down or runs real Kafka. Prefer [`Self::process`].
     pub fn node(&self) -> Option<&Node> {
         self.process()?.model()
     }
@@ -302,7 +300,7 @@ impl Machine {
 
     /// Whether the process has a fatal fault and will end soon.
     pub fn is_halting(&self) -> bool {
-        self.halting.is_some()
+        self.halt_reason.is_some()
     }
 
     /// Why there is no running process; `None` if there is one.
@@ -361,7 +359,7 @@ impl Machine {
     }
 
     pub(super) fn clear_faults(&mut self) {
-        self.halting = None;
+        self.halt_reason = None;
         self.stopped_threads = [false; Thread::ALL.len()];
     }
 }

@@ -23,9 +23,9 @@ impl World {
         }
     }
 
-    /// Starts a process that runs the components selected by `parts`.
-    pub fn start_manually(&mut self, id: NodeId, parts: Components, rng: NodeRng) {
-        self.start_with(id, |_| (parts, rng));
+    /// Starts a process that runs only `components`.
+    pub fn start_manually(&mut self, id: NodeId, components: Components, rng: NodeRng) {
+        self.start_with(id, |_| (components, rng));
     }
 
     /// Sets the clock. The new time can be earlier than the old one.
@@ -33,7 +33,7 @@ impl World {
         self.now = now;
     }
 
-    /// Runs one event of a thread now. After a fatal fault, the process stays as it is until the caller ends it.
+    /// Runs one event of a thread now. After a fatal fault, the process remains available for inspection until the caller kills it.
     ///
     /// # Errors
     ///
@@ -98,7 +98,7 @@ impl World {
         let envelope = Envelope {
             direction: Direction { from, to },
             connection: pending.connection,
-            sender: pending.sender,
+            sender_rules: pending.sender_rules,
             version: pending.version,
             content: Delivery::Message(pending.payload),
         };
@@ -131,11 +131,10 @@ impl World {
         Some((to, index))
     }
 
-    /// Passes a message to the caller instead of sending it.
-    pub(super) fn hold(
+    pub(super) fn queue_for_manual_delivery(
         &mut self,
         from: NodeId,
-        sender: Arc<Rules>,
+        sender_rules: Arc<Rules>,
         destination: Destination,
         payload: Payload,
     ) {
@@ -155,11 +154,11 @@ impl World {
             destination,
             version: None,
             payload,
-            sender,
+            sender_rules,
             connection,
         };
         if let Scheduler::Manual(manual) = &mut self.scheduler {
-            manual.pending.push((self.sent, message));
+            manual.pending.push((self.messages_sent, message));
         }
     }
 }

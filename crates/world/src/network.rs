@@ -31,8 +31,7 @@ pub enum LinkState {
     Cut,
 }
 
-/// A rule for losing or delaying messages: nothing happens to the first `after` matching messages, and the next `count` are
-/// lost or late.
+/// A rule that lets the first `after` matching messages pass, and then drops or delays the next `count`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageRule {
     /// The link; `None` means all links, whose messages are counted together.
@@ -82,13 +81,12 @@ impl<T> std::fmt::Debug for Statistics<T> {
 #[non_exhaustive]
 pub struct Traffic {
     pub passed: u64,
-    /// Lost because the link was cut.
+    /// Messages dropped because the link was down.
     pub cut: u64,
     /// Requests that got a wrong address for their receiver.
     pub misdirected: u64,
 }
 
-/// A link in one direction.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Link {
     delay: Time,
@@ -136,16 +134,15 @@ pub struct Network {
     /// The random numbers for additional delays, and the maximum of these delays.
     jitter: Option<(Rng, Time)>,
     dns_overrides: BTreeMap<Direction, DnsResult>,
-    /// The kinds of lost messages.
-    lost: BTreeSet<&'static str>,
+    lost_kinds: BTreeSet<&'static str>,
 }
 
-/// What the name of a machine resolves to.
+/// The result of resolving the host name of a machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DnsResult {
-    /// To nothing, or to an address where no process listens: no connection is possible.
+    /// The name does not resolve to a listening address, so no connection is possible.
     Nothing,
-    /// To the address of this machine.
+    /// The name resolves to this machine.
     Machine(NodeId),
 }
 
@@ -159,7 +156,7 @@ impl Network {
             has_applied: Statistics::default(),
             jitter: None,
             dns_overrides: BTreeMap::new(),
-            lost: BTreeSet::new(),
+            lost_kinds: BTreeSet::new(),
         }
     }
 
@@ -186,7 +183,7 @@ impl Network {
         self.link(direction).state = state;
     }
 
-    /// Whether a direction is open.
+    /// The state of one direction of a link.
     pub fn state(&self, direction: Direction) -> LinkState {
         self.links
             .get(&direction)
@@ -294,8 +291,7 @@ impl Network {
         self.dns_result(direction)
     }
 
-    /// Sends a message that belongs to all these kinds, and returns whether and when it arrives. The size in bytes is only used
-    /// if the link has a limit.
+    /// Sends a message of `size` bytes, and returns whether and when it arrives. `kinds` lists the names by which rules match it.
     pub fn send(
         &mut self,
         now: Time,
@@ -308,14 +304,14 @@ impl Network {
             None => Time::ZERO,
         };
         // Every rule counts every matching message, even if another rule loses it.
-        let (mut dropped, mut extra_delay, mut stranded) = (false, Time::ZERO, None);
+        let (mut dropped, mut extra_delay, mut delay_after_disconnect) = (false, Time::ZERO, None);
         for (rule, index) in &mut self.rules {
             if rule.count_and_apply(direction, kinds) {
                 self.has_applied.0[index.0] = true;
                 match rule.fate {
                     MessageFate::Dropped => dropped = true,
                     MessageFate::Delayed(delay) => extra_delay += delay,
-                    MessageFate::Stranded(delay) => stranded = Some(delay),
+                    MessageFate::Stranded(delay) => delay_after_disconnect = Some(delay),
                 }
             }
         }
@@ -325,12 +321,12 @@ impl Network {
             self.link(direction).traffic.0.cut += 1;
         }
         if dropped || is_cut {
-            self.lost.extend(kinds);
+            self.lost_kinds.extend(kinds);
             return SendOutcome::Lost;
         }
         let link = self.link(direction);
         link.traffic.0.passed += 1;
-        if let Some(delay) = stranded {
+        if let Some(delay) = delay_after_disconnect {
             return SendOutcome::Stranded(now + link.delay + delay);
         }
         let arrival = link.sent_at(now, size) + link.delay + jitter + extra_delay;
@@ -362,7 +358,7 @@ impl Network {
 
     /// The kinds of the messages that were lost so far.
     pub fn lost_kinds(&self) -> &BTreeSet<&'static str> {
-        &self.lost
+        &self.lost_kinds
     }
 
     /// The delay of messages in this direction.
@@ -418,11 +414,11 @@ mod tests {
         };
         network.add_rule(rule(Some(ONE_TO_TWO), Some("a"), 0, 2));
         network.add_rule(rule(None, Some("b"), 1, 1));
-        let lost: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
+        let losses: Vec<bool> = ["a", "b", "a", "a", "b", "b"]
             .iter()
             .map(|k| network.send(Time::ZERO, ONE_TO_TWO, &[k], 1) == SendOutcome::Lost)
             .collect();
-        assert_eq!(lost, [true, false, true, false, true, false]);
+        assert_eq!(losses, [true, false, true, false, true, false]);
         network.add_rule(rule(None, None, 0, u64::MAX));
         assert_eq!(
             network.send(Time::ZERO, reverse, &["c"], 1),
@@ -457,8 +453,8 @@ mod tests {
         network.set_delay(ONE_TO_TWO, Time::from_secs(9));
         network.send(Time::from_secs(3), ONE_TO_TWO, &["a"], 1);
         network.repair(ONE_TO_TWO);
-        let held = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
-        assert_eq!(held, at(5_000_001), "a new connection carries it");
+        let arrival = network.send(Time::from_secs(4), ONE_TO_TWO, &["a"], 1);
+        assert_eq!(arrival, at(5_000_001), "a new connection carries it");
     }
 
     #[test]

@@ -17,7 +17,7 @@ use records::NodeId;
 use crate::Direction;
 
 const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
-/// The client's thread notices a timeout after raft's own timer for the same request.
+/// How much later than raft the network client detects a request timeout.
 const CLIENT_LAG: Time = Time::from_millis(1);
 
 /// The reconnect state of each raft connection that has lost a message since its last successful delivery.
@@ -33,7 +33,6 @@ pub(super) struct NetworkClients {
 struct Attempt {
     fails_at: Time,
     retry_at: Time,
-    /// Attempts to connect so far.
     connect_count: u32,
 }
 
@@ -89,10 +88,12 @@ impl NetworkClients {
         timeouts: Timeouts,
         rng: &mut Rng,
     ) -> Time {
-        let expires = now + timeouts.request + CLIENT_LAG;
+        let deadline = now + timeouts.request + CLIENT_LAG;
         let (fails_at, connect_count) = match self.attempts.get(&direction) {
-            None => (expires, 0),
-            Some(attempt) if now < attempt.retry_at => return attempt.fails_at.clamp(now, expires),
+            None => (deadline, 0),
+            Some(attempt) if now < attempt.retry_at => {
+                return attempt.fails_at.clamp(now, deadline);
+            }
             Some(attempt) => (
                 now + exponential_backoff(timeouts.setup_ms, attempt.connect_count, rng),
                 attempt.connect_count + 1,
@@ -105,7 +106,7 @@ impl NetworkClients {
             connect_count,
         };
         self.attempts.insert(direction, attempt);
-        fails_at.min(expires)
+        fails_at.min(deadline)
     }
 
     pub(super) fn on_delivery(&mut self, direction: Direction) {
@@ -132,22 +133,26 @@ mod tests {
             setup_ms: (10_000, 30_000),
         };
         let (mut clients, mut rng) = (NetworkClients::default(), Rng::from_seed(1));
-        let mut fails = |clients: &mut NetworkClients, ms| {
+        let mut failure_ms = |clients: &mut NetworkClients, ms| {
             clients
                 .fails_at(direction, Time::from_millis(ms), timeouts, &mut rng)
                 .as_millis()
         };
-        assert_eq!(fails(&mut clients, 0), 2_001, "the request timeout");
-        assert_eq!(fails(&mut clients, 2_000), 2_001, "queued behind it");
-        assert_eq!(fails(&mut clients, 2_020), 2_020, "in the backoff");
-        assert_eq!(fails(&mut clients, 3_000), 5_001, "while connecting");
+        assert_eq!(failure_ms(&mut clients, 0), 2_001, "the request timeout");
+        assert_eq!(failure_ms(&mut clients, 2_000), 2_001, "queued behind it");
+        assert_eq!(failure_ms(&mut clients, 2_020), 2_020, "in the backoff");
+        assert_eq!(failure_ms(&mut clients, 3_000), 5_001, "while connecting");
         let first = clients.attempts[&direction].fails_at.as_millis();
         assert!((11_000..=15_000).contains(&first), "{first}");
-        assert_eq!(fails(&mut clients, first - 500), first, "setup timeout");
-        fails(&mut clients, 20_000);
+        assert_eq!(
+            failure_ms(&mut clients, first - 500),
+            first,
+            "setup timeout"
+        );
+        failure_ms(&mut clients, 20_000);
         let second = clients.attempts[&direction].fails_at.as_millis();
         assert!((36_000..=44_000).contains(&second), "{second}");
         clients.on_delivery(direction);
-        assert_eq!(fails(&mut clients, 21_000), 23_001);
+        assert_eq!(failure_ms(&mut clients, 21_000), 23_001);
     }
 }

@@ -13,8 +13,8 @@ pub(super) struct Envelope {
     pub(super) direction: Direction,
     pub(super) connection: Connection,
     /// The sender's release-specific behaviour, from which the API version is negotiated.
-    pub(super) sender: Arc<Rules>,
-    /// The version of a request, if it is fixed.
+    pub(super) sender_rules: Arc<Rules>,
+    /// The API version of a request; `None` to negotiate it.
     pub(super) version: Option<i16>,
     pub(super) content: Delivery,
 }
@@ -32,12 +32,12 @@ pub struct PendingMessage {
     pub from: NodeId,
     /// The receiver; `None` if no node listens at the address.
     pub to: Option<NodeId>,
-    /// The destination that the sender gave.
+    /// The destination as the sender addressed it.
     pub destination: Destination,
     /// The version in which a request arrives; `None` for the newest version that both sides support.
     pub version: Option<i16>,
     pub payload: Payload,
-    pub(super) sender: Arc<Rules>,
+    pub(super) sender_rules: Arc<Rules>,
     pub(super) connection: Connection,
 }
 
@@ -65,7 +65,7 @@ impl PendingMessage {
                 correlation_id,
                 response,
             },
-            sender: self.sender.clone(),
+            sender_rules: self.sender_rules.clone(),
             connection: self.connection,
         })
     }

@@ -21,29 +21,28 @@ pub const STOP_TIMEOUT: Time = Time::from_secs(30);
 
 /// Starting, stopping, pausing and crashing processes.
 impl World {
-    /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
-    /// [`super::Machine::down_reason`].
+    /// Starts a process. If startup fails, [`super::Machine::down_reason`] returns the cause.
     pub fn start(&mut self, id: NodeId) {
-        let parts = self.parts;
-        self.start_with(id, |rng| (parts, NodeRng::from_rng(rng)));
+        let components = self.components;
+        self.start_with(id, |rng| (components, NodeRng::from_rng(rng)));
     }
 
     pub(super) fn start_with(
         &mut self,
         id: NodeId,
-        make_parts: impl FnOnce(Rng) -> (Components, NodeRng),
+        configure: impl FnOnce(Rng) -> (Components, NodeRng),
     ) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
         let span = self.enter_span(index);
-        let (now, root_rng, detail) = (self.now, self.root_rng.clone(), self.trace.detail);
+        let (now, root_rng, options) = (self.now, self.root_rng.clone(), self.trace.options);
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         if machine.process().is_some() {
             return;
         }
         machine.disk.recover();
-        if detail.disk {
+        if options.disk {
             machine.disk.record_operations();
         }
         machine.starts += 1;
@@ -51,21 +50,21 @@ impl World {
             .disk
             .files_in(machine.partition_dir())
             .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_durable());
-        machine.started_unsynced = is_unsynced;
-        let (parts, rng) =
-            make_parts(root_rng.fork(&format!("node {id} start {}", machine.starts)));
+        machine.started_with_unsynced_log = is_unsynced;
+        let (components, rng) =
+            configure(root_rng.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
             config: machine.config_for_start(),
             rules: machine.rules.clone(),
-            parts,
+            parts: components,
             chance: rng,
             wall_clock: machine.wall_clock,
         };
-        machine.started = (start.config.clone(), start.rules.clone());
+        machine.startup_settings = (start.config.clone(), start.rules.clone());
         (machine.exited_process, machine.refusal) = (None, None);
-        let started = if ExternalNode::is_needed(&start.config, &start.rules) {
-            let started = ExternalNode::start(start, now, &mut machine.disk);
-            started
+        let result = if ExternalNode::is_needed(&start.config, &start.rules) {
+            let result = ExternalNode::start(start, now, &mut machine.disk);
+            result
                 .map(Box::new)
                 .map(AnyNode::External)
                 .map_err(|refusal| {
@@ -77,7 +76,7 @@ impl World {
                 .map(Box::new)
                 .map(AnyNode::Model)
         };
-        machine.process = match started {
+        machine.process = match result {
             Ok(node) => ProcessState::Up(node),
             Err(StartError::Crashed) => {
                 ProcessState::Down(DownReason::Ended(Termination::CrashedAtDisk))
@@ -91,9 +90,10 @@ impl World {
             }
         };
         machine.clear_faults();
-        self.lag = machine.disk.take_latency();
+        self.disk_latency = machine.disk.take_latency();
         self.alarms.clear(index);
-        self.alarms.set_busy(index, Thread::Raft, now + self.lag);
+        self.alarms
+            .set_busy(index, Thread::Raft, now + self.disk_latency);
         drop(span);
         self.hash_event("start", id);
         self.flush_machine(index);
@@ -104,12 +104,12 @@ impl World {
         self.terminate(id, DownReason::Killed);
     }
 
-    /// Simulates a power loss. Only synced data survives, unless `torn` gives a seed that selects part of the unsynced data.
-    pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
+    /// Simulates a power loss. Only synced data survives, unless `torn_write_seed` selects part of the unsynced data.
+    pub fn power_loss(&mut self, id: NodeId, torn_write_seed: Option<u64>) {
         self.terminate(id, DownReason::Killed);
         if let Some(machine) = self.machine_mut(id) {
-            machine.lost_unsynced_log |= machine.started_unsynced;
-            match torn {
+            machine.lost_unsynced_log |= machine.started_with_unsynced_log;
+            match torn_write_seed {
                 Some(seed) => machine.disk.torn_power_loss(seed),
                 None => machine.disk.power_loss(),
             }
@@ -126,8 +126,8 @@ impl World {
         self.stop_within(id, STOP_TIMEOUT);
     }
 
-    /// Like [`Self::stop`], but kills the process after `limit`.
-    pub fn stop_within(&mut self, id: NodeId, limit: Time) {
+    /// Like [`Self::stop`], but kills the process after `timeout`.
+    pub fn stop_within(&mut self, id: NodeId, timeout: Time) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
@@ -137,7 +137,7 @@ impl World {
             process.begin_stop(now);
             let generation = machine.starts;
             let kill = Event::StopTimeout(index, generation);
-            self.scheduler.schedule(now + limit, Order::Last, kill);
+            self.scheduler.schedule(now + timeout, Order::Last, kill);
         }
         self.hash_event("stop", id);
         self.flush_machine(index);
@@ -147,8 +147,8 @@ impl World {
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
             machine.pause_generation += 1;
-            let down = ProcessState::Down(DownReason::NeverStarted);
-            machine.process = match std::mem::replace(&mut machine.process, down) {
+            let placeholder = ProcessState::Down(DownReason::NeverStarted);
+            machine.process = match std::mem::replace(&mut machine.process, placeholder) {
                 ProcessState::Up(node) => ProcessState::Paused(node),
                 other => other,
             };
@@ -156,14 +156,14 @@ impl World {
         self.hash_event("pause", id);
     }
 
-    /// Resumes the process after the time `after`.
-    pub fn resume_after(&mut self, id: NodeId, after: Time) {
+    /// Resumes the process after `delay`.
+    pub fn resume_after(&mut self, id: NodeId, delay: Time) {
         let Some(index) = self.by_id.get(&id).copied() else {
             return;
         };
         let generation = self.machines[usize::from(index)].pause_generation;
         self.scheduler.schedule(
-            self.now + after,
+            self.now + delay,
             Order::Random,
             Event::Resume(index, generation),
         );
@@ -176,8 +176,8 @@ impl World {
         };
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
-        let down = ProcessState::Down(DownReason::NeverStarted);
-        machine.process = match std::mem::replace(&mut machine.process, down) {
+        let placeholder = ProcessState::Down(DownReason::NeverStarted);
+        machine.process = match std::mem::replace(&mut machine.process, placeholder) {
             ProcessState::Paused(mut node) => {
                 if let Some(model) = node.model_mut() {
                     model.resume(now);
@@ -204,7 +204,7 @@ impl World {
             return;
         };
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
-        machine.halting = None;
+        machine.halt_reason = None;
         self.alarms.clear(index);
         if let ProcessState::Up(node) | ProcessState::Paused(node) =
             std::mem::replace(&mut machine.process, ProcessState::Down(reason))
@@ -216,11 +216,11 @@ impl World {
         }
         self.clients.on_process_exit(id);
         self.hash_event("end", id);
-        self.connections_lost(id);
+        self.fail_requests_to(id);
     }
 
     /// Notifies every node that waits for a response from `id` that the connection was lost.
-    fn connections_lost(&mut self, id: NodeId) {
+    fn fail_requests_to(&mut self, id: NodeId) {
         let lost = self.in_flight.on_process_exit(id);
         if let Scheduler::Manual(_) = self.scheduler {
             return; // The caller decides when the requests fail.
@@ -260,7 +260,7 @@ impl World {
         self.notify_failed(direction, request, connection, Errors::BROKER_NOT_AVAILABLE);
     }
 
-    /// Fails a request. `direction` is that of its response.
+    /// Fails a request. `direction` leads from the receiver of the request back to its sender.
     pub(super) fn notify_failed(
         &mut self,
         direction: Direction,
@@ -273,10 +273,10 @@ impl World {
             return;
         }
         if let Some(machine) = self.machine(direction.from) {
-            let sender = machine.rules.clone();
+            let sender_rules = machine.rules.clone();
             let arrival = self.now + self.network.delay(direction);
             let content = Delivery::Failed(request, error);
-            self.schedule_arrival(arrival, direction, connection, sender, content);
+            self.schedule_arrival(arrival, direction, connection, sender_rules, content);
         }
     }
 }

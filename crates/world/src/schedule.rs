@@ -26,7 +26,7 @@ const EVENT_COST: Time = Time::from_micros(20);
 /// time (25 ms). Real Kafka takes up to 400 ms on a busy machine.
 const MAX_HALT_MICROS: u64 = 64_000;
 /// The halt delay is `MAX_HALT_MICROS >> n` for a random `n` below this bound, so a third of all delays are zero.
-const HALT_DELAYS: u64 = 24;
+const HALT_SHIFT_LIMIT: u64 = 24;
 
 /// The time and the node. They are converted to text only if tracing is enabled.
 struct SpanLabel(Time, NodeId);
@@ -85,21 +85,21 @@ impl World {
         self.handle(event);
     }
 
-    pub(super) fn begin_event(&mut self, time: Time, touched: Option<u16>) {
+    pub(super) fn begin_event(&mut self, time: Time, touched_machine: Option<u16>) {
         self.now = self.now.max(time);
-        self.lag = Time::ZERO;
+        self.disk_latency = Time::ZERO;
         self.event_count += 1;
-        (self.touched, self.touched_thread) = (touched, None);
+        (self.touched_machine, self.touched_thread) = (touched_machine, None);
     }
 
     fn handle(&mut self, event: Event) {
         match event {
-            Event::Arrive { machine, message } => self.arrive(machine, message),
+            Event::Arrive { machine, message } => self.on_arrival(machine, message),
             Event::AdminResponse { message } => self.receive_admin_response(message),
             Event::Halt(machine, generation) => {
                 let machine = &self.machines[usize::from(machine)];
                 if machine.starts == generation
-                    && let Some(reason) = machine.halting.clone()
+                    && let Some(reason) = machine.halt_reason.clone()
                 {
                     self.terminate(machine.id, DownReason::Ended(reason));
                 }
@@ -133,7 +133,7 @@ impl World {
 
     /// The machine that the last event changed, if there is one. All other machines are unchanged.
     pub fn touched_machine(&self) -> Option<&Machine> {
-        self.touched
+        self.touched_machine
             .map(|index| &*self.machines[usize::from(index)])
     }
 
@@ -190,16 +190,16 @@ impl World {
         let disk = &mut machine.disk;
         let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
-        self.lag = machine.disk.take_latency();
-        if self.lag > Time::ZERO {
-            machine.busy_until = now + self.lag;
+        self.disk_latency = machine.disk.take_latency();
+        if self.disk_latency > Time::ZERO {
+            machine.busy_until = now + self.disk_latency;
         }
         match outcome {
             Ok(()) => {
                 if let Some(node) = machine.process() {
                     node.digest(&mut self.digest);
                 }
-                self.alarms.delay(index, thread, self.lag);
+                self.alarms.delay(index, thread, self.disk_latency);
                 self.flush_machine(index);
                 if stopped {
                     self.terminate(id, DownReason::Ended(Termination::Stopped));
@@ -207,19 +207,19 @@ impl World {
                 Ok(())
             }
             // In a manually scheduled world, the caller can also inspect a process that hangs.
-            Err(ended)
-                if matches!(ended, Termination::Fault { .. })
-                    || matches!(ended, Termination::Hangs { .. })
+            Err(termination)
+                if matches!(termination, Termination::Fault { .. })
+                    || matches!(termination, Termination::Hangs { .. })
                         && matches!(self.scheduler, Scheduler::Manual(_)) =>
             {
-                self.halt(index, thread, ended.clone());
-                Err(ended)
+                self.halt(index, thread, termination.clone());
+                Err(termination)
             }
-            Err(ended) => {
+            Err(termination) => {
                 self.trace_disk(index);
                 self.send_all(index);
-                self.terminate(id, DownReason::Ended(ended.clone()));
-                Err(ended)
+                self.terminate(id, DownReason::Ended(termination.clone()));
+                Err(termination)
             }
         }
     }
@@ -231,11 +231,11 @@ impl World {
     fn halt(&mut self, index: u16, thread: Thread, reason: Termination) {
         let machine = Arc::make_mut(&mut self.machines[usize::from(index)]);
         machine.stopped_threads[thread as usize] = true;
-        if machine.halting.is_none() {
-            machine.halting = Some(reason);
+        if machine.halt_reason.is_none() {
+            machine.halt_reason = Some(reason);
             let generation = machine.starts;
-            let stream = format!("node {} halt {generation}", machine.id);
-            let halvings = self.root_rng.fork(&stream).below(HALT_DELAYS);
+            let rng_label = format!("node {} halt {generation}", machine.id);
+            let halvings = self.root_rng.fork(&rng_label).below(HALT_SHIFT_LIMIT);
             let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
             let halt = Event::Halt(index, generation);
             let order = if delay == Time::ZERO {
@@ -248,7 +248,7 @@ impl World {
         self.flush_machine(index);
     }
 
-    fn arrive(&mut self, index: u16, message: u32) {
+    fn on_arrival(&mut self, index: u16, message: u32) {
         if self.machines[usize::from(index)].is_paused() {
             Arc::make_mut(&mut self.machines[usize::from(index)])
                 .buffered_messages
@@ -280,7 +280,7 @@ impl World {
         let Envelope {
             direction,
             connection,
-            sender,
+            sender_rules,
             version,
             content,
         } = envelope;
@@ -307,7 +307,7 @@ impl World {
                 payload.digest(&mut self.digest);
                 let decoded = match self.wire {
                     Wire::Off => Ok(payload),
-                    Wire::On => transit::round_trip(payload, &sender, node.view().rules()),
+                    Wire::On => transit::round_trip(payload, &sender_rules, node.view().rules()),
                 };
                 let payload = match decoded {
                     Ok(payload) => payload,
@@ -326,7 +326,8 @@ impl World {
                 };
                 let sender = Sender {
                     node: direction.from,
-                    versions: version.map_or(Versions::Newest(&sender.raft), Versions::Exactly),
+                    versions: version
+                        .map_or(Versions::Newest(&sender_rules.raft), Versions::Exactly),
                     connection,
                 };
                 process.deliver(now, sender, payload);

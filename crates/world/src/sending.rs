@@ -26,22 +26,24 @@ impl World {
             else {
                 return;
             };
-            let sender = machine.started.1.clone();
-            self.send(from, sender, destination, payload);
+            let sender_rules = machine.startup_settings.1.clone();
+            self.send(from, sender_rules, destination, payload);
         }
     }
 
     pub(super) fn send(
         &mut self,
         from: NodeId,
-        sender: Arc<Rules>,
+        sender_rules: Arc<Rules>,
         destination: Destination,
         payload: Payload,
     ) {
-        self.sent += 1;
+        self.messages_sent += 1;
         match self.scheduler {
-            Scheduler::Seeded(_) => self.transmit(from, sender, &destination, payload),
-            Scheduler::Manual(_) => self.hold(from, sender, destination, payload),
+            Scheduler::Seeded(_) => self.transmit(from, sender_rules, &destination, payload),
+            Scheduler::Manual(_) => {
+                self.queue_for_manual_delivery(from, sender_rules, destination, payload)
+            }
         }
     }
 
@@ -49,7 +51,7 @@ impl World {
     fn transmit(
         &mut self,
         from: NodeId,
-        sender: Arc<Rules>,
+        sender_rules: Arc<Rules>,
         destination: &Destination,
         payload: Payload,
     ) {
@@ -67,19 +69,19 @@ impl World {
                 }
             }
         }
-        let (fate, kind) = (
-            self.send_on_link(direction, &sender, &payload),
+        let (outcome, kind) = (
+            self.send_on_link(direction, &sender_rules, &payload),
             payload.kind(),
         );
         let to = direction.to;
-        let trace_event = match fate {
+        let trace_event = match outcome {
             SendOutcome::Arrives(arrives) | SendOutcome::Stranded(arrives) => {
                 TraceEvent::Sent { to, kind, arrives }
             }
             SendOutcome::Lost => TraceEvent::Lost { to, kind },
         };
         self.trace.message(self.now, from, trace_event);
-        let connection = match (destination, payload.request_id(), fate) {
+        let connection = match (destination, payload.request_id(), outcome) {
             (Destination::Answer { connection, .. }, _, SendOutcome::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, SendOutcome::Lost) => {
                 self.in_flight.close(*connection);
@@ -101,27 +103,28 @@ impl World {
                     self.notify_failed(direction.reversed(), request, connection, error);
                     return;
                 }
-                if matches!(fate, SendOutcome::Stranded(_)) {
+                // A stranded request is still delivered, but its connection breaks.
+                if matches!(outcome, SendOutcome::Stranded(_)) {
                     self.notify_disconnected(to, from, request, connection);
                 }
                 connection
             }
             _ => return,
         };
-        if let SendOutcome::Arrives(at) | SendOutcome::Stranded(at) = fate {
+        if let SendOutcome::Arrives(at) | SendOutcome::Stranded(at) = outcome {
             let content = Delivery::Message(payload);
-            self.schedule_arrival(at, direction, connection, sender, content);
+            self.schedule_arrival(at, direction, connection, sender_rules, content);
         }
     }
 
     fn send_on_link(
         &mut self,
         direction: Direction,
-        sender: &Rules,
+        sender_rules: &Rules,
         payload: &Payload,
     ) -> SendOutcome {
-        let size = self.throttled_size(direction, sender, payload);
-        let sent_at = self.now + self.lag;
+        let size = self.throttled_size(direction, sender_rules, payload);
+        let sent_at = self.now + self.disk_latency;
         let kinds: &[_] = match payload.subkind() {
             Some(subtype) => &[payload.kind(), subtype],
             None => &[payload.kind()],
@@ -130,12 +133,12 @@ impl World {
     }
 
     /// The size of a message, or 0 if its link has no bandwidth limit.
-    fn throttled_size(&self, direction: Direction, sender: &Rules, payload: &Payload) -> u64 {
+    fn throttled_size(&self, direction: Direction, sender_rules: &Rules, payload: &Payload) -> u64 {
         if !self.network.is_limited(direction) {
             return 0;
         }
         let receiver = self.machine(direction.to).map(Machine::rules);
-        transit::size(payload, sender, receiver.unwrap_or(sender))
+        transit::size(payload, sender_rules, receiver.unwrap_or(sender_rules))
     }
 
     pub(super) fn schedule_arrival(
@@ -143,13 +146,13 @@ impl World {
         at: Time,
         direction: Direction,
         connection: Connection,
-        sender: Arc<Rules>,
+        sender_rules: Arc<Rules>,
         content: Delivery,
     ) {
         let envelope = Envelope {
             direction,
             connection,
-            sender,
+            sender_rules,
             version: None,
             content,
         };
@@ -175,10 +178,10 @@ impl World {
     /// Resolves an address. Prefers a node configured with that exact address, then `expected` if it listens on the port, and
     /// then the only node with a wildcard listener on the port.
     fn node_at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
-        let matching_nodes = |reach: AddressMatch| {
+        let matching_nodes = |match_kind: AddressMatch| {
             self.machines
                 .iter()
-                .filter(move |machine| machine.reached_at(address) == reach)
+                .filter(move |machine| machine.match_address(address) == match_kind)
                 .map(|machine| machine.id)
         };
         let mut exact_matches = matching_nodes(AddressMatch::Exact);
@@ -199,7 +202,7 @@ impl World {
         }
         let machine = expected.and_then(|id| self.machine(id));
         if let Some(machine) =
-            machine.filter(|machine| machine.reached_at(address) != AddressMatch::No)
+            machine.filter(|machine| machine.match_address(address) != AddressMatch::No)
         {
             return Some(machine.id);
         }

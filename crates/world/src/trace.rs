@@ -32,14 +32,14 @@ pub enum TraceEvent {
     },
 }
 
-/// The events that are recorded.
+/// Selects the events that a trace records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TraceOptions {
-    /// Messages that are sent, arrive or are lost.
+    /// Whether message sends, arrivals and losses are recorded.
     pub messages: bool,
     /// Whether disk operations are recorded.
     pub disk: bool,
-    /// Appended batches, high watermarks and callbacks.
+    /// Whether appended batches, high watermarks and listener callbacks are recorded.
     pub progress: bool,
 }
 
@@ -58,13 +58,13 @@ impl TraceOptions {
 /// The recorded events that were not taken yet.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TraceBuffer {
-    pub(super) detail: TraceOptions,
+    pub(super) options: TraceOptions,
     pub(super) events: Vec<(Time, NodeId, TraceEvent)>,
 }
 
 impl TraceBuffer {
     pub(super) fn message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
-        if self.detail.messages {
+        if self.options.messages {
             self.events.push((now, node, trace_event));
         }
     }

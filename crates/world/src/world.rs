@@ -18,14 +18,11 @@ use super::slab::Slab;
 use super::trace::{TraceBuffer, TraceEvent, TraceOptions};
 use crate::{Network, SimDisk};
 
-/// Default delay of a link.
-const LINK_DELAY: Time = Time::from_millis(5);
+const DEFAULT_LINK_DELAY: Time = Time::from_millis(5);
 
-/// The simulated world: machines with their disks, clocks and processes, the network between them, and the order of
-/// events.
+/// The simulated world: machines with their disks, clocks and processes, the network, and the event scheduler.
 ///
-/// A world is a plain value. A clone behaves exactly like the original. The result depends only on the seed and on
-/// the calls.
+/// A run depends only on the seed and the method calls, so a clone behaves exactly like the original.
 ///
 /// There are four groups of methods: *setup* ([`Self::add`], [`Self::disk_mut`], …), *changes* ([`Self::start`],
 /// [`Self::crash`], [`Self::pause`], …), *running* ([`Self::step`], [`Self::advance_to`]; or [`Self::enabled`] and [`Self::apply`])
@@ -43,20 +40,20 @@ pub struct World {
     pub(super) clients: NetworkClients,
     pub(super) root_rng: Rng,
     pub(super) event_count: u64,
-    pub(super) sent: u64,
-    pub(super) touched: Option<u16>,
+    pub(super) messages_sent: u64,
+    pub(super) touched_machine: Option<u16>,
     pub(super) touched_thread: Option<node::Thread>,
     pub(super) digest: Digest,
     pub(super) administrator: Administrator,
     pub(super) wire: Wire,
     pub(super) wire_faults: Vec<String>,
     pub(super) trace: TraceBuffer,
-    /// How long the disk operations of the current event took. Its messages leave after them.
-    pub(super) lag: Time,
+    /// The disk latency of the current event, which delays the messages that the event sends.
+    pub(super) disk_latency: Time,
     /// Whether any machine ever had a configuration with which requests can be rejected.
     pub(super) may_reject: bool,
     /// The components that [`Self::start`] runs in a process.
-    pub(super) parts: Components,
+    pub(super) components: Components,
 }
 
 impl World {
@@ -67,7 +64,7 @@ impl World {
             now: Time::ZERO,
             machines: Vec::new(),
             by_id: BTreeMap::new(),
-            network: Network::new(LINK_DELAY),
+            network: Network::new(DEFAULT_LINK_DELAY),
             scheduler: Scheduler::Seeded(SeededScheduler::new(root_rng.fork("schedule"))),
             alarms: Alarms::default(),
             messages: Slab::new(),
@@ -75,17 +72,17 @@ impl World {
             clients: NetworkClients::default(),
             root_rng,
             event_count: 0,
-            sent: 0,
-            touched: None,
+            messages_sent: 0,
+            touched_machine: None,
             touched_thread: None,
             digest: Digest::new(),
             administrator: Administrator::default(),
             wire: Wire::Off,
             wire_faults: Vec::new(),
             trace: TraceBuffer::default(),
-            lag: Time::ZERO,
+            disk_latency: Time::ZERO,
             may_reject: false,
-            parts: Components::Server,
+            components: Components::Server,
         }
     }
 
@@ -138,9 +135,9 @@ impl World {
     /// Sets the correct wall-clock time at the start of the run, for the next process. Any clock skew is kept.
     pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
         if let Some(machine) = self.machine_mut(id) {
-            let shift_ms = at_start_ms - machine.correct_start_ms;
+            let shift_ms = at_start_ms - machine.unskewed_start_ms;
             machine.wall_clock = machine.wall_clock.shifted_by(shift_ms);
-            machine.correct_start_ms = at_start_ms;
+            machine.unskewed_start_ms = at_start_ms;
         }
     }
 
@@ -158,9 +155,9 @@ impl World {
         self.messages.len() - buffered_messages.sum::<usize>()
     }
 
-    /// Processes that start from now on run their broker role too, and controllers let the sessions of brokers expire.
+    /// Enables the broker role and broker session expiry in processes that start from now on.
     pub fn enable_brokers(&mut self) {
-        self.parts = Components::AllRoles;
+        self.components = Components::AllRoles;
     }
 
     /// Sets whether messages are encoded and decoded from now on.
@@ -170,8 +167,8 @@ impl World {
 
     /// Sets which messages and disk operations are recorded from now on. Disk operations are recorded from the next
     /// start of a process.
-    pub fn record_trace(&mut self, detail: TraceOptions) {
-        self.trace.detail = detail;
+    pub fn record_trace(&mut self, options: TraceOptions) {
+        self.trace.options = options;
     }
 
     /// Whether there are recorded events.
@@ -186,7 +183,7 @@ impl World {
 
     /// Collects the recorded operations of a machine's disk.
     pub(super) fn trace_disk(&mut self, index: u16) {
-        if !self.trace.detail.disk {
+        if !self.trace.options.disk {
             return;
         }
         let now = self.now;
@@ -240,7 +237,7 @@ impl World {
 
     /// Number of sent messages.
     pub fn messages_sent(&self) -> u64 {
-        self.sent
+        self.messages_sent
     }
 
     pub(super) fn machine_mut(&mut self, id: NodeId) -> Option<&mut Machine> {

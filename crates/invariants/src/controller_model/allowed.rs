@@ -1,5 +1,4 @@
-//! The error codes that a server may return for a request in a given state. There are several if the records do not determine the
-//! result.
+//! Computes the error codes that a server may return for a request. Several are allowed if the log does not determine the result.
 
 use std::collections::BTreeMap;
 
@@ -139,7 +138,7 @@ impl Metadata {
         Ok(configs)
     }
 
-    pub(super) fn check_configs_of(
+    pub(super) fn check_config_update(
         &self,
         topic: &str,
         configs: &Configs,
@@ -166,7 +165,7 @@ impl State {
                 let (topic, key, value) = single_setting(request)?;
                 let configs = [(key.clone(), value.clone())].into();
                 let release = server.release;
-                let result = self.metadata.check_configs_of(topic, &configs, release);
+                let result = self.metadata.check_config_update(topic, &configs, release);
                 Some(match result {
                     Ok(()) => SUCCESS.to_vec(),
                     Err(Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
@@ -227,7 +226,7 @@ impl State {
         let (metadata, voters) = (&self.metadata, || self.voters.iter().flatten());
         let table = server.release.features();
         match request {
-            // A release that has these requests validates them first.
+            // Releases with dynamic quorums validate the request before they check kraft.version.
             Request::AddVoter(key) | Request::RemoveVoter(key)
                 if table.feature(KRAFT_VERSION).is_some()
                     && (key.directory_id.is_none() || server.new_voter_lacks_endpoint) =>
@@ -262,7 +261,7 @@ impl State {
                     .iter()
                     .all(|(name, level)| supports(features, name, *level)) =>
             {
-                // The session of an earlier process is checked first.
+                // Kafka checks for a live session of the broker's previous process before it checks the features.
                 if metadata.brokers.contains_key(&id.0) {
                     &[
                         Errors::UNSUPPORTED_VERSION,
@@ -298,7 +297,7 @@ impl State {
             _ if id == server.id && has_unregistration(table.latest_testing) => {
                 &[Errors::INVALID_REQUEST]
             }
-            // An older server lacks the request, and its model checks the id first.
+            // An older release does not support this request, but its simulated controller checks the id first.
             _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
             (false, true) => &[Errors::UNSUPPORTED_VERSION],
             (false, false) => &[

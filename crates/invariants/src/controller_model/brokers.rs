@@ -10,17 +10,17 @@ use protocol::controller::{
 };
 use records::feature::Capability;
 
+use super::handler::{RequestHandler, Session};
 use super::metadata::{Broker, Metadata, Partition};
-use super::partition::{Change, NO_LEADER};
+use super::partition::{ChangeOptions, NO_LEADER};
 use super::response::ModelError::{NotModelled, Refused};
 use super::response::{Outcome, Response, require};
-use super::step::{Session, Step};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
 
-pub(super) fn sessions_at_activation(metadata: &Metadata, before: Time) -> BTreeMap<i32, Session> {
+pub(super) fn sessions_at_activation(metadata: &Metadata, now: Time) -> BTreeMap<i32, Session> {
     let session = |broker: &Broker| Session {
-        last_contact: (!broker.is_fenced).then_some(Time::ZERO..before),
+        last_contact: (!broker.is_fenced).then_some(Time::ZERO..now),
         ..Session::default()
     };
     metadata
@@ -38,7 +38,7 @@ enum State {
     Stopped,
 }
 
-impl<'a> Step<'a> {
+impl<'a> RequestHandler<'a> {
     pub(super) fn registration(&self, id: i32, epoch: i64) -> Outcome<&'a Broker> {
         self.before
             .brokers
@@ -50,7 +50,7 @@ impl<'a> Step<'a> {
     /// Removes a broker from the ISR, or makes it leader again, in each affected partition.
     fn update_partitions(
         &mut self,
-        change: Change,
+        options: ChangeOptions,
         is_affected: impl Fn(&Partition) -> bool,
     ) -> Outcome<()> {
         for (key, old) in self
@@ -60,19 +60,19 @@ impl<'a> Step<'a> {
             .filter(|(_, partition)| is_affected(partition))
         {
             let mut new = old.clone();
-            new.isr.retain(|id| Some(*id) != change.leaving);
-            let change = Change {
-                may_be_unclean: self.default_change(&key.0).may_be_unclean,
-                ..change
+            new.isr.retain(|id| Some(*id) != options.broker_to_remove);
+            let options = ChangeOptions {
+                may_be_unclean: self.default_options(&key.0).may_be_unclean,
+                ..options
             };
-            let new = self.resolve_change(&key.0, old, new, change)?;
+            let new = self.resolve_change(&key.0, old, new, options)?;
             self.after.partitions.insert(key.clone(), new);
         }
         Ok(())
     }
 
-    /// Whether the broker's session is unexpired. If the known time ranges allow both results, the actual response
-    /// decides.
+    /// Whether the broker's session is still valid. The model knows times only as ranges, so near the timeout it accepts the controller's
+    /// decision.
     fn has_session(&self, id: i32) -> bool {
         let timeout_ms = self.exchange.config.quorum.broker_session_timeout_ms;
         let timeout = Time::from_millis(timeout_ms.max(0).unsigned_abs().into());
@@ -118,12 +118,12 @@ impl<'a> Step<'a> {
             let may_have_lost_data = self.has_elr()
                 && (registration.is_none()
                     || registration.map(|broker| broker.epoch) != request.previous_epoch);
-            let change = Change {
-                leaving: Some(id),
+            let options = ChangeOptions {
+                broker_to_remove: Some(id),
                 may_have_lost_data,
-                ..Change::default()
+                ..ChangeOptions::default()
             };
-            self.update_partitions(change, |partition| {
+            self.update_partitions(options, |partition| {
                 partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
             })?;
             self.sessions.insert(id, Session::default());
@@ -166,7 +166,7 @@ impl<'a> Step<'a> {
             ErrorCode::BrokerIdNotRegistered,
         )?;
         self.sessions.remove(&id);
-        self.update_partitions(Change::without(id), |partition| {
+        self.update_partitions(ChangeOptions::removing(id), |partition| {
             partition.isr.contains(&id) || partition.elr.contains(&id)
         })?;
         Ok(Response::Done)
@@ -189,7 +189,7 @@ impl<'a> Step<'a> {
             .map(|(_, session)| session.offset.unwrap_or(-1))
             .min()
             .unwrap_or(i64::MAX);
-        let is_granted = matches!(self.actual_response, Ok(Response::Heartbeat(reply)) if reply.should_shut_down);
+        let is_granted = matches!(self.actual_response, Ok(Response::Heartbeat(heartbeat)) if heartbeat.should_shut_down);
         min_offset >= shutdown_offsets.end - 1
             || (min_offset >= shutdown_offsets.start && is_granted)
     }
@@ -238,29 +238,29 @@ impl<'a> Step<'a> {
         let registration = self.registration(id, request.broker_epoch)?;
         let mut broker = registration.clone();
         let (current, next) = self.transition(request, &broker);
-        let leaving = Change::without(id);
+        let removal = ChangeOptions::removing(id);
         match next {
             _ if next == current => {}
             State::Unfenced => self.update_partitions(
-                Change {
-                    returning: Some(id),
-                    ..Change::default()
+                ChangeOptions {
+                    broker_to_add: Some(id),
+                    ..ChangeOptions::default()
                 },
                 |partition| partition.leader == NO_LEADER,
             )?,
-            _ => self.update_partitions(leaving, |partition| partition.isr.contains(&id))?,
+            _ => self.update_partitions(removal, |partition| partition.isr.contains(&id))?,
         }
         broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
         broker.in_controlled_shutdown |=
             next == State::ControlledShutdown && self.supports(Capability::InControlledShutdown);
         for offline_dir in &request.offline_log_dirs {
             if broker.directories.contains(offline_dir) {
-                // Two records for one partition would both be computed from its old state.
+                // Not modelled: Kafka would write two changes for one partition, both computed from its old state.
                 require(
                     next == current && request.offline_log_dirs.len() == 1,
                     NotModelled,
                 )?;
-                self.update_partitions(leaving, |partition| {
+                self.update_partitions(removal, |partition| {
                     partition.directories.get(&id) == Some(offline_dir)
                 })?;
                 // In a record, an empty list means no change.
@@ -287,14 +287,14 @@ impl<'a> Step<'a> {
         session.offset = is_unchanged.then_some(request.metadata_offset);
         session.shutdown = (next == State::ControlledShutdown)
             .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
-        let reply = HeartbeatReply {
+        let heartbeat = HeartbeatReply {
             is_caught_up: request.metadata_offset >= broker.epoch,
             is_fenced: broker.is_fenced,
             in_controlled_shutdown: next == State::ControlledShutdown,
             should_shut_down: next == State::Stopped,
         };
         self.after.brokers.insert(id, broker);
-        Ok(Response::Heartbeat(reply))
+        Ok(Response::Heartbeat(heartbeat))
     }
 
     pub(super) fn allocate_producer_ids(&mut self, id: i32, epoch: i64) -> Outcome {

@@ -11,9 +11,9 @@ use records::NodeId;
 use releases::SupportedConfigs;
 use releases::replication::ConfigurableNodes;
 
+use super::handler::RequestHandler;
 use super::response::ModelError::NotModelled;
 use super::response::{Outcome, Response, require, single_item};
-use super::step::Step;
 
 const MIN_ISR: &str = "min.insync.replicas";
 
@@ -50,7 +50,7 @@ fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<Str
     Ok(Some(items.join(",")))
 }
 
-impl Step<'_> {
+impl RequestHandler<'_> {
     /// The value of `key` from the topic, the node, the cluster or the static config, in that order of precedence.
     pub(super) fn effective_config(&self, topic: &str, key: &str) -> Option<&str> {
         let config = self.exchange.config;
@@ -83,8 +83,7 @@ impl Step<'_> {
                 change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
                 NotModelled,
             )?;
-            // All brokers must agree on `min.insync.replicas`, so that a replica in the ELR has every committed
-            // record.
+            // With ELR, all brokers must agree on `min.insync.replicas`, so that eligible replicas have every committed record.
             let is_unsafe = change.name == MIN_ISR && (!name.is_empty() || change.value.is_none());
             require(!(is_unsafe && self.has_elr()), ErrorCode::InvalidConfig)?;
         }
@@ -145,7 +144,7 @@ impl Step<'_> {
         )?;
         if is_topic {
             self.before
-                .check_configs_of(name, &new, self.exchange.config.release)?;
+                .check_config_update(name, &new, self.exchange.config.release)?;
         }
         let writes_min_isr = if is_topic {
             old.get(MIN_ISR) != new.get(MIN_ISR)

@@ -23,7 +23,7 @@ pub struct ControllerState {
 }
 
 impl ControllerState {
-    /// Creates the state of a controller at time `at`.
+    /// Creates a snapshot of the controller state at time `at`.
     pub fn new(at: Time, image: MetadataImage, next_offset: i64) -> Self {
         ControllerState {
             at,
@@ -60,8 +60,7 @@ impl<'a> Exchange<'a> {
         }
     }
 
-    /// The metadata before and after the request. If the request is about one topic, unchanged topics are left out, so that a check is
-    /// cheap in a large cluster.
+    /// Returns the metadata before and after the request. For speed, unrelated topics are omitted if the request is about one topic.
     pub(super) fn metadata(&self) -> [Metadata; 2] {
         let images = self.states.map(|state| &state.image);
         let Some(requested_topic) = self.single_topic() else {

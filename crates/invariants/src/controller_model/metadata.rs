@@ -188,27 +188,27 @@ pub(super) fn directories_by_replica(
 }
 
 /// Whether two topics would have the same name in metrics.
-pub(super) fn names_collide(first: &str, other: &str) -> bool {
+pub(super) fn names_collide(first: &str, second: &str) -> bool {
     let normalize = |byte| if byte == b'.' { b'_' } else { byte };
-    first.len() == other.len()
+    first.len() == second.len()
         && first
             .bytes()
             .map(normalize)
-            .eq(other.bytes().map(normalize))
+            .eq(second.bytes().map(normalize))
 }
 
 /// The first key whose values differ.
 fn differing_key<'a, K: Ord, V: PartialEq>(
     first: &'a BTreeMap<K, V>,
-    other: &'a BTreeMap<K, V>,
+    second: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {
-    if first == other {
+    if first == second {
         return None;
     }
     first
         .keys()
-        .chain(other.keys())
-        .find(|key| first.get(key) != other.get(key))
+        .chain(second.keys())
+        .find(|key| first.get(key) != second.get(key))
 }
 
 impl Metadata {

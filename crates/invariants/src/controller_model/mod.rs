@@ -1,22 +1,22 @@
-//! The reference model of LIN-1, LIN-2, LIN-3 and audits. It shares no code with the controller, with raft, or with images.
+//! A reference model of the controller, against which responses and metadata are checked. It shares no code with the controller.
 //!
 //! It replays the committed records, determines which responses a state allows, and computes the exact response and the metadata after
 //! a request. Where Kafka chooses at random, as for ids and placements, it takes the controller's choice and checks that it is allowed.
 //!
 //! Reading order: `metadata` and `state` (the content, and how records change it), `allowed` (the possible error codes), [`Exchange`],
-//! `response` (the exact responses), `step` (one request), and then one file for each kind of request.
+//! `response` (the exact responses), `handler` (one request), and then one file for each kind of request.
 
 mod allowed;
 mod brokers;
 mod configs;
 mod exchange;
+mod handler;
 mod metadata;
 mod partition;
 mod replicas;
 mod response;
 mod security;
 mod state;
-mod step;
 #[cfg(test)]
 mod tests;
 mod topics;
@@ -24,11 +24,11 @@ mod topics;
 use std::collections::BTreeMap;
 
 pub use exchange::{ControllerState, Exchange};
+use handler::RequestHandler;
 use protocol::controller::ControllerRequest;
 use releases::Release;
 use response::{ModelError, Response};
 pub(crate) use state::{Replay, State};
-use step::Step;
 
 use super::Breach;
 
@@ -37,7 +37,7 @@ const OLDEST_RELEASE: Release = Release::V4_1_1;
 
 /// The broker state that a controller keeps only in memory. Each activation resets it.
 #[derive(Clone, Debug, Default)]
-pub struct Sessions(Option<BTreeMap<i32, step::Session>>);
+pub struct Sessions(Option<BTreeMap<i32, handler::Session>>);
 
 /// The result of comparing an [`Exchange`] with the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -52,7 +52,7 @@ pub enum Verdict {
 }
 
 impl Sessions {
-    /// Whether `request` can change the sessions. They are then unknown, unless its verdict is [`Verdict::Right`].
+    /// Whether `request` can change a broker session. After such a request, the sessions are known only if it matched the model.
     pub fn are_affected_by(request: &ControllerRequest) -> bool {
         matches!(
             request,
@@ -73,7 +73,7 @@ impl Sessions {
             ..exchange
         };
         let [before, actual] = exchange.metadata();
-        let found = Response::from_result(exchange.outcome);
+        let actual_response = Response::from_result(exchange.outcome);
         let sessions = self.0.get_or_insert_with(|| {
             brokers::sessions_at_activation(&before, exchange.times().start)
         });
@@ -87,34 +87,34 @@ impl Sessions {
                 session.shutdown = None;
             }
         }
-        let mut step = Step {
+        let mut handler = RequestHandler {
             exchange,
             before: &before,
             actual: &actual,
-            actual_response: &found,
+            actual_response: &actual_response,
             after: before.clone(),
             sessions,
         };
-        let (mut expected, request) = (step.run(), command.to_owned());
-        if let (Ok(Response::Heartbeat(reply)), Ok(Response::Heartbeat(actual))) =
-            (&mut expected, &found)
+        let (mut expected, request) = (handler.run(), command.to_owned());
+        if let (Ok(Response::Heartbeat(heartbeat)), Ok(Response::Heartbeat(actual))) =
+            (&mut expected, &actual_response)
             && exchange.config.release.is_jars()
         {
             // A real heartbeat response has no `in_controlled_shutdown` field, so a controlled shutdown shows only in the metadata.
-            reply.in_controlled_shutdown = actual.in_controlled_shutdown;
+            heartbeat.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {
             Err(ModelError::NotModelled) => return Verdict::NotModelled,
-            Err(ModelError::Forbidden(reason)) => Some(reason.to_owned()),
-            _ if expected != found => {
-                let [found, expected] = [&found, &expected].map(response::describe);
+            Err(ModelError::InvalidChoice(reason)) => Some(reason.to_owned()),
+            _ if expected != actual_response => {
+                let [found, expected] = [&actual_response, &expected].map(response::describe);
                 return Verdict::Wrong(Breach::OtherResponse {
                     request,
                     found,
                     expected,
                 });
             }
-            _ => step.after.difference(&actual),
+            _ => handler.after.difference(&actual),
         };
         difference.map_or(Verdict::Right, |difference| {
             Verdict::Wrong(Breach::OtherEffect {

@@ -4,9 +4,9 @@ use records::Uuid;
 use records::feature::Capability;
 use releases::replication::ReassignmentEnd;
 
+use super::handler::RequestHandler;
 use super::metadata::Partition;
 use super::response::{ModelError, Outcome};
-use super::step::Step;
 
 pub(super) const NO_LEADER: i32 = -1;
 /// The last bytes of the reserved directory ids.
@@ -17,30 +17,29 @@ fn reserved_directory(id: u8) -> Uuid {
     Uuid::from_bytes(u128::from(id).to_be_bytes())
 }
 
-/// The options for a partition change.
 #[derive(Clone, Copy, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
-pub(super) struct Change {
+pub(super) struct ChangeOptions {
     pub(super) is_preferred_election: bool,
     pub(super) may_be_unclean: bool,
     pub(super) ignores_elr: bool,
-    /// `leaving` is treated as out of service and `returning` as in service, regardless of their registrations.
-    pub(super) leaving: Option<i32>,
-    pub(super) returning: Option<i32>,
-    /// The broker that leaves may have lost data.
+    /// These brokers are treated as out of service and in service respectively, regardless of their registrations.
+    pub(super) broker_to_remove: Option<i32>,
+    pub(super) broker_to_add: Option<i32>,
+    /// Whether `broker_to_remove` shut down uncleanly.
     pub(super) may_have_lost_data: bool,
 }
 
-impl Change {
-    pub(super) fn without(broker: i32) -> Self {
-        Change {
-            leaving: Some(broker),
-            ..Change::default()
+impl ChangeOptions {
+    pub(super) fn removing(broker: i32) -> Self {
+        ChangeOptions {
+            broker_to_remove: Some(broker),
+            ..ChangeOptions::default()
         }
     }
 }
 
-impl Step<'_> {
+impl RequestHandler<'_> {
     /// The directory of a new replica. A broker with several directories chooses later.
     pub(super) fn initial_directory(&self, broker: i32) -> Uuid {
         let directories = self
@@ -65,34 +64,36 @@ impl Step<'_> {
         })
     }
 
-    /// A change in which the topic's config decides about unclean elections.
-    pub(super) fn default_change(&self, topic: &str) -> Change {
+    /// Returns options that allow an unclean election if the topic's config enables it.
+    pub(super) fn default_options(&self, topic: &str) -> ChangeOptions {
         let value = self.effective_config(topic, "unclean.leader.election.enable");
-        Change {
+        ChangeOptions {
             may_be_unclean: value.is_some_and(|value| value.eq_ignore_ascii_case("true")),
-            ..Change::default()
+            ..ChangeOptions::default()
         }
     }
 
-    /// The state that results from requesting the change from `old` to `new`.
+    /// Applies the reassignment, ELR, election and epoch rules to the proposed state `new`, and returns the resulting partition.
     pub(super) fn resolve_change(
         &self,
         topic: &str,
         old: &Partition,
         mut new: Partition,
-        change: Change,
+        options: ChangeOptions,
     ) -> Outcome<Partition> {
-        let has_elr = self.has_elr() && !change.ignores_elr;
+        let has_elr = self.has_elr() && !options.ignores_elr;
         self.maybe_complete_reassignment(&mut new);
         if has_elr {
             let has_min_isr = new.isr.len() >= self.min_isr(topic)?;
-            let unclean_broker = change.leaving.filter(|_| change.may_have_lost_data);
+            let unclean_broker = options
+                .broker_to_remove
+                .filter(|_| options.may_have_lost_data);
             new.elr.extend(&old.isr);
             new.elr
                 .retain(|id| !has_min_isr && !new.isr.contains(id) && Some(*id) != unclean_broker);
         }
         let is_unclean;
-        (new.leader, is_unclean) = self.choose_leader(old, &new, change, has_elr);
+        (new.leader, is_unclean) = self.choose_leader(old, &new, options, has_elr);
         if new.leader != old.leader && (new.elr.remove(&new.leader) || is_unclean) {
             new.isr = vec![new.leader];
             if is_unclean {
@@ -174,12 +175,12 @@ impl Step<'_> {
         &self,
         old: &Partition,
         new: &Partition,
-        change: Change,
+        options: ChangeOptions,
         has_elr: bool,
     ) -> (i32, bool) {
         let is_alive = |id: &i32| {
-            Some(*id) != change.leaving
-                && (Some(*id) == change.returning || self.before.is_in_service(*id))
+            Some(*id) != options.broker_to_remove
+                && (Some(*id) == options.broker_to_add || self.before.is_in_service(*id))
                 && old
                     .directories
                     .get(id)
@@ -195,7 +196,7 @@ impl Step<'_> {
         let preferred = new
             .replicas
             .first()
-            .filter(|_| change.is_preferred_election);
+            .filter(|_| options.is_preferred_election);
         let mut clean_candidates = preferred
             .into_iter()
             .chain([&old.leader])
@@ -209,7 +210,7 @@ impl Step<'_> {
             .iter()
             .filter(|_| has_elr && new.isr.is_empty() && new.elr.is_empty());
         let mut unclean_candidates = last_known
-            .chain(new.replicas.iter().filter(|_| change.may_be_unclean))
+            .chain(new.replicas.iter().filter(|_| options.may_be_unclean))
             .copied();
         unclean_candidates
             .find(is_alive)

@@ -11,12 +11,12 @@ use records::Uuid;
 use records::feature::Capability;
 use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment};
 
+use super::handler::RequestHandler;
 use super::metadata::Partition;
-use super::partition::{Change, NO_LEADER};
+use super::partition::{ChangeOptions, NO_LEADER};
 use super::response::{ModelError::NotModelled, Outcome, Response, require, single_item};
-use super::step::Step;
 
-impl<'a> Step<'a> {
+impl<'a> RequestHandler<'a> {
     fn partition(&self, topic: &str, index: i32) -> Outcome<&'a Partition> {
         self.before
             .partitions
@@ -75,12 +75,12 @@ impl<'a> Step<'a> {
             )
         };
         require(is_needed, ErrorCode::ElectionNotNeeded)?;
-        let change = Change {
+        let options = ChangeOptions {
             is_preferred_election: is_preferred,
             may_be_unclean: !is_preferred,
-            ..Change::default()
+            ..ChangeOptions::default()
         };
-        let new = self.resolve_change(topic, old, old.clone(), change)?;
+        let new = self.resolve_change(topic, old, old.clone(), options)?;
         require(new != *old, unavailable)?;
         Ok(self.store(topic, indexes[0], new))
     }
@@ -89,7 +89,7 @@ impl<'a> Step<'a> {
         let (topic, targets) = single_item(&request.topics)?;
         let (index, target) = single_item(targets)?;
         let old = self.partition(topic, *index)?;
-        let (mut new, mut change) = (old.clone(), Change::default());
+        let (mut new, mut options) = (old.clone(), ChangeOptions::default());
         if let Some(target) = target {
             self.check_replicas(target)?;
             let factor = old
@@ -123,12 +123,12 @@ impl<'a> Step<'a> {
                 !old.adding.is_empty() || !old.removing.is_empty(),
                 ErrorCode::NoReassignmentInProgress,
             )?;
-            change = self.default_change(topic);
+            options = self.default_options(topic);
             new.replicas.retain(|id| !old.adding.contains(id));
             new.isr.retain(|id| !old.adding.contains(id));
             if new.isr.is_empty() {
                 require(
-                    change.may_be_unclean && !new.replicas.is_empty(),
+                    options.may_be_unclean && !new.replicas.is_empty(),
                     ErrorCode::InvalidReplicaAssignment,
                 )?;
                 new.isr.push(new.replicas[0]);
@@ -136,7 +136,7 @@ impl<'a> Step<'a> {
             new.adding.clear();
             new.removing.clear();
         }
-        let new = self.resolve_change(topic, old, new, change)?;
+        let new = self.resolve_change(topic, old, new, options)?;
         Ok(self.store(topic, *index, new))
     }
 
@@ -184,7 +184,7 @@ impl<'a> Step<'a> {
             is_recovering: proposal.recovery_state != 0,
             ..old.clone()
         };
-        let new = self.resolve_change(name, old, new, self.default_change(name))?;
+        let new = self.resolve_change(name, old, new, self.default_options(name))?;
         let state = PartitionState {
             leader: new.leader,
             leader_epoch: new.leader_epoch,
@@ -213,11 +213,11 @@ impl<'a> Step<'a> {
         proposal.directories.insert(id, *directory);
         let ignores_elr = self.rules().replication.eligible_leaders_at_assignment
             == EligibleLeadersAtAssignment::Cleared;
-        let change = Change {
+        let options = ChangeOptions {
             ignores_elr,
-            ..Change::default()
+            ..ChangeOptions::default()
         };
-        let mut new = self.resolve_change(name, old, proposal.clone(), change)?;
+        let mut new = self.resolve_change(name, old, proposal.clone(), options)?;
         if !self.is_online(id, *directory) {
             // A second record removes the replica from the ISR. It is also computed from the old state.
             let record_count = new.epoch.wrapping_sub(old.epoch);
@@ -225,11 +225,11 @@ impl<'a> Step<'a> {
             require(new == proposal, NotModelled)?;
             let mut shrunk_partition = old.clone();
             shrunk_partition.isr.retain(|other| *other != id);
-            let change = Change {
-                leaving: Some(id),
-                ..self.default_change(name)
+            let options = ChangeOptions {
+                broker_to_remove: Some(id),
+                ..self.default_options(name)
             };
-            new = self.resolve_change(name, old, shrunk_partition, change)?;
+            new = self.resolve_change(name, old, shrunk_partition, options)?;
             require(new.replicas == old.replicas, NotModelled)?;
             (new.directories, new.epoch) =
                 (proposal.directories, new.epoch.wrapping_add(record_count));

@@ -41,7 +41,7 @@ pub(super) enum Response {
 pub(super) enum ModelError {
     Refused(Errors),
     /// The controller made an invalid nondeterministic choice, such as an impossible replica placement.
-    Forbidden(&'static str),
+    InvalidChoice(&'static str),
     NotModelled,
 }
 
@@ -53,7 +53,6 @@ impl From<ErrorCode> for ModelError {
 
 pub(super) type Outcome<T = Response> = Result<T, ModelError>;
 
-/// Returns `error` unless the condition holds.
 pub(super) fn require(condition: bool, error: impl Into<ModelError>) -> Outcome<()> {
     if condition { Ok(()) } else { Err(error.into()) }
 }
@@ -95,12 +94,12 @@ pub(super) fn describe(outcome: &Outcome) -> String {
             )
         }
         Ok(Response::Registered { epoch }) => format!("Registered {{ epoch: {epoch} }}"),
-        Ok(Response::Heartbeat(reply)) => format!(
+        Ok(Response::Heartbeat(heartbeat)) => format!(
             "Heartbeat(HeartbeatReply {{ is_caught_up: {}, is_fenced: {}, in_controlled_shutdown: {}, should_shut_down: {} }})",
-            reply.is_caught_up,
-            reply.is_fenced,
-            reply.in_controlled_shutdown,
-            reply.should_shut_down
+            heartbeat.is_caught_up,
+            heartbeat.is_fenced,
+            heartbeat.in_controlled_shutdown,
+            heartbeat.should_shut_down
         ),
         Ok(Response::ProducerIds { first, count }) => {
             format!("ProducerIds {{ first: {first}, count: {count} }}")
@@ -137,7 +136,7 @@ impl Response {
             ControllerResponse::BrokerRegistered { epoch } => {
                 Response::Registered { epoch: *epoch }
             }
-            ControllerResponse::Heartbeat(reply) => Response::Heartbeat(*reply),
+            ControllerResponse::Heartbeat(heartbeat) => Response::Heartbeat(*heartbeat),
             ControllerResponse::ProducerIds { first, count } => Response::ProducerIds {
                 first: *first,
                 count: *count,

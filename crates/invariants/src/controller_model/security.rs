@@ -10,10 +10,10 @@ use protocol::controller::{
 use records::feature::Capability;
 use releases::admin::AdminRules;
 
+use super::handler::RequestHandler;
 use super::metadata::{Acl, Credential};
 use super::response::ModelError::NotModelled;
 use super::response::{Outcome, Response, acl_fields, require, single_item};
-use super::step::Step;
 
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
@@ -48,7 +48,7 @@ fn matches_filter(filter: &AclFilter, (codes, names): &Acl) -> bool {
             .all(|(pattern, name)| pattern.as_ref().is_none_or(|pattern| pattern == name))
 }
 
-impl Step<'_> {
+impl RequestHandler<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
         // Only the request handler of a real node refuses a cluster resource that is not named `kafka-cluster`.
         require(

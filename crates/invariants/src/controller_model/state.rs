@@ -117,8 +117,7 @@ impl State {
         }
     }
 
-    /// Applies any other record. This is a separate step, because a production-size log has too many such records to apply them
-    /// needlessly.
+    /// Applies a record that [`Self::apply_change`] ignores. Callers that do not need these records skip this call for speed.
     pub(crate) fn apply_other_record(&mut self, record: &MetadataRecord) {
         let metadata = &mut self.metadata;
         match record {
@@ -289,7 +288,7 @@ impl State {
     }
 }
 
-/// The model that follows a committed log. The records of a transaction take effect at its end.
+/// Replays a committed log into a [`State`]. The records of a transaction take effect when the transaction ends.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replay {
     /// The state including the records of the open transaction.

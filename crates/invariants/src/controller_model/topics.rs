@@ -8,12 +8,12 @@ use protocol::controller::{ConfiguredTopic, NewPartitions};
 use records::Uuid;
 
 use super::allowed::MAX_NEW_PARTITIONS;
+use super::handler::RequestHandler;
 use super::metadata::Partition;
-use super::response::ModelError::{Forbidden, NotModelled};
+use super::response::ModelError::{InvalidChoice, NotModelled};
 use super::response::{Outcome, Response, require};
-use super::step::Step;
 
-/// Close to the partition limit, the limit on the number of records applies first, and the model does not cover it.
+/// The largest partition count that the model covers. Above it, a request may hit the limit on records per operation.
 const MAX_MODELLED_PARTITIONS: i32 = 9_000;
 
 type Assignments = Vec<Vec<i32>>;
@@ -28,7 +28,7 @@ fn check_placement(
         let distinct: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
         require(
             replicas.len() == factor && distinct.len() == factor,
-            Forbidden("the replicas are not enough different usable brokers"),
+            InvalidChoice("the replicas are not enough different usable brokers"),
         )?;
         let is_unfenced_first = replicas
             .iter()
@@ -36,7 +36,7 @@ fn check_placement(
             .all(|id| unfenced.contains(id));
         require(
             is_unfenced_first,
-            Forbidden("a fenced broker is placed before an unfenced one"),
+            InvalidChoice("a fenced broker is placed before an unfenced one"),
         )?;
     }
     let is_striped = |round: &[Vec<i32>]| {
@@ -45,11 +45,11 @@ fn check_placement(
     };
     require(
         assignments.chunks(unfenced.len()).all(is_striped),
-        Forbidden("the leaders do not take turns"),
+        InvalidChoice("the leaders do not take turns"),
     )
 }
 
-impl Step<'_> {
+impl RequestHandler<'_> {
     fn configured_default(&self, key: &str) -> Outcome<i32> {
         self.exchange
             .config
@@ -108,7 +108,7 @@ impl Step<'_> {
         });
         let assignments: Assignments = assignments
             .collect::<Option<_>>()
-            .ok_or(Forbidden("a new partition is missing"))?;
+            .ok_or(InvalidChoice("a new partition is missing"))?;
         check_placement(
             &assignments,
             factor,
@@ -201,7 +201,7 @@ impl Step<'_> {
         let is_new = !id.is_reserved() && self.before.topics.values().all(|other| *other != id);
         require(
             is_new || self.actual_response.is_err(),
-            Forbidden("the id of the topic is reserved or taken"),
+            InvalidChoice("the id of the topic is reserved or taken"),
         )?;
         let (partitions, replication_factor) = (assignments.len(), assignments[0].len());
         self.after.topics.insert(name.clone(), id);

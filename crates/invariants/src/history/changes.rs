@@ -14,7 +14,6 @@ type CommittedMetadata<'a> = (&'a State, Option<&'a MetadataImage>);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
-    /// Requests without a response.
     pending: BTreeMap<u32, PendingRequest>,
     /// Changes that were confirmed, or whose response was inconclusive.
     permitted: BTreeSet<AdminChange>,
@@ -39,7 +38,7 @@ fn is_in_effect(change: &AdminChange, (state, image): CommittedMetadata<'_>) -> 
         AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
         AdminChange::RemoveVoter(key) => voters.is_none_or(|voters| !voters.contains(key)),
         AdminChange::SetFeature(name, level) => state.level(name) == *level,
-        // A topic that exists cannot be created, and an unknown one cannot be deleted.
+        // These changes are not idempotent, so they never count as already applied.
         AdminChange::CreateTopic(_)
         | AdminChange::DeleteTopic(_)
         | AdminChange::EditTopicConfig(..) => false,
@@ -75,7 +74,8 @@ impl Changes {
         let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        coverage.mark_if(outcome != AdminOutcome::SaysNothing);
+        let is_inconclusive = outcome == AdminOutcome::SaysNothing;
+        coverage.mark_if(!is_inconclusive);
         let change = pending.change;
         let was_committed = self.committed[pending.commits_before..].contains(&change);
         if outcome == AdminOutcome::Refused {
@@ -86,7 +86,7 @@ impl Changes {
                 Ok(())
             };
         }
-        let is_valid = outcome == AdminOutcome::SaysNothing
+        let is_valid = is_inconclusive
             || pending.was_in_effect
             || was_committed
             || is_in_effect(&change, metadata);

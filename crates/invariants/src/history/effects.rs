@@ -35,17 +35,17 @@ impl Effects {
             Inspection::Sent {
                 number,
                 request,
-                idle,
+                idle: idle_controller,
             } => {
-                self.on_sent(number, request, idle);
+                self.on_sent(number, request, idle_controller);
                 Ok(())
             }
             Inspection::Received {
                 number,
-                reply,
+                reply: response,
                 is_lost,
                 highest_epoch,
-            } => self.on_received(number, reply, is_lost, highest_epoch),
+            } => self.on_received(number, response, is_lost, highest_epoch),
             _ => Ok(()),
         }
     }
@@ -54,16 +54,19 @@ impl Effects {
         &mut self,
         number: u32,
         request: Option<&ControllerRequest>,
-        idle: Option<&ActiveController<'_>>,
+        idle_controller: Option<&ActiveController<'_>>,
     ) {
         self.sent += u64::from(request.is_some());
-        let idle = idle.filter(|idle| idle.epoch > self.sessions_unknown_until);
-        let pending = request.zip(idle).map(|(request, idle)| PendingRequest {
-            number,
-            epoch: idle.epoch,
-            request: request.clone(),
-            before: idle.state.clone(),
-        });
+        let controller =
+            idle_controller.filter(|controller| controller.epoch > self.sessions_unknown_until);
+        let pending = request
+            .zip(controller)
+            .map(|(request, controller)| PendingRequest {
+                number,
+                epoch: controller.epoch,
+                request: request.clone(),
+                before: controller.state.clone(),
+            });
         if pending.is_none() && request.is_some_and(Sessions::are_affected_by) {
             self.unchecked_requests.push(number);
         }
@@ -77,7 +80,7 @@ impl Effects {
     fn on_received(
         &mut self,
         number: u32,
-        reply: Option<Reply<'_>>,
+        response: Option<Reply<'_>>,
         is_lost: bool,
         highest_epoch: i32,
     ) -> Result<(), Breach> {
@@ -91,8 +94,8 @@ impl Effects {
                 .as_ref()
                 .is_some_and(|request| Sessions::are_affected_by(&request.request));
         let verdict = pending
-            .zip(reply)
-            .map(|(pending, reply)| self.verdict(&pending, reply));
+            .zip(response)
+            .map(|(pending, response)| self.check(&pending, response));
         let verdict = verdict.unwrap_or(Verdict::NotModelled);
         if is_lost || (changes_sessions && verdict != Verdict::Right) {
             self.sessions_unknown_until = highest_epoch;
@@ -104,12 +107,12 @@ impl Effects {
         }
     }
 
-    fn verdict(&mut self, pending: &PendingRequest, reply: Reply<'_>) -> Verdict {
-        let after = reply.controller;
+    fn check(&mut self, pending: &PendingRequest, response: Reply<'_>) -> Verdict {
+        let after = response.controller;
         let was_idle = after.last_periodic_change < Some(pending.before.next_offset);
         if after.epoch != pending.epoch
             || !was_idle
-            || *reply.outcome == Err(RequestError::TimedOut)
+            || *response.outcome == Err(RequestError::TimedOut)
         {
             return Verdict::NotModelled;
         }
@@ -117,7 +120,7 @@ impl Effects {
             self.sessions = Sessions::default();
         }
         let states = [&pending.before, &after.state];
-        let exchange = Exchange::new(after.config, &pending.request, reply.outcome, states);
-        self.sessions.check(exchange, reply.command)
+        let exchange = Exchange::new(after.config, &pending.request, response.outcome, states);
+        self.sessions.check(exchange, response.command)
     }
 }

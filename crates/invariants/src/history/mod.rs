@@ -1,7 +1,6 @@
-//! LIN-1, LIN-2 and LIN-3: one history of requests and responses, checked against one [model](crate::controller_model) at three levels
-//! of strictness.
+//! Checks the history of admin requests and responses against the [reference model](crate::controller_model), at three levels.
 //!
-//! | level | file | knows | checks |
+//! | level | file | tracked state | checks |
 //! |---|---|---|---|
 //! | LIN-1 | `changes` | features, voters, topics and configs | a confirmed change is committed, and a refused one is not |
 //! | LIN-2 | `responses` | all committed metadata | the response is possible at some moment of the request |
@@ -28,13 +27,12 @@ use crate::{Breach, Context, Observed, StrictProperty};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {
     model: Replay,
-    /// If the log does not begin at offset 0: the newest image and its offset, for the topics that only a snapshot has.
+    /// The newest image and its offset, for looking up topics that exist only in a snapshot. `None` if the log begins at offset 0.
     latest_image: Option<(i64, MetadataImage)>,
     changes: Changes,
     strict: Option<Box<StrictChecks>>,
 }
 
-/// The additional checks of strict runs.
 #[derive(Clone, Debug, Default)]
 struct StrictChecks {
     responses: Responses,
@@ -62,11 +60,11 @@ impl History {
         responses
             .filter(|responses| responses.coverage.is_marked())
             .map(|_| StrictProperty::ResponsesMatch)
-            .chain((self.exact_checks().0 > 0).then_some(StrictProperty::EffectsMatch))
+            .chain((self.effect_check_counts().0 > 0).then_some(StrictProperty::EffectsMatch))
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many there were.
-    pub(crate) fn exact_checks(&self) -> (u64, u64) {
+    pub(crate) fn effect_check_counts(&self) -> (u64, u64) {
         let strict = self.strict.as_ref();
         strict.map_or((0, 0), |checks| {
             (checks.effects.checked, checks.effects.sent)
@@ -103,10 +101,13 @@ impl History {
             } => {
                 self.changes.on_request(number, change, metadata);
             }
-            Observed::Answered { number, answer } => {
+            Observed::Answered {
+                number,
+                answer: outcome,
+            } => {
                 return self
                     .changes
-                    .on_response(number, answer, metadata, cx.coverage);
+                    .on_response(number, outcome, metadata, cx.coverage);
             }
             Observed::Committed(batch) => return self.on_commit(cx.logs, batch),
             Observed::Image(view)

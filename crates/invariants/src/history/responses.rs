@@ -34,7 +34,7 @@ pub(super) struct Responses {
     changes: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
     registrations: BTreeMap<NodeId, u32>,
-    /// The broker of each open request that ends a registration.
+    /// The broker that each pending request registers or unregisters, by request number.
     replaced_brokers: BTreeMap<u32, NodeId>,
     /// The records that the scenario command `write` has injected, until they are committed.
     injected_records: Vec<MetadataRecord>,
@@ -55,10 +55,10 @@ pub(super) struct Responses {
     /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
     needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
-    before_elr: Option<BrokerConfigs>,
-    /// The owners and keys of the broker configs that each open request changes.
+    configs_before_elr: Option<BrokerConfigs>,
+    /// The broker ids and config keys that each pending request changes.
     pending_configs: BTreeMap<u32, Vec<(String, String)>>,
-    /// The broker configs that were changed during the last feature update. Raft can put both requests into one batch.
+    /// The broker configs changed concurrently with the last feature update, whose records can share its batch.
     concurrent_configs: BTreeSet<(String, String)>,
 }
 
@@ -114,7 +114,7 @@ impl Responses {
             } => {
                 self.on_request(cx.logs, model, number, request, server);
             }
-            // Only the request itself says whether an update of features is a dry run.
+            // Feature changes are recorded in `on_request`, which can distinguish dry runs.
             Observed::Asked { wish: change, .. }
                 if !matches!(change, AdminChange::SetFeature(..)) =>
             {
@@ -236,7 +236,7 @@ impl Responses {
         self.pending.insert(number, pending);
     }
 
-    /// Whether a request explains this change. An edit of a list explains any new value, which only the controller computes.
+    /// Whether this change was requested. An append to or subtraction from a list config matches any new value.
     fn was_requested(&self, change: &AdminChange) -> bool {
         self.changes.contains(change)
             || matches!(change, AdminChange::SetTopicConfig(topic, key, _)
@@ -251,7 +251,7 @@ impl Responses {
             Response::Missing => return Ok(()),
             Response::Code(code)
                 if AdminOutcome::from_code(*code) == AdminOutcome::SaysNothing
-                    || self.may_precede_a_commit(&pending.request, *code) =>
+                    || self.may_reflect_uncommitted_state(&pending.request, *code) =>
             {
                 return Ok(());
             }
@@ -307,8 +307,8 @@ impl Responses {
             .is_some_and(|epoch| self.leader_epoch.values().any(|other| *other > epoch))
     }
 
-    /// Whether `code` can be based on an uncommitted record of another request, because Kafka returns it without waiting.
-    fn may_precede_a_commit(&self, request: &Request, code: Errors) -> bool {
+    /// Whether Kafka can return `code` based on an uncommitted record of another request.
+    fn may_reflect_uncommitted_state(&self, request: &Request, code: Errors) -> bool {
         let is_repeated = |id| self.registrations.get(id).is_some_and(|count| *count > 1);
         match (request, code) {
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
@@ -341,7 +341,7 @@ impl Responses {
                 if feature.name == ELR && feature.feature_level > 0)
         });
         let is_upgrade = enables_elr && !self.needs_no_request && !model.is_in_transaction();
-        self.before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
+        self.configs_before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
     }
 
     pub(super) fn on_state(&mut self, state: &State) {
@@ -364,7 +364,7 @@ impl Responses {
             .position(|entry| entry == record)
         {
             self.injected_records.remove(position);
-            self.before_elr = None;
+            self.configs_before_elr = None;
             return Ok(());
         }
         // These texts are frozen, because run hashes cover them.
@@ -396,7 +396,7 @@ impl Responses {
     /// Checks the broker configs after a batch that enables ELR. The upgrade must set a cluster-wide `min.insync.replicas` if none
     /// exists, remove the per-broker values, and change nothing else (KIP-966).
     pub(super) fn end_batch(&mut self, state: &State) -> Result<(), Breach> {
-        let Some(mut expected) = self.before_elr.take() else {
+        let Some(mut expected) = self.configs_before_elr.take() else {
             return Ok(());
         };
         let actual = state.configs_of(BROKER);

@@ -52,14 +52,14 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
         | ExitReason::Replay
         | ExitReason::Controller
         | ExitReason::EndlessLoop => &[Content],
-        // The node contradicts its earlier messages.
+        // The node has lost state that it had already reported to its peers.
         ExitReason::Raft | ExitReason::Assertion(Assertion::LeaderIsConsistent) => {
             &[Election, Content, Rewound]
         }
         // The stored vote does not fit the voters or the log.
         ExitReason::Assertion(Assertion::IsVoter) => &[Identity, Election, Content],
         ExitReason::Assertion(Assertion::IsNotLeader | Assertion::RequestIsValid) => &[Election],
-        // A real node names only the method that has thrown.
+        // For a real Kafka node, only the throwing method is known, so more kinds of damage are accepted.
         ExitReason::Thrown(_) if exit.is_refused_start => {
             &[IoError, Identity, Election, Content, Imported]
         }

@@ -63,9 +63,9 @@ impl Checker for NoBusyLoop {
                 cx.coverage.mark();
                 Ok(())
             }
-            Inspection::EventRate(pace) if pace.is_busy_loop() => Err(Breach::BusyLoop {
-                events: pace.events,
-                millis: pace.elapsed.as_millis(),
+            Inspection::EventRate(rate) if rate.is_busy_loop() => Err(Breach::BusyLoop {
+                events: rate.events,
+                millis: rate.elapsed.as_millis(),
             }),
             _ => Ok(()),
         }

@@ -1,5 +1,4 @@
-//! RPC-1: raft validates the cluster id, the epoch and the receiver of each request. The rules follow the KIPs, and share no code with
-//! raft.
+//! RPC-1: raft validates the cluster id, the epoch and the receiver of each request, as the KIPs specify.
 
 use std::cmp::Ordering;
 
@@ -10,7 +9,7 @@ use records::{OffsetAndEpoch, ReplicaKey};
 use crate::inspection::Inspection;
 use crate::{Breach, Checker, Context};
 
-/// The errors that only the rules below can cause.
+/// The errors that are allowed only when [`expected_error`] predicts them.
 const VALIDATION_ERRORS: [Errors; 5] = [
     Errors::INCONSISTENT_CLUSTER_ID,
     Errors::FENCED_LEADER_EPOCH,
@@ -30,7 +29,7 @@ struct Receiver {
     key: ReplicaKey,
     epoch: i32,
     is_leader: bool,
-    /// The end of the replica's log; `None` if the log is empty, or if the request was not granted a new vote.
+    /// The end of the replica's log. Set only if the replica granted a new vote and its log is not empty.
     log_end: Option<OffsetAndEpoch>,
 }
 

@@ -14,10 +14,10 @@ use crate::{Breach, Checker, Context, Coverage, Observed};
 const PERIODS_UNTIL_CLEANED: u64 = 130;
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, Reader>);
+pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, ReaderState>);
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Reader {
+struct ReaderState {
     /// The time since which the disk has had a snapshot other than the zero checkpoint.
     snapshot_since: Option<Time>,
     /// The time of the process's first event.
@@ -78,13 +78,13 @@ impl Checker for SnapshotsAreUsed {
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SnapshotsContinue(BTreeMap<NodeId, Writer>);
+pub(crate) struct SnapshotsContinue(BTreeMap<NodeId, WriterState>);
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Writer {
+struct WriterState {
     /// The loader's offset one period ago.
     previous_offset: i64,
-    /// The latest snapshot, and the loader's offset and the number of periods since this snapshot was first seen.
+    /// The latest snapshot, the loader's offset when that snapshot was first seen, and the number of periods since then.
     since_snapshot: Option<(Option<OffsetAndEpoch>, i64, u64)>,
     /// The earliest snapshot, and the number of periods for which its deletion has been due.
     pending_deletion: Option<(OffsetAndEpoch, u64)>,
@@ -114,7 +114,7 @@ impl Checker for SnapshotsContinue {
     }
 }
 
-impl Writer {
+impl WriterState {
     fn check_snapshotting(
         &mut self,
         node: NodeView<'_>,
@@ -127,7 +127,7 @@ impl Writer {
         };
         coverage.mark();
         let (position, latest) = (loader.offset, files.latest_snapshot);
-        let before = std::mem::replace(&mut self.previous_offset, position);
+        let previous = std::mem::replace(&mut self.previous_offset, position);
         let progress = self.since_snapshot.filter(|(id, ..)| *id == latest);
         let (_, from, periods) = progress.unwrap_or((latest, position, 0));
         self.since_snapshot = Some((latest, from, periods + 1));
@@ -151,7 +151,7 @@ impl Writer {
         // Only a new record triggers a snapshot.
         let has_new_records = new_batches
             .peek()
-            .is_some_and(|batch| batch.last_offset() > before);
+            .is_some_and(|batch| batch.last_offset() > previous);
         let bytes: u64 = new_batches.map(|batch| batch.size() as u64).sum();
         if bytes > 2 * max_bytes || (may_be_late && has_new_records) {
             return Err(Breach::SnapshotOverdue { bytes, millis });
@@ -164,9 +164,9 @@ impl Writer {
         let is_due = retention.is_ok_and(|max| files.bytes > max)
             && files.earliest_snapshot != files.latest_snapshot
             && node.high_watermark().is_some();
-        let before = self.pending_deletion;
+        let previous = self.pending_deletion;
         self.pending_deletion = files.earliest_snapshot.filter(|_| is_due).map(|id| {
-            let unchanged_entry = before.filter(|(old, _)| *old == id);
+            let unchanged_entry = previous.filter(|(old, _)| *old == id);
             (id, unchanged_entry.map_or(0, |(_, periods)| periods + 1))
         });
         match self.pending_deletion {

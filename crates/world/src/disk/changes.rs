@@ -1,11 +1,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// The capacity of the list. Only a process start or a log cleaning changes more paths in one event.
+/// The number of changes kept. Only startup and log cleaning change more paths in one event.
 const MAX_CHANGES: usize = 16;
 
-/// The paths that the latest operations changed, so that an observer need not list the directories. Operations have the numbers of
-/// [`SimDisk::operations`](crate::SimDisk::operations).
+/// A bounded history of changed paths, which lets an observer find changes without listing directories.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     recent: VecDeque<Change>,

@@ -1,8 +1,7 @@
 use bytes::Bytes;
 use disk::SharedFiles;
 
-/// The content of a file as a list of byte strings, which share the writer's memory. A batch is therefore in memory
-/// only once, even if many disks, logs and messages contain it.
+/// The content of a file as a list of extents. Extents share the writer's buffers, so a replicated batch is in memory only once.
 #[derive(Clone, Debug, Default)]
 pub(super) struct FileContent {
     extents: Vec<Bytes>,
@@ -70,7 +69,7 @@ impl FileContent {
         concat(self.read_extents(shared))
     }
 
-    /// Up to `length` bytes from `position`. Bytes are copied only if the range covers several byte strings.
+    /// Reads up to `length` bytes from `position`. Bytes are copied only if the range spans several extents.
     pub(super) fn read_at(&self, position: u64, length: u64) -> Bytes {
         concat(&self.extents_at(position, length))
     }

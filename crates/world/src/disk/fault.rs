@@ -1,6 +1,6 @@
 use disk::{NamePattern, Operation};
 
-/// The effect of a fault. It replaces the operation.
+/// What happens when a disk fault fires.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum FaultEffect {
     /// The process dies just before the operation.
@@ -17,7 +17,7 @@ pub enum FaultEffect {
 }
 
 impl FaultEffect {
-    /// The kind of effect in a few words.
+    /// A short name for reports.
     #[doc(hidden)]
     pub fn name(&self) -> &'static str {
         match self {

@@ -36,10 +36,10 @@ impl Default for DurableContent {
 }
 
 impl File {
-    pub(super) fn fingerprint_durable(&self, into: &mut determinism::Fingerprint) {
+    pub(super) fn fingerprint_durable(&self, hasher: &mut determinism::Fingerprint) {
         match &self.durable {
-            DurableContent::Prefix(synced) => into.add(synced),
-            DurableContent::Truncated { min_size, .. } => into.add(&(min_size, self.durable())),
+            DurableContent::Prefix(synced) => hasher.add(synced),
+            DurableContent::Truncated { min_size, .. } => hasher.add(&(min_size, self.durable())),
         }
     }
 
@@ -76,7 +76,7 @@ impl File {
     }
 
     /// Makes a pending truncation durable.
-    pub(super) fn sync_size(&mut self) {
+    pub(super) fn sync_truncation(&mut self) {
         if let DurableContent::Truncated { min_size, .. } = self.durable {
             self.durable = DurableContent::Prefix(min_size);
         }

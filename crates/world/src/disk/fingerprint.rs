@@ -6,7 +6,7 @@ use super::sim_disk::SimDisk;
 
 impl SimDisk {
     /// Adds all state that affects later operations or a power loss. Files are identified by content, not by id.
-    pub(crate) fn fingerprint(&self, into: &mut Fingerprint) {
+    pub(crate) fn fingerprint(&self, hasher: &mut Fingerprint) {
         let SimDisk {
             names,
             durable_names,
@@ -20,7 +20,7 @@ impl SimDisk {
             ignores_sync,
             pending_flip,
             disk_state,
-            lag,
+            disk_latency,
             // Indexes and caches of the above, and statistics.
             unlinked: _,
             changed_paths: _,
@@ -42,30 +42,30 @@ impl SimDisk {
             .iter()
             .chain(durable_names)
             .map(|(path, name)| (path, Some(*name)));
-        into.add(&(
+        hasher.add(&(
             names.len(),
             durable_names.len(),
             unsynced_names.iter().map(Vec::len).collect::<Vec<_>>(),
         ));
         for (path, name) in entries.chain(changes) {
-            into.add_bytes(path.as_bytes());
+            hasher.add_bytes(path.as_bytes());
             match name {
                 Some(DirEntry::File(id)) => {
                     let index = file_ids.iter().position(|known| *known == id);
-                    into.add(&index);
+                    hasher.add(&index);
                     file_ids.extend(index.is_none().then_some(id));
                 }
-                other => into.add(&other),
+                other => hasher.add(&other),
             }
         }
         for (id, file) in file_ids.iter().filter_map(|id| Some((id, files.get(id)?))) {
-            into.add_bytes(&file.written.read_at(0, u64::MAX));
-            into.add(&(file.mode, file.is_truncated() && truncated.contains(id)));
-            file.fingerprint_durable(into);
+            hasher.add_bytes(&file.written.read_at(0, u64::MAX));
+            hasher.add(&(file.mode, file.is_truncated() && truncated.contains(id)));
+            file.fingerprint_durable(hasher);
         }
         let operations_until_crash =
             crash_at_operation.map(|number| number.wrapping_sub(*operations));
-        into.add(&(
+        hasher.add(&(
             faults,
             errors,
             operations_until_crash,
@@ -73,7 +73,7 @@ impl SimDisk {
             ignores_sync,
             pending_flip,
             disk_state,
-            lag,
+            disk_latency,
         ));
     }
 }

@@ -13,7 +13,7 @@ pub(super) const NO_SPACE: &str = "no space left on device";
 /// partial write.
 fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str> {
     match (state, operation) {
-        // The directories of a controller exist after its first start.
+        // Creating a directory never fails, because the directories already exist after the first start.
         (_, Operation::CreateDirectory) => None,
         (DiskState::Full, Operation::Create) => Some(NO_SPACE),
         (DiskState::ReadOnly, operation) if operation.changes_disk() => {
@@ -25,12 +25,12 @@ fn failure_reason(state: DiskState, operation: Operation) -> Option<&'static str
 
 impl SimDisk {
     /// Counts the operation, and returns an error if a fault is due.
-    pub(super) fn check(&mut self, operation: Operation, path: &str) -> Result<()> {
-        self.check_names(operation, path, None)
+    pub(super) fn check_faults(&mut self, operation: Operation, path: &str) -> Result<()> {
+        self.check_faults_for_paths(operation, path, None)
     }
 
-    /// Like `check`. For a rename, `source` is the source path, and a fault can match either name.
-    pub(super) fn check_names(
+    /// Like `check_faults`. For a rename, `source` is the source path, and a fault can match either name.
+    pub(super) fn check_faults_for_paths(
         &mut self,
         operation: Operation,
         path: &str,
@@ -53,7 +53,7 @@ impl SimDisk {
         }
         if self.disk_state != DiskState::Works {
             if let DiskState::Slow(latency) = self.disk_state {
-                self.lag += latency;
+                self.disk_latency += latency;
                 self.degraded_operations += 1;
             }
             if let Some(reason) = failure_reason(self.disk_state, operation) {
@@ -69,9 +69,9 @@ impl SimDisk {
         self.fire_due_fault(operation, path, source)
     }
 
-    /// Like `check`, for a sync. Returns false if a fault turns the sync into a no-op.
-    pub(super) fn check_sync(&mut self, operation: Operation, path: &str) -> Result<bool> {
-        self.check(operation, path)?;
+    /// Like `check_faults`, for a sync. Returns false if a fault turns the sync into a no-op.
+    pub(super) fn check_sync_faults(&mut self, operation: Operation, path: &str) -> Result<bool> {
+        self.check_faults(operation, path)?;
         Ok(!std::mem::take(&mut self.ignores_sync))
     }
 

@@ -11,7 +11,7 @@ use super::sim_disk::{SimDisk, io_error, not_found};
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
         let dir = &*normalize(dir);
-        self.check(Operation::List, dir)?;
+        self.check_faults(Operation::List, dir)?;
         self.require_directory(Operation::List, dir)?;
         let prefix = prefix_of(dir);
         let entries = children(&self.names, &prefix).map(|(path, name)| Entry {
@@ -29,7 +29,7 @@ impl Disk for SimDisk {
 
     fn create_dir_all(&mut self, dir: &str) -> Result<()> {
         let dir = &*normalize(dir);
-        self.check(Operation::CreateDirectory, dir)?;
+        self.check_faults(Operation::CreateDirectory, dir)?;
         let mut ancestor = dir;
         while !is_root(ancestor) {
             if let Some(DirEntry::File(_)) = self.names.get(ancestor) {
@@ -47,7 +47,7 @@ impl Disk for SimDisk {
 
     fn create(&mut self, path: &str) -> Result<()> {
         let path = &*normalize(path);
-        self.check(Operation::Create, path)?;
+        self.check_faults(Operation::Create, path)?;
         if is_root(path) || self.names.contains_key(path) {
             let id = self.writable_file(Operation::Create, path)?;
             self.truncate_file(id, 0);
@@ -63,7 +63,7 @@ impl Disk for SimDisk {
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
         let path = &*normalize(path);
-        self.check(Operation::Append, path)?;
+        self.check_faults(Operation::Append, path)?;
         let id = self.writable_file(Operation::Append, path)?;
         if self.disk_state() == DiskState::Full {
             let partial = bytes.slice(..bytes.len() / 2);
@@ -81,19 +81,19 @@ impl Disk for SimDisk {
 
     fn sync(&mut self, path: &str) -> Result<()> {
         let path = &*normalize(path);
-        let takes_effect = self.check_sync(Operation::Sync, path)?;
+        let takes_effect = self.check_sync_faults(Operation::Sync, path)?;
         let id = self.existing_file(Operation::Sync, path)?;
         if takes_effect {
             self.file_mut(id).sync();
             self.content_changed(id, true);
-            self.sync_sizes();
+            self.sync_truncations();
         }
         Ok(())
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
         let (from, to) = (&*normalize(from), &*normalize(to));
-        self.check_names(Operation::Rename, to, Some(from))?;
+        self.check_faults_for_paths(Operation::Rename, to, Some(from))?;
         match self.names.get(from).copied() {
             None => return Err(not_found(Operation::Rename, from)),
             Some(DirEntry::Directory) => {
@@ -116,20 +116,20 @@ impl Disk for SimDisk {
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
         let dir = &*normalize(dir);
-        let takes_effect = self.check_sync(Operation::SyncDirectory, dir)?;
+        let takes_effect = self.check_sync_faults(Operation::SyncDirectory, dir)?;
         self.require_directory(Operation::SyncDirectory, dir)?;
         if !takes_effect {
             return Ok(());
         }
         self.sync_entries(dir);
-        self.sync_sizes();
+        self.sync_truncations();
         self.drop_unnamed_files();
         Ok(())
     }
 
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
         let path = &*normalize(path);
-        self.check(Operation::Truncate, path)?;
+        self.check_faults(Operation::Truncate, path)?;
         let id = self.writable_file(Operation::Truncate, path)?;
         if size > self.file_mut(id).written.size() {
             let reason = "the file is shorter than that";
@@ -141,7 +141,7 @@ impl Disk for SimDisk {
 
     fn remove(&mut self, path: &str) -> Result<()> {
         let path = &*normalize(path);
-        self.check(Operation::Remove, path)?;
+        self.check_faults(Operation::Remove, path)?;
         self.existing_file(Operation::Remove, path)?;
         self.unlink(path);
         self.record_entry_change(vec![(path.into(), None)]);
@@ -151,7 +151,7 @@ impl Disk for SimDisk {
 
     fn remove_dir(&mut self, dir: &str) -> Result<()> {
         let dir = &*normalize(dir);
-        self.check(Operation::Remove, dir)?;
+        self.check_faults(Operation::Remove, dir)?;
         self.require_directory(Operation::Remove, dir)?;
         let prefix = prefix_of(dir);
         let removed: Vec<Arc<str>> = descendants(&self.names, &prefix)
@@ -169,7 +169,7 @@ impl Disk for SimDisk {
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
         let path = &*normalize(path);
-        self.check(Operation::Read, path)?;
+        self.check_faults(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
         let bytes = self.read_file(id);
         Ok(self.apply_flip(bytes))
@@ -177,7 +177,7 @@ impl Disk for SimDisk {
 
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
         let path = &*normalize(path);
-        self.check(Operation::Read, path)?;
+        self.check_faults(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
         if self.pending_flip.is_some() {
             let bytes = self.read_file(id);
@@ -193,7 +193,7 @@ impl Disk for SimDisk {
 
     fn read_at(&mut self, path: &str, position: u64, length: u64) -> Result<Bytes> {
         let path = &*normalize(path);
-        self.check(Operation::Read, path)?;
+        self.check_faults(Operation::Read, path)?;
         let id = self.existing_file(Operation::Read, path)?;
         let bytes = self.file_mut(id).written.read_at(position, length);
         Ok(self.apply_flip(bytes))
@@ -211,7 +211,7 @@ impl Disk for SimDisk {
 
     fn size(&mut self, path: &str) -> Result<Option<u64>> {
         let path = &*normalize(path);
-        self.check(Operation::Read, path)?;
+        self.check_faults(Operation::Read, path)?;
         match self.names.get(path).copied() {
             Some(DirEntry::File(id)) => Ok(Some(self.file_mut(id).written.size())),
             Some(DirEntry::Directory) | None => Ok(None),
@@ -220,7 +220,7 @@ impl Disk for SimDisk {
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
         let path = &*normalize(path);
-        self.check(Operation::SetReadOnly, path)?;
+        self.check_faults(Operation::SetReadOnly, path)?;
         let id = self.existing_file(Operation::SetReadOnly, path)?;
         self.file_mut(id).mode = Mode::ReadOnly;
         Ok(())

@@ -22,7 +22,7 @@ use super::names::{DirEntry, descendants, is_root, is_shareable, normalize, pref
 /// [`DiskError::Crash`] until [`Self::recover`], so that the process unwinds.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
-    // The maps are persistent, because the disk of a combined node has a folder for each partition.
+    // Persistent maps keep clones cheap even with a directory for each partition.
     pub(super) names: OrdMap<Arc<str>, DirEntry>,
     pub(super) durable_names: OrdMap<Arc<str>, DirEntry>,
     pub(super) files: OrdMap<FileId, File>,
@@ -55,7 +55,7 @@ pub struct SimDisk {
     pub(super) pending_flip: Option<u64>,
     pub(super) disk_state: DiskState,
     /// How long the operations since the last call of `take_latency` took.
-    pub(super) lag: Time,
+    pub(super) disk_latency: Time,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -73,12 +73,12 @@ impl SimDisk {
         SimDisk::default()
     }
 
-    /// Adds a fault. Several faults can wait at the same time.
+    /// Arms a fault. Several faults can be armed at the same time.
     pub fn arm(&mut self, fault: DiskFault) {
         self.faults.push(fault);
     }
 
-    /// Whether this fault has not happened yet. Its number of remaining operations is not compared.
+    /// Whether a fault with the same operation and name pattern is still armed.
     pub fn is_armed(&self, fault: &DiskFault) -> bool {
         let has_same_target =
             |armed: &DiskFault| armed.operation == fault.operation && armed.name == fault.name;
@@ -125,12 +125,12 @@ impl SimDisk {
         self.disk_state
     }
 
-    /// How long the operations since the last call took. Only a slow disk needs time.
+    /// Returns and resets the accumulated I/O latency, which is zero unless the disk is slow.
     pub fn take_latency(&mut self) -> Time {
-        std::mem::take(&mut self.lag)
+        std::mem::take(&mut self.disk_latency)
     }
 
-    /// Removes all waiting faults.
+    /// Removes all armed faults.
     pub fn disarm(&mut self) {
         self.faults.clear();
         self.crash_at_operation = None;
@@ -154,8 +154,7 @@ impl SimDisk {
             .unwrap_or_default()
     }
 
-    /// Crashes at the mutating operation with this number. The numbers begin at 0 and count all such operations of
-    /// the disk.
+    /// Injects a crash at the mutating operation with this zero-based number; see [`Self::operations`].
     pub fn crash_at_operation(&mut self, number: u64) {
         self.crash_at_operation = Some(number);
     }
@@ -229,7 +228,7 @@ impl SimDisk {
 
     /// Makes pending truncations durable after any sync. A journaling file system writes metadata in order, so pending
     /// directory changes become durable with them.
-    pub(super) fn sync_sizes(&mut self) {
+    pub(super) fn sync_truncations(&mut self) {
         let mut pending = std::mem::take(&mut self.truncated);
         pending.retain(|id| self.files.get(id).is_some_and(File::is_truncated));
         if !pending.is_empty() {
@@ -237,7 +236,7 @@ impl SimDisk {
             let changes = std::mem::take(&mut self.unsynced_names);
             self.persist_names(changes);
             for id in pending {
-                self.file_mut(id).sync_size();
+                self.file_mut(id).sync_truncation();
             }
         }
     }
@@ -375,7 +374,7 @@ impl SimDisk {
     }
 
     pub(super) fn content_changed(&mut self, id: FileId, is_append: bool) {
-        // A power loss can bring an earlier name back.
+        // Record the change under every former path too, because a power loss can undo a rename.
         for path in self.files.get(&id).iter().flat_map(|file| &file.paths) {
             self.changes.record(path, self.operations, is_append);
         }

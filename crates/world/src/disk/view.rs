@@ -84,8 +84,7 @@ impl SimDisk {
         }
     }
 
-    /// Whether the whole current content of this file would survive a power loss. Also true if the file does not
-    /// exist.
+    /// Whether the whole current content of the file would survive a power loss. Returns true for a missing file.
     pub fn is_durable(&self, path: &str) -> bool {
         self.file(path).is_none_or(|file| file.is_durable())
     }

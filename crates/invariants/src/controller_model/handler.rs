@@ -24,7 +24,7 @@ pub(super) struct Session {
 }
 
 /// The handling of one request. As in Kafka, every decision is based on the metadata before the request.
-pub(super) struct Step<'a> {
+pub(super) struct RequestHandler<'a> {
     pub(super) exchange: Exchange<'a>,
     pub(super) before: &'a Metadata,
     pub(super) after: Metadata,
@@ -34,7 +34,7 @@ pub(super) struct Step<'a> {
     pub(super) actual_response: &'a Outcome,
 }
 
-impl Step<'_> {
+impl RequestHandler<'_> {
     /// Returns the expected response, and leaves the expected metadata in `after`.
     pub(super) fn run(&mut self) -> Outcome {
         use ControllerRequest as Request;
