@@ -37,7 +37,7 @@ pub fn to_server_properties(file: Properties) -> Properties {
     })
 }
 
-/// Whether a file contains only variables, and at least one of Kafka's.
+/// Whether all keys look like environment variable names, and at least one starts with `KAFKA_`.
 fn is_environment(file: &Properties) -> bool {
     let is_name = |name: &str| {
         name.bytes()

@@ -1,7 +1,6 @@
 use std::str::FromStr;
 
-/// The digit zero of each script with ten consecutive digits, if it fits in one UTF-16 unit: `Character.digit` in
-/// Java 17.
+/// The code point of the digit zero in each non-ASCII script that Java 17's `Character.digit(char, 10)` accepts.
 const ZEROS: [u16; 36] = [
     0x0660, 0x06f0, 0x07c0, 0x0966, 0x09e6, 0x0a66, 0x0ae6, 0x0b66, 0x0be6, 0x0c66, 0x0ce6, 0x0d66,
     0x0de6, 0x0e50, 0x0ed0, 0x0f20, 0x1040, 0x1090, 0x17e0, 0x1810, 0x1946, 0x19d0, 0x1a80, 0x1a90,

@@ -100,7 +100,7 @@ impl MetaProperties {
         })
     }
 
-    /// The content of the file. `date` is the text of the comment line, as [`store`] needs it.
+    /// Serializes the file. `date` is the timestamp for the header comment.
     pub fn to_bytes(&self, date: &str) -> Bytes {
         let version = self.version.number().to_string();
         let node_id = self.node_id.map(|id| id.to_string());

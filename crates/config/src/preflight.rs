@@ -1,4 +1,4 @@
-//! Static checks of a quorum's configurations, and a list of what they cannot check.
+//! Predicts startup and connection failures from the configurations of a quorum, without running it.
 //!
 //! A check reports a problem only if the properties prove it. Whatever depends on a key store, a JAAS file, a plug-in
 //! or an unresolved variable is assumed to work, and [`not_checked`] lists it.

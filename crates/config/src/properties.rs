@@ -4,7 +4,7 @@ use bytes::Bytes;
 use determinism::java::{ConcurrentTable, hash_string};
 use raft_log::Corrupt;
 
-/// A properties file with all its bytes. Without changes, it is written exactly as it was read.
+/// A parsed properties file. The original bytes are kept, so unmodified lines are written back unchanged.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Properties {
     lines: Vec<LogicalLine>,
@@ -44,7 +44,7 @@ impl Properties {
             .map(|(_, value)| value.as_str())
     }
 
-    /// Position of the line with this key.
+    /// The byte position of the line that sets `key`.
     pub fn position(&self, key: &str) -> Option<u64> {
         self.line_of(key).map(|line| line.position as u64)
     }
@@ -282,7 +282,6 @@ enum Part {
     Value,
 }
 
-/// One property in the form that Java writes.
 fn format_line(key: &str, value: &str) -> String {
     format!(
         "{}={}\n",
@@ -291,8 +290,7 @@ fn format_line(key: &str, value: &str) -> String {
     )
 }
 
-/// Writes characters outside ASCII as `\\uXXXX`, because Kafka reads a configuration byte by byte, like
-/// [`Properties::parse`].
+/// Escapes non-ASCII characters as `\uXXXX`, because Kafka reads properties files as ISO 8859-1.
 pub(crate) fn escape_non_ascii(line: &str) -> String {
     let mut escaped = String::with_capacity(line.len());
     for character in line.chars() {

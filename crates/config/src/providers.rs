@@ -102,8 +102,7 @@ enum Lookup {
 
 const PROVIDERS: &str = "config.providers";
 
-/// Replaces the references in a configuration by the values of its providers. References without a value stay
-/// unchanged.
+/// Replaces provider references with their values. References without a value stay unchanged.
 pub fn resolve<'a>(
     lines: impl IntoIterator<Item = (&'a str, &'a str)>,
     sources: &mut dyn Sources,
@@ -192,7 +191,7 @@ fn providers(
     Ok(providers)
 }
 
-/// The pattern must match a whole name (4.4:clients/…/config/provider/EnvVarConfigProvider.java).
+/// Compiles `allowlist.pattern`, which must match an entire name (4.4:clients/…/config/provider/EnvVarConfigProvider.java).
 fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
     // Validate the bare pattern first, because the anchoring group could balance its unmatched parentheses.
     let anchored = Regex::new(pattern).and_then(|_| Regex::new(&format!("^(?:{pattern})$")));

@@ -1,5 +1,4 @@
-//! [`ServerConfig`]: the settings in `server.properties` that concern a controller quorum, with types and with the
-//! checks of a server.
+//! Parses and validates the quorum-related settings of a `server.properties` into a [`ServerConfig`].
 
 mod error;
 mod limits;
@@ -114,8 +113,7 @@ impl ServerConfig {
     }
 }
 
-/// Copies `node.id` to `broker.id` or the other way round, if one of them is missing. `None` if nothing must be
-/// added.
+/// Copies `node.id` to `broker.id`, or the reverse, if exactly one of them is set. Otherwise returns `None`.
 fn with_id_synonym(lines: &Entries) -> Option<Entries> {
     let (id, missing_key) = match (lines.get("node.id"), lines.get("broker.id")) {
         (Some(id), None) => (id, "broker.id"),
@@ -178,6 +176,6 @@ fn node_id(
 }
 
 #[cfg(test)]
-mod any_lines_tests;
+mod property_tests;
 #[cfg(test)]
 mod tests;

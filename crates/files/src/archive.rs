@@ -36,7 +36,7 @@ pub use self::{Compression as Packing, detect_compression as packing, strip_subd
 const TAR_MAGIC_AT: usize = 257;
 /// Number of leading bytes needed to detect the format.
 const HEAD_BYTES: u64 = 512;
-/// Content beyond this size is read in a second pass, when all of it is known to fit into the budget.
+/// The most content that the first pass keeps in memory. A second pass reads the rest, if the total fits the budget.
 const FIRST_PASS_BYTES: u64 = 128 << 20;
 
 /// The magic bytes of the unsupported formats that GNU tar and bsdtar can write.
@@ -100,7 +100,7 @@ pub fn split(path: &Path) -> Result<(PathBuf, String), String> {
     if rest.is_empty() {
         return Ok((file.to_path_buf(), String::new()));
     }
-    // Below a directory, the rest of the path does not exist.
+    // The nearest existing ancestor is not an archive file, so the path does not exist.
     if file.is_dir() || file.as_os_str().is_empty() {
         return Err(not_found());
     }
@@ -121,11 +121,11 @@ pub fn strip_subdir<'a>(path: &'a str, subdir: &str) -> Option<&'a str> {
 pub fn open(
     path: &Path,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> io::Result<Option<(Compression, TreeContents)>> {
     let RegularFile { file, metadata } = regular::open(path)?;
     let head = read_head(&file)?;
-    let Some(packing) = detect_compression(&head) else {
+    let Some(compression) = detect_compression(&head) else {
         return match OTHER_FORMATS
             .iter()
             .find(|(magic, _)| head.starts_with(magic))
@@ -138,24 +138,30 @@ pub fn open(
     };
     let size = metadata.len();
     let (input, limit) = (
-        || input_from_start(packing, &file, size),
+        || input_from_start(compression, &file, size),
         unpacked_limit(size),
     );
-    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, want);
+    let mut first = run_pass(input()?, limit, FIRST_PASS_BYTES, budget, policy_for);
     let mut reason = "reading stopped before this member".to_owned();
     if !first.deferred.is_empty() && !first.is_over_budget {
-        let mut want = |entry: &Candidate| {
+        let mut policy_for = |entry: &Candidate| {
             if first.deferred.contains_key(entry.path) {
                 ReadPolicy::File
             } else {
                 ReadPolicy::Nothing
             }
         };
-        let second = run_pass(input()?, limit, u64::MAX, &mut Budget::default(), &mut want);
-        let (stored, not_read) = second.reading.into_parts();
+        let second = run_pass(
+            input()?,
+            limit,
+            u64::MAX,
+            &mut Budget::default(),
+            &mut policy_for,
+        );
+        let (stored, not_read) = second.tree.into_parts();
         for ReadFile { path, content, .. } in stored {
             for file in first.deferred.remove(&path).unwrap_or_default() {
-                first.reading.add(ReadFile {
+                first.tree.add(ReadFile {
                     content: content.clone(),
                     ..file
                 });
@@ -165,7 +171,10 @@ pub fn open(
             reason = cause.to_string();
         }
     }
-    Ok(Some((packing, report_deferred_as_unread(first, &reason))))
+    Ok(Some((
+        compression,
+        report_deferred_as_skipped(first, &reason),
+    )))
 }
 
 /// Whether the name of the first member begins with `name`. `None` if the file is not an archive.
@@ -205,15 +214,15 @@ pub(crate) fn stream_members(
 
 /// Reads the requested members of an archive with `size` compressed bytes.
 pub fn read(
-    packing: Compression,
+    compression: Compression,
     compressed: impl Read,
     size: u64,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> TreeContents {
-    let input = stream(packing, compressed);
-    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, want);
-    report_deferred_as_unread(single_pass, "a hard link to a member that was not read")
+    let input = stream(compression, compressed);
+    let single_pass = run_pass(input, unpacked_limit(size), u64::MAX, budget, policy_for);
+    report_deferred_as_skipped(single_pass, "a hard link to a member that was not read")
 }
 
 fn read_head(file: &File) -> io::Result<Vec<u8>> {
@@ -222,16 +231,16 @@ fn read_head(file: &File) -> io::Result<Vec<u8>> {
     Ok(head)
 }
 
-fn input_from_start(packing: Compression, mut file: &File, size: u64) -> io::Result<Input<'_>> {
+fn input_from_start(compression: Compression, mut file: &File, size: u64) -> io::Result<Input<'_>> {
     file.rewind()?;
-    Ok(match packing {
+    Ok(match compression {
         Compression::Plain => Input::File(file, size),
-        Compression::Gzip | Compression::Xz => stream(packing, file),
+        Compression::Gzip | Compression::Xz => stream(compression, file),
     })
 }
 
-fn stream<'a>(packing: Compression, compressed: impl Read + 'a) -> Input<'a> {
-    Input::Stream(match packing {
+fn stream<'a>(compression: Compression, compressed: impl Read + 'a) -> Input<'a> {
+    Input::Stream(match compression {
         Compression::Plain => Box::new(compressed),
         Compression::Gzip => Box::new(Gzip::new(BufReader::new(compressed))),
         Compression::Xz => Box::new(XzReader::new_mem_limit(
@@ -248,11 +257,11 @@ fn unpacked_limit(size: u64) -> u64 {
         .clamp(MIN_UNPACK_LIMIT_BYTES, MAX_UNPACKED_BYTES)
 }
 
-fn report_deferred_as_unread(mut pass: Pass, reason: &str) -> TreeContents {
+fn report_deferred_as_skipped(mut pass: Pass, reason: &str) -> TreeContents {
     for file in pass.deferred.into_values().flatten() {
-        pass.reading.add_skipped(file.path, reason);
+        pass.tree.add_skipped(file.path, reason);
     }
-    pass.reading
+    pass.tree
 }
 
 #[cfg(test)]

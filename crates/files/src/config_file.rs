@@ -78,8 +78,7 @@ pub fn read_config(
     }
 }
 
-/// Like `read_config`, for a configuration with which several releases will start. The first release that accepts the
-/// configuration reads it; the others refuse at their start. If all refuse, the error is that of the first release.
+/// Parses a configuration with the first of `releases` that accepts it. If none does, returns the first release's error.
 pub fn config_for_any_release(
     releases: &[Rules],
     properties: &Properties,
@@ -102,8 +101,7 @@ pub(crate) fn parse_for_any(
     Err(first_error.expect("at least one release is named"))
 }
 
-/// The content of a regular file that a configuration or an argument names. `None` if it is not a regular file, is
-/// too large, or cannot be read.
+/// Reads a file that a configuration or an argument refers to. `None` if the file is unreadable, too large or not regular.
 pub fn read_referenced_file(path: &str) -> Option<Vec<u8>> {
     let content = regular::read(Path::new(path), MAX_CONFIG_BYTES).ok()?;
     Some(content.into())

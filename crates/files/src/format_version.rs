@@ -41,7 +41,7 @@ pub fn check_json(document: &Value) -> Result<(), UnsupportedVersion> {
     }
 }
 
-/// The lines of a text with their indexes, without a line `version N`, which is checked first.
+/// Validates any `version N` line, and returns the other lines with their zero-based indexes.
 pub fn content_lines(
     text: &str,
 ) -> Result<impl Iterator<Item = (usize, &str)>, UnsupportedVersion> {

@@ -68,8 +68,10 @@ struct ViolationJson<'a> {
     node: Option<i32>,
     at_us: u64,
     symptom: &'a str,
-    what: &'a str,
-    says: &'a str,
+    #[serde(rename = "what")]
+    details: &'a str,
+    #[serde(rename = "says")]
+    invariant: &'a str,
 }
 
 pub(crate) fn header(batch: &Batch) -> BatchHeader {
@@ -159,14 +161,14 @@ pub fn violation(violation: &Violation) -> Value {
         node: violation.node.map(|node| node.0),
         at_us: violation.at.as_micros(),
         symptom: violation.breach.symptom().name(),
-        what: &violation.what,
-        says: violation.sentence,
+        details: &violation.what,
+        invariant: violation.sentence,
     })
 }
 
 /// A violation with the known bugs that cause it.
-pub fn violation_with_bugs(violated: &Violation, bugs: &[&str]) -> Value {
-    let mut value = violation(violated);
+pub fn violation_with_bugs(violation: &Violation, bugs: &[&str]) -> Value {
+    let mut value = self::violation(violation);
     value["known_bugs"] = bugs.into();
     value
 }

@@ -1,9 +1,9 @@
-//! Reads users' files within limits, and writes new ones without overwriting anything.
+//! Reads users' files with size limits, and writes output files safely.
 //!
-//! Reading order: [`limits`]; [`given`] (the nodes of a command, from configurations, directories, archives and Compose
+//! Reading order: [`limits`]; [`given`] (the input nodes, from configurations, directories, archives and Compose
 //! files), with [`config_file`] and [`archive`]; [`scenarios`] and [`loader`] (scenario files, and the files that they load);
-//! [`inspect`] and [`json`] (the content of metadata files); [`new_folder`] (the only module that writes files with external
-//! names); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).
+//! [`inspect`] and [`json`] (the content of metadata files); [`new_folder`] (output files and
+//! folders); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).
 
 pub mod archive;
 mod compat;

@@ -1,5 +1,4 @@
-//! Loads the data for `load` and `write` from the real file system: a directory, a directory in an archive, or
-//! batches from a recording of real Kafka.
+//! Loads the data for a scenario's `load` and `write` commands from a directory, an archive or a recording of real Kafka.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -70,8 +69,8 @@ impl Loader {
                 .to_str()
                 .ok_or_else(|| format!("{}: a name that is not UTF-8", path.display()))?;
             let mut disk = ReadOnlyDisk::new(StdDisk::new());
-            let reading = read_tree(&mut disk, text, &mut self.budget, &mut want);
-            return complete_files(&path, reading.map_err(|error| error.to_string())?);
+            let tree = read_tree(&mut disk, text, &mut self.budget, &mut read_policy);
+            return complete_files(&path, tree.map_err(|error| error.to_string())?);
         }
         let (file, subdir) = archive::split(&path)?;
         let io_error = |error: io::Error| format!("{}: {error}", file.display());
@@ -85,8 +84,8 @@ impl Loader {
             return recorded::batches(&document, &subdir)
                 .map_err(|why| format!("{}: {why}", file.display()));
         }
-        let reading = self.read_archive(&file, &subdir);
-        let files = complete_files(&file, reading.map_err(io_error)?)?;
+        let tree = self.read_archive(&file, &subdir);
+        let files = complete_files(&file, tree.map_err(io_error)?)?;
         if files.is_empty() {
             return Err(match subdir.as_str() {
                 "" => format!("{}: there is no file in it", file.display()),
@@ -97,16 +96,16 @@ impl Loader {
     }
 
     fn read_archive(&mut self, file: &Path, subdir: &str) -> io::Result<TreeContents> {
-        let mut want = |entry: &Candidate| match archive::strip_subdir(entry.path, subdir) {
-            Some(_) => want(entry),
+        let mut read_policy = |entry: &Candidate| match archive::strip_subdir(entry.path, subdir) {
+            Some(_) => read_policy(entry),
             None => ReadPolicy::Nothing,
         };
-        let Some((_, reading)) = archive::open(file, &mut self.budget, &mut want)? else {
+        let Some((_, tree)) = archive::open(file, &mut self.budget, &mut read_policy)? else {
             return Err(io::Error::other(
                 "neither a directory nor a .tar, .tar.gz or .tar.xz with something in it",
             ));
         };
-        let (files, not_read) = reading.into_parts();
+        let (files, not_read) = tree.into_parts();
         let mut subtree = TreeContents::default();
         for file in files {
             if let Some(path) = archive::strip_subdir(&file.path, subdir) {
@@ -115,19 +114,19 @@ impl Loader {
             }
         }
         // Members that certainly belong to another directory do not matter.
-        for unread in not_read {
-            let is_outside = path::sanitize_relative(&unread.path)
+        for skipped in not_read {
+            let is_outside = path::sanitize_relative(&skipped.path)
                 .is_ok_and(|path| archive::strip_subdir(&path, subdir).is_none());
             if !is_outside {
-                subtree.add_skipped(unread.path, unread.why);
+                subtree.add_skipped(skipped.path, skipped.why);
             }
         }
         Ok(subtree)
     }
 }
 
-/// All files are loaded. If a directory has the name of a controller's file, this is an error.
-fn want(entry: &Candidate) -> ReadPolicy {
+/// Selects all files. A directory named like a controller's file is read as a file, so that it is reported as an error.
+fn read_policy(entry: &Candidate) -> ReadPolicy {
     match (entry.kind, FileKind::from_name(entry.name())) {
         (EntryKind::Directory, kind) if kind != FileKind::Unknown => ReadPolicy::File,
         (EntryKind::Directory, _)
@@ -139,8 +138,8 @@ fn want(entry: &Candidate) -> ReadPolicy {
     }
 }
 
-fn complete_files(path: &Path, reading: TreeContents) -> Result<Files, String> {
-    let files = reading.into_complete_files().map_err(|not_read| {
+fn complete_files(path: &Path, tree: TreeContents) -> Result<Files, String> {
+    let files = tree.into_complete_files().map_err(|not_read| {
         let reasons = list_unreadable(&not_read).join("; ");
         format!(
             "{} is not loaded, because it could not be read completely: {reasons}",

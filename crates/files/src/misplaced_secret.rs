@@ -39,7 +39,7 @@ pub(crate) fn may_hold_secret(variable: &str) -> bool {
     name.is_none_or(|name| may_be_secret(&as_key(name)))
 }
 
-/// The name of a property or a variable, without the value that follows a secret's key if the separator is missing.
+/// Masks any text after a secret key in `name`. If the user forgot the `=`, that text is the secret.
 pub(crate) fn masked_name(name: &str) -> String {
     let Some((key, rest)) = end_of_secret_key(name).map(|end| name.split_at(end)) else {
         return name.to_owned();
@@ -61,9 +61,9 @@ fn ends_in_secret_name(text: &str) -> bool {
     name.is_some_and(|name| name.contains("password") || name.contains("secret"))
 }
 
-/// Whether a value contains the line of a secret.
+/// Whether a value contains an assignment to a secret property.
 fn has_secret_line(value: &str) -> bool {
-    // In the reference to a config provider, a colon follows a path.
+    // Config provider references contain colons, so only `=` counts as a separator in such values.
     let separators: &[char] = if value.contains("${") {
         &['=']
     } else {
@@ -81,7 +81,7 @@ pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
     !may_be_secret(key) && has_secret_line(value)
 }
 
-/// Rejects a value that has swallowed the next line if that line sets a secret, because error messages would print it.
+/// Rejects a value that was accidentally joined with a line that sets a secret, because error messages would print the secret.
 pub(crate) fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {
@@ -96,7 +96,7 @@ pub(crate) fn check_joined_lines<'a>(
     }
 }
 
-/// Whether one of these properties or variables is a secret. An unknown name beside it may then be the rest of its value.
+/// Whether any of these property or variable names contains a secret key.
 pub(crate) fn has_secret<'a>(mut names: impl Iterator<Item = &'a str>) -> bool {
     names.any(|name| end_of_secret_key(name).is_some())
 }

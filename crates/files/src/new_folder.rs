@@ -1,5 +1,4 @@
-//! Writes files only below a new folder, or in place of an existing one. Only this module joins names from archives,
-//! scenarios and configurations to a real folder.
+//! Creates output files and folders safely, even if their names come from untrusted archives, scenarios or configurations.
 //!
 //! The folder itself must not exist. Every name is checked with [`disk::path::sanitize_relative`]. Links are not followed, and
 //! existing files are not opened.
@@ -123,7 +122,7 @@ pub fn check_different(targets: &[(&str, &Option<PathBuf>)]) -> Result<(), Diagn
     Ok(())
 }
 
-/// Checks before a long run that [`new_file`] can create this file after it.
+/// Checks that [`new_file`] could create this file, so that a long run fails early.
 pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
     let folder = folder_of(path);
     if path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/") {
@@ -144,7 +143,7 @@ pub fn check_new_file(path: &Path, option: &str) -> Result<(), Diagnosis> {
     Err(creation_error(path, option, &io::Error::new(kind, why)))
 }
 
-/// Checks before a long run that files can be created below this folder after it. The folder need not exist yet.
+/// Checks that files could be created below this folder, which need not exist yet.
 pub fn check_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     let exists = |folder: &&Path| folder.symlink_metadata().is_ok();
     let existing = path.ancestors().find(exists).unwrap_or(Path::new("."));
@@ -175,7 +174,7 @@ fn write_advice(error: &io::Error) -> &'static str {
     }
 }
 
-/// Checks before a long run that [`NewFolder::for_option`] can create this folder after it.
+/// Checks that [`NewFolder::for_option`] could create this folder, so that a long run fails early.
 pub fn check_new_folder(path: &Path, option: &str) -> Result<(), Diagnosis> {
     match path.symlink_metadata() {
         Ok(_) => {

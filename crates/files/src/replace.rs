@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 
 use tempfile::NamedTempFile;
 
-/// Gives hidden temporary files and folders random names. A process id is not unique: every container has a process 1, so a
-/// retry would collide with the leftovers of a killed process, and two pods on one volume with each other.
+/// Returns a builder for hidden temporary files. Their names are random, because process ids repeat across containers.
 pub(crate) fn temp_builder(mode: u32) -> tempfile::Builder<'static, 'static> {
     let mut builder = tempfile::Builder::new();
     builder.prefix(".kraftsim.").suffix(".tmp");
@@ -38,7 +37,7 @@ pub fn replace_file(path: &Path, text: &str) -> io::Result<()> {
     let new = write_temporary(&path, old.as_ref(), text)?;
     match old {
         Some(mut old) if old.metadata()?.nlink() > 1 => {
-            // The disk has enough space, because it already contains the text once.
+            // Overwrite in place to keep the hard links. Writing the temporary file has already checked for a full disk.
             old.set_len(text.len() as u64)?;
             write_synced(&mut old, text)
         }

@@ -58,7 +58,7 @@ fn rule_files_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Releas
     rule_sets.collect()
 }
 
-/// The text of a scenario with each rule-set file replaced by the name that lists its rules. It then runs without those files.
+/// Replaces each rule-set file name in a scenario with an inline rule set, so that the scenario is self-contained.
 pub(crate) fn inline_rule_files(mut text: String, path: &Path) -> Result<String, Diagnosis> {
     for (token, release) in rule_files_in(&text, path)?.into_iter().rev() {
         text.replace_range(token.span, release.name());

@@ -15,7 +15,6 @@ use crate::limits::MAX_SCENARIO_BYTES;
 use crate::new_folder::{Access, discard_partial_file};
 use crate::replace::folder_of;
 
-/// The suffix of scenario files.
 const SUFFIX: &str = "scenario";
 
 /// The text of a scenario with its path.
@@ -72,7 +71,7 @@ pub fn find_one(path: &Path) -> Result<ScenarioText, Diagnosis> {
     }
 }
 
-/// Who may read a file with this scenario.
+/// The permissions for a scenario file: owner-only if the scenario contains secrets.
 pub fn access_for(text: &str) -> Access {
     let mut commands = text
         .lines()
@@ -106,15 +105,16 @@ pub fn rebase_paths(text: &str, from: &Path, to: &Path) -> Result<String, Diagno
     }))
 }
 
-/// The prefix with which paths that are relative to the folder `to` can be used from the folder `from`.
-fn relative_prefix(to: &Path, from: &Path) -> Result<String, Diagnosis> {
+/// The relative path from `base` to `target` with a trailing slash; empty if both are the same folder.
+fn relative_prefix(target: &Path, base: &Path) -> Result<String, Diagnosis> {
     let canonicalize = |folder: &Path| {
         fs::canonicalize(folder).map_err(|error| {
             Diagnosis::new(format!("the folder cannot be used: {error}"))
                 .at(folder.display().to_string())
         })
     };
-    let prefix = pathdiff::diff_paths(canonicalize(to)?, canonicalize(from)?).unwrap_or_default();
+    let prefix =
+        pathdiff::diff_paths(canonicalize(target)?, canonicalize(base)?).unwrap_or_default();
     match prefix.to_str() {
         Some("") => Ok(String::new()),
         Some(prefix) => Ok(format!("{prefix}/")),
@@ -129,9 +129,9 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
-    let reading = read_tree(&mut disk, root, &mut Budget::default(), &mut want)
+    let tree = read_tree(&mut disk, root, &mut Budget::default(), &mut read_policy)
         .map_err(|error| cannot_read(dir).found(error.to_string()))?;
-    let files = reading
+    let files = tree
         .into_complete_files()
         .map_err(|not_read| cannot_read(dir).with_unreadable(&not_read))?;
     if files.is_empty() {
@@ -142,7 +142,7 @@ fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     Ok(files.into_iter().map(|file| dir.join(file.path)).collect())
 }
 
-fn want(entry: &Candidate) -> ReadPolicy {
+fn read_policy(entry: &Candidate) -> ReadPolicy {
     let is_scenario = Path::new(entry.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);

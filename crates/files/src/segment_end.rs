@@ -1,4 +1,4 @@
-//! The end offset of a topic's segment. The batches from its last index entry on are read, and their checksums verified.
+//! Finds the end offset of a topic's segment by reading and verifying the batches from the last index entry onwards.
 
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::os::unix::fs::FileExt as _;
@@ -22,6 +22,7 @@ const INDEX_ENTRY_BYTES: u64 = 8;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
+#[deprecated = "RENAME UnreadableReason"]
 pub enum UnreadReason {
     #[error("a compaction has left a .swap file")]
     SwapFile,
@@ -47,16 +48,15 @@ pub(crate) struct SegmentEnd {
     /// The offset after its last complete batch.
     pub(crate) offset: i64,
     /// The offset after an incomplete batch that follows, as far as its header or the time index shows.
-    pub(crate) torn: Option<i64>,
+    pub(crate) torn_end: Option<i64>,
     /// The number of bytes after the last complete batch.
-    pub(crate) excess: u64,
-    /// Whether the last entry of its offset index points to something other than its batch. After a clean shutdown, Kafka takes the end
-    /// of the log from there.
+    pub(crate) trailing_bytes: u64,
+    /// Whether the last offset index entry does not point to its batch. Kafka trusts this entry after a clean shutdown.
     pub(crate) has_wrong_index: bool,
     /// Whether offsets are missing between two batches that were read.
     pub(crate) skips_offsets: bool,
-    pub(crate) first: Option<Sample>,
-    pub(crate) last: Option<Sample>,
+    pub(crate) first_batch: Option<Sample>,
+    pub(crate) last_batch: Option<Sample>,
 }
 
 /// A batch's `((base offset, leader epoch), top 16 bits of the CRC)`: see [`raft_log::SegmentOffsets::samples`].
@@ -76,7 +76,7 @@ pub(crate) fn scan_stream(
     mut remaining: u64,
     mut end: i64,
 ) -> Result<SegmentEnd, UnreadReason> {
-    let (mut torn, mut summary) = (None, SegmentEnd::default());
+    let (mut torn_end, mut summary) = (None, SegmentEnd::default());
     while remaining > 0 {
         let mut header = [0; HEADER_BYTES];
         input.read_exact(&mut header[..remaining.min(HEADER_BYTES as u64) as usize])?;
@@ -98,7 +98,7 @@ pub(crate) fn scan_stream(
             } else {
                 0
             };
-            torn =
+            torn_end =
                 (header != [0; HEADER_BYTES]).then(|| end.saturating_add(i64::from(records) + 1));
             break;
         }
@@ -108,9 +108,9 @@ pub(crate) fn scan_stream(
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
             return Err(UnreadReason::WrongChecksum);
         }
-        summary.skips_offsets |= summary.last.is_some() && base > end;
-        summary.last = Some(sample(&header));
-        summary.first = summary.first.or(summary.last);
+        summary.skips_offsets |= summary.last_batch.is_some() && base > end;
+        summary.last_batch = Some(sample(&header));
+        summary.first_batch = summary.first_batch.or(summary.last_batch);
         (remaining, end) = (
             remaining - size,
             base.checked_add(i64::from(delta) + 1)
@@ -119,8 +119,8 @@ pub(crate) fn scan_stream(
     }
     Ok(SegmentEnd {
         offset: end,
-        torn,
-        excess: remaining,
+        torn_end,
+        trailing_bytes: remaining,
         ..summary
     })
 }
@@ -142,7 +142,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadReas
                 let mut header = [0; HEADER_BYTES];
                 file.read_exact_at(&mut header, 0)?;
                 return Ok(SegmentEnd {
-                    first: Some(sample(&header)),
+                    first_batch: Some(sample(&header)),
                     ..end
                 });
             }
@@ -151,7 +151,7 @@ pub(crate) fn scan_file(path: &Path, base: i64) -> Result<SegmentEnd, UnreadReas
         }
     }
     let end = scan_from(0)?;
-    let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
+    let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.trailing_bytes;
     Ok(SegmentEnd {
         has_wrong_index: entry.is_some_and(is_inside),
         ..end
@@ -234,17 +234,17 @@ mod tests {
             for size in 0..=content.len() {
                 std::fs::write(&segment, &content[..size]).unwrap();
                 let offset = 20 + 5 * (size as i64 / 100);
-                let torn = match size % 100 {
+                let torn_end = match size % 100 {
                     ..8 => None,
                     8..HEADER_BYTES => Some(offset + 1),
                     _ => Some(offset + 5),
                 };
                 let end = SegmentEnd {
                     offset,
-                    torn,
-                    excess: size as u64 % 100,
-                    first: (size >= 100).then(|| sample(&content)),
-                    last: content[..size].chunks_exact(100).last().map(sample),
+                    torn_end,
+                    trailing_bytes: size as u64 % 100,
+                    first_batch: (size >= 100).then(|| sample(&content)),
+                    last_batch: content[..size].chunks_exact(100).last().map(sample),
                     ..SegmentEnd::default()
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;

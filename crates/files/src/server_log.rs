@@ -16,8 +16,8 @@ const SEARCHED_BYTES: u64 = 1 << 20;
 const MAX_SYMPTOMS: usize = 4;
 const LEVELS: [&str; 6] = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
 
-/// Matches a time and a level, with which most layouts begin; a level and a logger; a JSON layout; or a stack trace. Docker, Kubernetes and
-/// the journal put their own prefixes first. A `=` or a `#` there would make it a property or a comment.
+/// Matches a log line in a common text or JSON layout, or a stack trace. Any prefix is allowed, such as that of Docker or journald,
+/// unless it contains `=` or `#`, which indicate a property or a comment.
 static LOG_LINE: LazyLock<Regex> = LazyLock::new(|| {
     let level = LEVELS.join("|");
     let patterns = [
@@ -39,7 +39,7 @@ pub(crate) fn is_server_log(content: &[u8]) -> bool {
             .chain(["at kafka.", "at org.", "Exception"]);
         keywords.any(|keyword| line.contains(keyword)) && LOG_LINE.is_match(line)
     };
-    // A segment can have log lines as its messages, and a Compose file in a command.
+    // Exclude binary segments and Compose files, both of which can contain text that looks like log lines.
     !text.contains('\0')
         && !text.lines().any(|line| line.starts_with("services:"))
         && text.lines().any(is_log_line)

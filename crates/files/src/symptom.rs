@@ -8,7 +8,7 @@
 #[derive(Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Symptom {
-    /// The error's name in the protocol, its exception and parts of its messages, where it has them.
+    /// The strings that identify the error: its protocol name, exception class or message fragments.
     pub names: &'static [&'static str],
     /// The error code in the Kafka protocol, if there is one.
     pub code: Option<i16>,

@@ -13,6 +13,7 @@ pub enum Style {
 
 impl Style {
     /// Colours for a terminal, unless `NO_COLOR` has a value that is not empty.
+    #[deprecated = "RENAME detect"]
     pub fn of(is_terminal: bool, no_color: Option<&OsStr>) -> Self {
         if is_terminal && no_color.is_none_or(OsStr::is_empty) {
             Style::Colour

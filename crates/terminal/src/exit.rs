@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-/// The results of a command, from the best to the worst.
+/// The exit status of a command, ordered from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
     /// 0: success. Every expectation and invariant held.
@@ -16,7 +16,7 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// The standard name of [`Exit::Held`].
+    /// Success; the preferred alias of [`Exit::Held`].
     pub const SUCCESS: Exit = Exit::Held;
 
     /// Failed if `failures` is not zero.

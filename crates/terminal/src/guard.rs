@@ -24,13 +24,11 @@ pub struct Guard<'a> {
     inner: &'a mut dyn Write,
     stream: Stream,
     style: Style,
-    /// Whether the reader has closed the stream.
     is_closed: bool,
     /// The beginning of an incomplete character or colour sequence.
     pending: Vec<u8>,
 }
 
-/// Maximum length of a colour sequence.
 const MAX_COLOUR_BYTES: usize = 24;
 
 impl<'a> Guard<'a> {
@@ -66,8 +64,7 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// The length of the next character or colour sequence, and its replacement if it must be escaped. `None` if it is
-    /// incomplete.
+    /// The length of the next character or colour sequence, and its escaped text if needed. `None` if more bytes are required.
     fn next_token(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
         if bytes[0] == 0x1b && self.style == Style::Colour {
             match match_colour(bytes) {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use determinism::unless_stopped;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// Calls `run` on this thread. Returns `None` if Ctrl-C aborted a simulation in it, which requires [`Interrupt::install`].
+/// Calls `run`, and returns `None` if Ctrl-C aborts its simulation. [`Interrupt::install`] must have been called first.
 pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
     unless_stopped(|| RECEIVED.load(Ordering::Relaxed), run)
 }

@@ -44,8 +44,7 @@ fn collision(voters: &[(NodeId, HostAndPort)], address: &HostAndPort) -> Option<
     })
 }
 
-/// Address collisions among the static voters. In a dynamic quorum, checks this node's advertised address against the other
-/// nodes.
+/// Finds static voters that share an address or, in a dynamic quorum, nodes that share this node's advertised address.
 pub(super) fn collisions(config: &ServerConfig, nodes: &[ServerConfig]) -> Vec<Cause> {
     let voters = &config.quorum_voters;
     if !voters.is_empty() {

@@ -51,7 +51,7 @@ pub enum Cause {
         "remote.log.storage.system.enable is true, but remote.log.storage.manager.class.name is not set"
     )]
     RemoteStorageWithoutPlugin,
-    /// A value passes Kafka's validation, and the component that reads it fails.
+    /// A value passes Kafka's validation, but makes a component fail at startup.
     #[error(
         "{key} must be {expected}: Kafka's validation accepts other values, but its start fails"
     )]
@@ -164,8 +164,8 @@ impl Cause {
         }
     }
 
-    /// Whether only a node that has not caught up rejects requests. A quorum can then survive a rolling restart, but
-    /// elects no leader after all of its voters were down.
+    /// Whether the rejections stop once the receiver has loaded the metadata. A quorum with such a problem can survive a rolling restart,
+    /// but cannot elect a leader after a full restart.
     pub fn ends_when_metadata_is_loaded(&self) -> bool {
         matches!(
             self,

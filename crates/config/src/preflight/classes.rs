@@ -1,4 +1,4 @@
-//! The classes that a configuration makes a server load.
+//! Lists the Java classes that a server loads because its configuration names them.
 
 use releases::definitions::ValueKind;
 use releases::{Definitions, split_listener_prefix};

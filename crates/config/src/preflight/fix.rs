@@ -106,8 +106,8 @@ fn change<'a>(
             )
         }
         Cause::ListenerStartsLate { listener } => {
-            let early = items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
-            (EARLY_START, early.collect::<Vec<_>>().join(","))
+            let listeners = items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
+            (EARLY_START, listeners.collect::<Vec<_>>().join(","))
         }
         Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
             (SUPER_USERS, super_users_with_controllers(config, nodes)?)
@@ -128,14 +128,14 @@ fn change<'a>(
     })
 }
 
-/// Adds all controllers at once, so that the fixes of several principals agree.
+/// Returns `super.users` with the principals of all controllers added, so that related problems propose the same value.
 fn super_users_with_controllers(config: &ServerConfig, nodes: &[ServerConfig]) -> Option<String> {
     // A comma before `User:` was meant as a separator. Other commas belong to distinguished names.
-    let listed = super_users(config)?
+    let configured_users = super_users(config)?
         .join(";")
         .replace(", User:", ";User:")
         .replace(",User:", ";User:");
-    let mut users: Vec<String> = items(&listed, ';').map(str::to_owned).collect();
+    let mut users: Vec<String> = items(&configured_users, ';').map(str::to_owned).collect();
     for sender in nodes {
         let client = Channel::outbound(sender)?;
         let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);

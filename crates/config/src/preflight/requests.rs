@@ -25,7 +25,7 @@ pub enum AclMatch {
     NoAcls,
 }
 
-/// Whether [`rejection`] can return a cause with this node as sender or receiver. Most simulated nodes need no check.
+/// A cheap pre-check: whether [`rejection`] can return a cause with this node as sender or receiver.
 pub fn may_reject(config: &ServerConfig) -> bool {
     has_standard_authorizer(config)
         || config
@@ -78,7 +78,7 @@ pub(super) fn security_rejection(
         .or_else(|| authorization_failure(client, server, metadata))
 }
 
-/// A follower needs `ClusterAction` for its fetches (`4.4:core/…/server/KafkaApis.scala`, `handleFetchRequest`).
+/// Why `leader` denies the fetches of `follower`, which need `ClusterAction` (`4.4:core/…/server/KafkaApis.scala`, `handleFetchRequest`).
 pub(super) fn replication_rejection(
     follower: &ServerConfig,
     leader: &ServerConfig,

@@ -38,8 +38,7 @@ impl<'a> Channel<'a> {
         Self::all(config).find(|channel| channel.listener.name == name)
     }
 
-    /// A controller connects with the settings of its first controller listener
-    /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    /// The channel for outgoing connections: the first controller listener (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(super) fn outbound(config: &'a ServerConfig) -> Option<Self> {
         Self::named(config, config.controller_listener_names.first()?)
     }
@@ -48,8 +47,7 @@ impl<'a> Channel<'a> {
         Self::named(config, &config.inter_broker_listener_name()?)
     }
 
-    /// The listener of `receiver` at which a connection from this channel arrives. Without a known port, or with a
-    /// mapped one, it is the listener of the same name.
+    /// The controller listener of `receiver` on `port`, or else the listener of `receiver` with this channel's name.
     pub(super) fn peer(self, receiver: &'a ServerConfig, port: Option<u16>) -> Option<Self> {
         let mut listeners = receiver.controller_listeners();
         let listener = listeners.find(|listener| Some(listener.port) == port.map(i32::from));
@@ -86,7 +84,7 @@ impl<'a> Channel<'a> {
             .unwrap_or(DEFAULT_MECHANISM)
     }
 
-    /// The mechanism with which this node connects to controllers, or from a broker's listener to brokers.
+    /// The SASL mechanism for outgoing controller or inter-broker connections, depending on the listener.
     pub(super) fn client_mechanism(self) -> &'a str {
         let is_controller_listener = self
             .config
@@ -104,7 +102,7 @@ impl<'a> Channel<'a> {
         JaasEntry::parse(self.mechanism_property(mechanism, JAAS_CONFIG)?)
     }
 
-    /// The JAAS entry, if its module is one of Kafka's that take names and passwords from their options.
+    /// The JAAS entry, if it uses Kafka's PLAIN or SCRAM login module.
     pub(super) fn password_entry(self, mechanism: &str) -> Option<JaasEntry<'a>> {
         self.jaas(mechanism)
             .filter(|entry| PASSWORD_MODULES.contains(&entry.module))

@@ -17,7 +17,7 @@ enum Constraint {
 }
 
 /// (key, constraint, the role that reads the key at startup). A role of `None` means both roles.
-const READ_AT_START: [(&str, Constraint, Option<ProcessRole>); 10] = {
+const STARTUP_CONSTRAINTS: [(&str, Constraint, Option<ProcessRole>); 10] = {
     use Constraint::{BufferSize, NotNegative, Positive, RecordingLevel};
     const BROKER: Option<ProcessRole> = Some(ProcessRole::Broker);
     [
@@ -34,8 +34,7 @@ const READ_AT_START: [(&str, Constraint, Option<ProcessRole>); 10] = {
     ]
 };
 
-/// Limits that the simulation does not apply, but that fail a real startup if set very low. Each has a threshold well above what
-/// a startup needs, and well below its default.
+/// (key, warning threshold) for limits that are not simulated, but can break a real startup if set very low.
 const SAFE_MINIMUMS: [(&str, f64); 8] = [
     ("socket.request.max.bytes", 65_536.0),
     ("internal.metadata.max.batch.size.in.bytes", 65_536.0),
@@ -66,7 +65,7 @@ impl Constraint {
 }
 
 pub(super) fn invalid_values(config: &ServerConfig) -> impl Iterator<Item = Cause> {
-    READ_AT_START
+    STARTUP_CONSTRAINTS
         .into_iter()
         .filter(|(.., role)| role.is_none_or(|role| config.has_role(role)))
         .filter_map(|(key, constraint, _)| {

@@ -1,4 +1,4 @@
-//! Settings with which a process exits during startup.
+//! Detects settings that make a server exit during startup.
 
 use releases::Definitions;
 use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, releases_with};
@@ -68,7 +68,8 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     causes
 }
 
-/// Only releases that define the opt-out property require the claim (`4.4:clients/…/oauthbearer/BrokerJwtValidator.java`).
+/// Whether the OAuth validator requires an expected value for `claim`, and none is set. Only releases that define the opt-out property
+/// require the value (`4.4:clients/…/oauthbearer/BrokerJwtValidator.java`).
 fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> bool {
     let get = |key: &str| {
         channel

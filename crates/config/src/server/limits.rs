@@ -39,7 +39,7 @@ pub(super) fn check_log_times(values: &Values) -> Result<(), ConfigError> {
     Ok(())
 }
 
-/// Each thread of the log cleaner needs more than one mebibyte.
+/// Checks that each log cleaner thread gets more than 1 MiB of the deduplication buffer.
 pub(super) fn check_log_cleaner(values: &Values) -> Result<(), ConfigError> {
     let buffer = values.long("log.cleaner.dedupe.buffer.size");
     let threads = values.long("log.cleaner.threads");
@@ -52,7 +52,7 @@ pub(super) fn check_log_cleaner(values: &Values) -> Result<(), ConfigError> {
     }
 }
 
-/// If brokers use SASL between each other, their mechanism must be enabled for this listener.
+/// Checks that the inter-broker SASL mechanism is enabled on the inter-broker listener.
 pub(super) fn check_sasl(values: &Values) -> Result<(), ConfigError> {
     let (name, protocol) = inter_broker_listener(values)?;
     if !protocol.starts_with("SASL") {

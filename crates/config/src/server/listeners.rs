@@ -61,7 +61,6 @@ pub(super) fn security_protocol(
     })
 }
 
-/// The name of a listener in upper case.
 pub(super) fn normalize_name(key: &'static str, name: &str) -> Result<String, ConfigError> {
     if trim(name).is_empty() {
         return Err(listener_error(key, name, "a listener must have a name"));
@@ -69,8 +68,8 @@ pub(super) fn normalize_name(key: &'static str, name: &str) -> Result<String, Co
     Ok(name.to_uppercase())
 }
 
-/// The configured protocols. Controller listeners use plain text if no map is configured and no listener has the name
-/// of another protocol. Their names are then not converted to upper case (4.4:server/…/AbstractKafkaConfig.java).
+/// Maps listener names to security protocols. Without an explicit map, controller listeners default to `PLAINTEXT`, unless a listener is
+/// named after a secure protocol. Kafka does not upper-case the defaulted names (4.4:server/…/AbstractKafkaConfig.java).
 pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protocols, ConfigError> {
     let duplicates = values.rules.listener_map_duplicates;
     let mut protocols = Protocols::new();
@@ -118,7 +117,7 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
     Ok(protocols)
 }
 
-/// The items of `listeners` or `advertised.listeners`; `None` if there are no items.
+/// Parses `listeners` or `advertised.listeners`; `None` if the property has no value.
 pub(super) fn parse(
     values: &Values,
     key: &'static str,
@@ -174,8 +173,7 @@ pub(super) fn parse(
     Ok(Some(listeners))
 }
 
-/// Whether two listeners can exist together: they have different ports, or port 0, or one has an IPv4 and the other
-/// an IPv6 address.
+/// Whether both listeners can bind: their ports differ or are 0, or one is IPv4 and the other IPv6.
 fn can_coexist(left: &Listener, right: &Listener) -> bool {
     left.port != right.port || left.port == 0 || {
         let versions = (ip_version(left), ip_version(right));
@@ -191,8 +189,7 @@ fn ip_version(listener: &Listener) -> Option<u8> {
     v4.or_else(|| address.parse::<Ipv6Addr>().ok().map(|_| 6))
 }
 
-/// Splits `NAME://HOST:PORT` into name, host and port, with Kafka's pattern. In this pattern, either of the two
-/// brackets around the host can be missing.
+/// Splits `NAME://HOST:PORT` into name, host and port. As in Kafka, brackets around the host need not be balanced.
 fn split(item: &str) -> Option<(&str, &str, i32)> {
     let (name, address) = item.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;
@@ -224,8 +221,7 @@ pub(super) fn controller_names(values: &Values) -> Vec<String> {
     }
 }
 
-/// Returns the name and the security protocol of the inter-broker listener. The protocol must be known even if there is no
-/// broker.
+/// Returns the name and security protocol of the inter-broker listener. Kafka validates them even on a controller-only node.
 pub(super) fn inter_broker_listener(
     values: &Values,
 ) -> Result<(String, &'static str), ConfigError> {

@@ -38,11 +38,9 @@ pub struct ServerConfig {
     pub quorum_voters: Vec<(NodeId, HostAndPort)>,
     /// `controller.quorum.bootstrap.servers`, in the order of the file.
     pub quorum_bootstrap_servers: Vec<HostAndPort>,
-    /// Times and sizes for the quorum.
     pub quorum: QuorumSettings,
     /// Segments, snapshots and retention of the metadata log.
     pub metadata_log: MetadataLogSettings,
-    /// Defaults and limits for topics.
     pub topics: TopicSettings,
     pub min_insync_replicas: i32,
     /// `unstable.feature.versions.enable`.
@@ -192,8 +190,8 @@ impl ServerConfig {
         listeners.find(|listener| is_broker_listener && listener.name == name)
     }
 
-    /// The settings with which a node connects to controllers. A broker has no listener of this name
-    /// (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
+    /// The listener settings for outgoing connections to controllers. A broker does not bind this listener, so its protocol comes from
+    /// the protocol map (`4.0:core/…/raft/RaftManager.scala`, `buildNetworkClient`).
     pub(crate) fn controller_channel(&self) -> Option<Listener> {
         let name = self.controller_listener_names.first()?;
         if let Some(listener) = self

@@ -85,8 +85,7 @@ impl QuorumSettings {
 pub struct MetadataLogSettings {
     /// `metadata.log.segment.bytes`, or the internal override for tests (`internal.metadata.log.segment.bytes`).
     pub segment_bytes: i32,
-    /// `metadata.log.segment.min.bytes`, or 0 in a release without this key. A process refuses to start with smaller
-    /// segments.
+    /// `metadata.log.segment.min.bytes`: the lower bound of `segment_bytes`; 0 in a release without this key.
     pub segment_min_bytes: i32,
     /// `metadata.log.segment.ms`
     pub segment_ms: i64,
@@ -98,8 +97,7 @@ pub struct MetadataLogSettings {
     pub max_record_bytes_between_snapshots: i64,
     /// `metadata.log.max.snapshot.interval.ms`; 0 disables these snapshots.
     pub max_snapshot_interval_ms: i64,
-    /// `metadata.max.idle.interval.ms`: the interval between two no-op records of the active controller; 0 disables
-    /// them.
+    /// `metadata.max.idle.interval.ms`: the interval between no-op records; 0 disables them.
     pub max_idle_interval_ms: i32,
 }
 

@@ -14,7 +14,7 @@ use super::listeners::{self, Listener, controller_names, inter_broker_listener, 
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
 
-const VERSION: &str = "inter.broker.protocol.version";
+const PROTOCOL_VERSION: &str = "inter.broker.protocol.version";
 const CONTROL_PLANE: &str = "control.plane.listener.name";
 
 /// Early start listeners must be in `listeners`.
@@ -44,13 +44,13 @@ pub(super) fn check_rebalance_protocols(
     let Some(protocols) = values.list(KEY) else {
         return Ok(());
     };
-    let has = |name: &str| {
+    let has_protocol = |name: &str| {
         protocols
             .iter()
             .any(|protocol| protocol.eq_ignore_ascii_case(name))
     };
     let is_zookeeper = roles.is_empty() && values.rules.zookeeper_server == ZooKeeperServer::Known;
-    if !has("classic") || (is_zookeeper && has("consumer")) {
+    if !has_protocol("classic") || (is_zookeeper && has_protocol("consumer")) {
         return Err(invalid_value(
             KEY,
             &protocols.join(","),
@@ -60,7 +60,7 @@ pub(super) fn check_rebalance_protocols(
     Ok(())
 }
 
-/// The rules up to 3.9 for the node id, and for a server of a `ZooKeeper` cluster.
+/// Checks the node id and the `ZooKeeper` settings, as releases up to 3.9 do.
 pub(super) fn check_zookeeper_settings(
     values: &Values,
     table: &FeatureTable,
@@ -73,11 +73,11 @@ pub(super) fn check_zookeeper_settings(
         if id < 0 {
             return Err(ConfigError::Missing { key: "node.id" });
         }
-        if let Some(version) = values.entries.get(VERSION)
+        if let Some(version) = values.entries.get(PROTOCOL_VERSION)
             && table.metadata_version_named(trim(version)).is_none()
         {
             return Err(invalid_value(
-                VERSION,
+                PROTOCOL_VERSION,
                 version,
                 "a version of KRaft, 3.0-IV1 or later",
             ));
@@ -115,33 +115,35 @@ pub(super) fn validate(
     rules: &Rules,
     values: &Values,
 ) -> Result<(), ConfigError> {
-    let controller = config.has_role(ProcessRole::Controller);
-    let broker = config.has_role(ProcessRole::Broker);
+    let is_controller = config.has_role(ProcessRole::Controller);
+    let is_broker = config.has_role(ProcessRole::Broker);
     let unadvertised = rules.config.unadvertised_controller;
     check_tiered_storage(config, values)?;
-    if (controller || broker) && rules.config.quorum_addresses == QuorumAddresses::StaticVoters {
+    if (is_controller || is_broker)
+        && rules.config.quorum_addresses == QuorumAddresses::StaticVoters
+    {
         check_static_voters(config)?;
     }
-    if (controller || broker)
+    if (is_controller || is_broker)
         && config.quorum_voters.is_empty()
         && config.quorum_bootstrap_servers.is_empty()
     {
         return Err(ConfigError::NoQuorum);
     }
-    if let (true, Some(name)) = (controller || broker, values.text(CONTROL_PLANE)) {
+    if let (true, Some(name)) = (is_controller || is_broker, values.text(CONTROL_PLANE)) {
         normalize_name(CONTROL_PLANE, name)?;
         return reject(
             format!("{CONTROL_PLANE} is set"),
             "leave it out where process.roles is set",
         );
     }
-    if controller {
+    if is_controller {
         for name in &config.controller_listener_names {
             normalize_name("controller.listener.names", name)?;
         }
         check_routable_voters(config, unadvertised)?;
     }
-    match (controller, broker) {
+    match (is_controller, is_broker) {
         (false, false) => check_zookeeper_listeners(config, values)?,
         (false, true) => check_broker_only(config, values)?,
         (true, false) => {
@@ -160,7 +162,7 @@ pub(super) fn validate(
         .collect();
     let is_zookeeper =
         config.process_roles.is_empty() && rules.config.zookeeper_server == ZooKeeperServer::Known;
-    if broker || is_zookeeper {
+    if is_broker || is_zookeeper {
         check_broker_listeners(config, values, &advertised)?;
     }
     check_routable_listeners(config, rules, &advertised)?;
@@ -319,7 +321,7 @@ fn check_controller(
     Ok(())
 }
 
-/// Checks the addresses of the voters, but only if one of them will be advertised.
+/// Rejects voters at 0.0.0.0 if this node would take its advertised address from `controller.quorum.voters`.
 fn check_routable_voters(
     config: &ServerConfig,
     unadvertised: UnadvertisedController,

@@ -52,15 +52,13 @@ impl Values<'_> {
         quorum::bootstrap_servers(&list, self.rules.host_prefix)
     }
 
-    /// Checks that every value matches its definition, and that all required keys are present. The error is the first
-    /// one that Kafka finds.
+    /// Checks that all values are valid and all required keys are present. Returns the error that Kafka would report first.
     pub(super) fn check(&self) -> Result<(), ConfigError> {
         for (key, value) in self.entries {
             let items = value.split(',').count();
             if items > MAX_ITEMS && self.definitions.get(key).is_some() {
-                let what = format!("{key} contains {items} items");
                 return Err(ConfigError::TooMuch {
-                    what,
+                    what: format!("{key} contains {items} items"),
                     most: MAX_ITEMS,
                 });
             }
@@ -85,7 +83,7 @@ impl Values<'_> {
         }
     }
 
-    /// Checks the constraints between properties, for keys that start with one of `prefixes`.
+    /// Checks the constraints between properties, for keys that start with one of `prefixes`. `relation.is` is the comparison operator.
     pub(super) fn check_relations(&self, prefixes: &[&str]) -> Result<(), ConfigError> {
         let keys = self.entries.keys().map(String::as_str);
         for relation in self.definitions.relations(keys) {
@@ -102,6 +100,7 @@ impl Values<'_> {
         Ok(())
     }
 
+    /// `Counts` constrains the length of a list, `Names` its allowed items, and the other operators compare numbers.
     fn relation_holds(&self, relation: &Relation) -> bool {
         if relation.is == Comparison::Counts {
             let count = self.list(relation.left).map_or(0, |items| items.len());
@@ -114,8 +113,8 @@ impl Values<'_> {
                 .iter()
                 .all(|item| item.contains('.') || known.contains(&item.as_str()));
         }
-        let side = |side: &str| side.parse().ok().or_else(|| self.number(side));
-        let (Some(left), Some(right)) = (side(relation.left), side(relation.right)) else {
+        let operand = |operand: &str| operand.parse().ok().or_else(|| self.number(operand));
+        let (Some(left), Some(right)) = (operand(relation.left), operand(relation.right)) else {
             return true;
         };
         match relation.is {
@@ -125,7 +124,6 @@ impl Values<'_> {
         }
     }
 
-    /// Whether the file has a line with this key.
     pub(super) fn is_set(&self, key: &str) -> bool {
         self.entries.contains_key(key)
     }
@@ -229,15 +227,15 @@ fn value_error(definition: &Definition, value: &str, values: &Values) -> Option<
     let text = trim(value);
     let type_error = match definition.kind {
         ValueKind::Boolean => {
-            let is_flag = ["true", "false"]
+            let is_boolean = ["true", "false"]
                 .iter()
                 .any(|flag| text.eq_ignore_ascii_case(flag));
-            (!is_flag).then(|| "true or false".to_owned())
+            (!is_boolean).then(|| "true or false".to_owned())
         }
         ValueKind::Short => is_unparsable::<i16>(text).then(|| describe_integer(16)),
         ValueKind::Int => is_unparsable::<i32>(text).then(|| describe_integer(32)),
         ValueKind::Long => is_unparsable::<i64>(text).then(|| describe_integer(64)),
-        ValueKind::Double => decimal(text)
+        ValueKind::Double => parse_double(text)
             .is_none()
             .then(|| "a decimal number".to_owned()),
         ValueKind::Class => text.is_empty().then(|| "the name of a class".to_owned()),
@@ -255,11 +253,11 @@ fn describe_integer(bits: u8) -> String {
 }
 
 /// Reads a decimal number like `Double.parseDouble`.
-fn decimal(text: &str) -> Option<f64> {
+fn parse_double(text: &str) -> Option<f64> {
     let unsigned = text.strip_prefix(['+', '-']).unwrap_or(text);
     let lower = unsigned.to_ascii_lowercase();
     if let Some(hexadecimal) = lower.strip_prefix("0x") {
-        return hexadecimal_number(hexadecimal, text.starts_with('-'));
+        return parse_hex_double(hexadecimal, text.starts_with('-'));
     }
     if ["NaN", "Infinity"].contains(&unsigned) {
         return text.parse().ok();
@@ -277,7 +275,7 @@ fn decimal(text: &str) -> Option<f64> {
     clippy::float_arithmetic,
     reason = "Java reads such a literal as a double"
 )]
-fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
+fn parse_hex_double(text: &str, is_negative: bool) -> Option<f64> {
     let text = text.strip_suffix(['f', 'd']).unwrap_or(text);
     let (digits, exponent) = text.split_once('p')?;
     let (whole, fraction) = digits.split_once('.').unwrap_or((digits, ""));
@@ -325,7 +323,7 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
             (!is_valid).then(|| format!("at least {min}{upper_bound}{alternative}"))
         }
         Validator::Decimal { min, max } => {
-            let number = decimal(text)?;
+            let number = parse_double(text)?;
             // As in Kafka, NaN is accepted, because both comparisons are false.
             let is_outside = number < *min || number > *max;
             is_outside.then(|| format!("a number from {min} to {max}"))
@@ -371,7 +369,7 @@ fn validator_error(definition: &Definition, text: &str, values: &Values) -> Opti
     }
 }
 
-/// Versions before `KRaft` that 3.9 still knows: a release, and the number of its versions (`-IV0` and so on).
+/// The releases before `KRaft` that 3.9 still accepts, each with its number of internal versions (`-IV0`, `-IV1`, ...).
 const BEFORE_KRAFT: [(&str, u8); 20] = [
     ("0.8.0", 0),
     ("0.8.1", 0),
@@ -395,17 +393,16 @@ const BEFORE_KRAFT: [(&str, u8); 20] = [
     ("3.0", 1),
 ];
 
-/// Whether 3.9 knows a metadata.version with this name (3.9:server-common/…/MetadataVersion.java,
-/// `fromVersionString`).
+/// Whether 3.9 accepts this metadata.version name (3.9:server-common/…/MetadataVersion.java, `fromVersionString`).
 fn is_metadata_version(name: &str) -> bool {
     let segments = if name.starts_with("0.") { 3 } else { 2 };
     let key: Vec<&str> = name.split('.').take(segments).collect();
     let key = key.join(".");
-    let is_old = BEFORE_KRAFT.iter().any(|(release, versions)| {
+    let is_before_kraft = BEFORE_KRAFT.iter().any(|(release, versions)| {
         let versions = (0..*versions).map(|number| format!("{release}-IV{number}"));
         key == *release || versions.into_iter().any(|version| key == version)
     });
-    is_old
+    is_before_kraft
         || FeatureTable::of(Line::V3_9)
             .metadata_version_named(name)
             .is_some()

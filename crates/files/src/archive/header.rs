@@ -15,9 +15,9 @@ pub(super) enum Kind {
     Directory,
     /// Another name for an earlier member.
     HardLink(String),
-    /// Information about the archive or about other members. It does not change their content.
+    /// A metadata-only member, such as a volume label or a global pax header.
     Header,
-    /// A directory of an incremental archive that lists files which are only in an earlier one.
+    /// A directory of an incremental archive, some of whose files are stored only in an earlier archive.
     IncrementalDirectory,
     /// Any other member, with its description.
     Other(String),
@@ -42,7 +42,6 @@ pub(super) fn fix_volume_label(block: &mut [u8]) {
     }
 }
 
-/// The name and the kind of a member.
 pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kind)> {
     let other = |description: &str| Kind::Other(format!("{description}, not a regular file"));
     let Ok(mut name) = String::from_utf8(entry.path_bytes().into_owned()) else {
@@ -93,7 +92,7 @@ fn directory_kind(listing: impl BufRead) -> io::Result<Kind> {
 /// Applies the extended header of a member that looks like a regular file.
 fn file_kind<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     const BAD_SPARSE: &str = "a sparse file whose header cannot be read";
-    let unsupported = |why: &str| Ok(Kind::Other(why.to_owned()));
+    let unsupported = |reason: &str| Ok(Kind::Other(reason.to_owned()));
     let (mut sparse, mut paths, mut in_attributes) = (None::<SparseLayout>, 0, false);
     for record in entry.pax_extensions()?.into_iter().flatten() {
         let Some((key, value)) = record

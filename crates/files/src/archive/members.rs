@@ -18,7 +18,7 @@ const OVERHEAD_BYTES: u64 = 4 * 512;
 
 #[derive(Default)]
 pub(super) struct Pass {
-    pub(super) reading: TreeContents,
+    pub(super) tree: TreeContents,
     /// The requested files whose content is still missing, keyed by the member that stores it.
     pub(super) deferred: BTreeMap<String, Vec<ReadFile>>,
     /// Whether the requested files together exceed the budget.
@@ -31,17 +31,17 @@ pub(super) fn run_pass(
     limit: u64,
     eager_bytes: u64,
     budget: &mut Budget,
-    want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+    policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
 ) -> Pass {
     let byte_limit = &ByteLimit::new(limit);
     let mut members = MemberReader {
         budget,
-        want,
+        policy_for,
         byte_limit,
         eager_bytes,
         seen_entries: BTreeMap::new(),
         contents: BTreeMap::new(),
-        folder: String::new(),
+        last_topic_folder: String::new(),
         pass: Pass::default(),
     };
     if let Err(error) = members.read_all(tar::Archive::new(LimitedReader::new(input, byte_limit))) {
@@ -58,7 +58,7 @@ pub(super) fn run_pass(
                 "the archive is damaged after {member_count} members: the rest cannot be unpacked"
             )
         };
-        members.pass.reading.add_skipped("", reason);
+        members.pass.tree.add_skipped("", reason);
     }
     members.report_file_directory_conflicts();
     members.pass
@@ -66,14 +66,13 @@ pub(super) fn run_pass(
 
 struct MemberReader<'a> {
     budget: &'a mut Budget,
-    want: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
+    policy_for: &'a mut dyn FnMut(&Candidate) -> ReadPolicy,
     byte_limit: &'a ByteLimit,
     eager_bytes: u64,
     seen_entries: BTreeMap<String, EntryKind>,
     /// The files that were read, for hard links to them.
     contents: BTreeMap<String, bytes::Bytes>,
-    /// The folder of the last skipped file of a topic.
-    folder: String,
+    last_topic_folder: String,
     pass: Pass,
 }
 
@@ -83,7 +82,7 @@ impl MemberReader<'_> {
             if self.read_member(entry?)?
                 && let Err(error) = self.budget.charge_entry()
             {
-                self.pass.reading.add_skipped("", error);
+                self.pass.tree.add_skipped("", error);
                 return Ok(());
             }
             if self.pass.is_over_budget {
@@ -93,7 +92,7 @@ impl MemberReader<'_> {
         let mut rest = archive.into_inner();
         if rest.reached_eof {
             let reason = "the archive has no end-of-archive marker: it may be truncated";
-            self.pass.reading.add_skipped("", reason);
+            self.pass.tree.add_skipped("", reason);
             return Ok(());
         }
         // Read to the end, so that the decoder verifies the trailing checksum.
@@ -110,7 +109,7 @@ impl MemberReader<'_> {
                 }
             }
         };
-        self.pass.reading.add_skipped("", reason);
+        self.pass.tree.add_skipped("", reason);
         Ok(())
     }
 
@@ -123,22 +122,22 @@ impl MemberReader<'_> {
                 let reason = format!(
                     "it is an incremental archive, which lacks the unchanged files of {raw_name}"
                 );
-                self.pass.reading.add_skipped("", reason);
+                self.pass.tree.add_skipped("", reason);
                 return Ok(true);
             }
             // This member is the packed directory itself.
             (_, Kind::Directory) if path::clean(&raw_name).is_empty() => return Ok(true),
             (Ok(path), _) => path,
             (Err(error), _) => {
-                self.pass.reading.add_skipped(raw_name, error);
+                self.pass.tree.add_skipped(raw_name, error);
                 return Ok(true);
             }
         };
         // Exempt partition files from the decompression limit, because indexes and no-op records compress extremely well.
         let folder = path::parent(&path);
-        let stored = entry.size().min(entry.header().entry_size()?);
-        if is_partition_name(path::file_name(folder)) && stored <= MAX_FILE_BYTES {
-            self.byte_limit.exempt(stored + OVERHEAD_BYTES);
+        let stored_bytes = entry.size().min(entry.header().entry_size()?);
+        if is_partition_name(path::file_name(folder)) && stored_bytes <= MAX_FILE_BYTES {
+            self.byte_limit.exempt(stored_bytes + OVERHEAD_BYTES);
         }
         let entry_kind = match &kind {
             Kind::File { size, .. } => Ok(EntryKind::File { size: *size }),
@@ -163,26 +162,26 @@ impl MemberReader<'_> {
             .clone()
             .ok()
             .or(is_topic.then_some(EntryKind::File { size: 0 }));
-        let want = candidate_kind.map_or(ReadPolicy::Nothing, |kind| {
-            (self.want)(&Candidate {
+        let policy = candidate_kind.map_or(ReadPolicy::Nothing, |kind| {
+            (self.policy_for)(&Candidate {
                 path: &path,
                 kind,
                 via: Via::Name,
             })
         });
-        if is_topic && want == ReadPolicy::Nothing {
-            return Ok(std::mem::replace(&mut self.folder, folder.to_owned()) != folder);
+        if is_topic && policy == ReadPolicy::Nothing {
+            return Ok(std::mem::replace(&mut self.last_topic_folder, folder.to_owned()) != folder);
         }
         match (entry_kind, self.seen_entries.get(&path)) {
-            (Err(reason), _) => self.pass.reading.add_skipped(raw_name, reason),
+            (Err(reason), _) => self.pass.tree.add_skipped(raw_name, reason),
             (Ok(EntryKind::Directory), Some(EntryKind::Directory)) => {}
             (Ok(_), Some(_)) => self
                 .pass
-                .reading
+                .tree
                 .add_skipped(path, "it appears in the archive twice"),
             (Ok(entry_kind), None) => {
                 self.seen_entries.insert(path.clone(), entry_kind);
-                if let Some(file) = self.admit(path, entry_kind, want) {
+                if let Some(file) = self.admit(path, entry_kind, policy) {
                     self.read_or_defer(file, kind, &mut entry)?;
                 }
             }
@@ -190,31 +189,31 @@ impl MemberReader<'_> {
         Ok(true)
     }
 
-    /// Records an entry, or returns it if its content is to be read.
-    fn admit(&mut self, path: String, kind: EntryKind, want: ReadPolicy) -> Option<ReadFile> {
-        let reading = &mut self.pass.reading;
-        match (want, kind) {
+    /// Applies `policy` and the limits to an entry. Returns the file if its content must be read; otherwise records or skips the entry.
+    fn admit(&mut self, path: String, kind: EntryKind, policy: ReadPolicy) -> Option<ReadFile> {
+        let tree = &mut self.pass.tree;
+        match (policy, kind) {
             (ReadPolicy::Nothing, _) | (ReadPolicy::Name, EntryKind::Directory) => {}
-            (ReadPolicy::Refused(reason), _) => reading.add_skipped(path, reason),
-            (ReadPolicy::Whole, EntryKind::Directory) => reading.add_directory(path),
+            (ReadPolicy::Refused(reason), _) => tree.add_skipped(path, reason),
+            (ReadPolicy::Whole, EntryKind::Directory) => tree.add_directory(path),
             (_, EntryKind::Directory) => {
-                reading.add_skipped(path, "a directory, not a regular file");
+                tree.add_skipped(path, "a directory, not a regular file");
             }
-            (_, EntryKind::Special(special)) => reading.add_skipped(path, special),
+            (_, EntryKind::Special(special)) => tree.add_skipped(path, special),
             (ReadPolicy::Name | ReadPolicy::Openable, EntryKind::File { size }) => {
-                reading.add(ReadFile::without_content(path, size));
+                tree.add(ReadFile::without_content(path, size));
             }
             _ if path.split('/').count() > MAX_DEPTH => {
-                reading.add_skipped(path, LimitExceeded::Depth);
+                tree.add_skipped(path, LimitExceeded::Depth);
             }
             (_, EntryKind::File { size }) => match self.budget.charge_file(size) {
                 Ok(()) => return Some(ReadFile::without_content(path, size)),
                 // This aborts the pass, so the error applies to the whole archive.
                 Err(error @ LimitExceeded::Bytes { .. }) => {
                     self.pass.is_over_budget = true;
-                    reading.add_skipped("", format!("{path}: {error}"));
+                    tree.add_skipped("", format!("{path}: {error}"));
                 }
-                Err(error) => reading.add_skipped(path, error),
+                Err(error) => tree.add_skipped(path, error),
             },
         }
         None
@@ -224,13 +223,13 @@ impl MemberReader<'_> {
         &mut self,
         mut file: ReadFile,
         kind: Kind,
-        stored: &mut impl Read,
+        reader: &mut impl Read,
     ) -> io::Result<()> {
         let source = match kind {
             Kind::HardLink(target) => target,
             Kind::File { size, sparse } if size <= self.eager_bytes => {
                 self.eager_bytes -= size;
-                let content = self.read_content(&file, sparse, stored)?;
+                let content = self.read_content(&file, sparse, reader)?;
                 self.contents.insert(file.path.clone(), content.into());
                 file.path.clone()
             }
@@ -238,7 +237,7 @@ impl MemberReader<'_> {
         };
         file.content = self.contents.get(&source).cloned();
         if file.content.is_some() {
-            self.pass.reading.add(file);
+            self.pass.tree.add(file);
         } else {
             self.pass.deferred.entry(source).or_default().push(file);
         }
@@ -249,18 +248,18 @@ impl MemberReader<'_> {
         &mut self,
         file: &ReadFile,
         sparse: Option<SparseLayout>,
-        stored: &mut impl Read,
+        reader: &mut impl Read,
     ) -> io::Result<Vec<u8>> {
         let (mut content, size) = (Vec::new(), file.size);
         content.try_reserve_exact(size as usize)?;
         let read = match sparse {
-            Some(sparse) => sparse.expand(stored, size, &mut content),
-            None => stored.take(size).read_to_end(&mut content).map(drop),
+            Some(sparse) => sparse.expand(reader, size, &mut content),
+            None => reader.take(size).read_to_end(&mut content).map(drop),
         };
         let length = content.len() as u64;
         if read.is_err() || length < size {
             let reason = format!("the archive ends after {length} of its {size} bytes");
-            self.pass.reading.add_skipped(&file.path, reason);
+            self.pass.tree.add_skipped(&file.path, reason);
             return read.and_then(|()| Err(io::ErrorKind::UnexpectedEof.into()));
         }
         Ok(content)
@@ -277,7 +276,7 @@ impl MemberReader<'_> {
             let next = self.seen_entries.range(prefix.clone()..).next();
             if next.is_some_and(|(other, _)| other.starts_with(&prefix)) {
                 self.pass
-                    .reading
+                    .tree
                     .add_skipped(path, "it is a file and a directory in the archive");
             }
         }

@@ -39,12 +39,12 @@ impl SparseLayout {
     /// Reads the stored regions into `content`, and fills the holes with zeros.
     pub(super) fn expand(
         self,
-        stored: &mut impl Read,
+        reader: &mut impl Read,
         size: u64,
         content: &mut Vec<u8>,
     ) -> io::Result<()> {
         let map = if self.map_precedes_data {
-            leading_map(stored)?
+            leading_map(reader)?
         } else {
             self.map
         };
@@ -56,11 +56,11 @@ impl SparseLayout {
                 return Err(io::ErrorKind::InvalidData.into());
             }
             content.resize(offset as usize, 0);
-            if (stored.take(length).read_to_end(content)? as u64) < length {
+            if (reader.take(length).read_to_end(content)? as u64) < length {
                 return Err(io::ErrorKind::UnexpectedEof.into());
             }
         }
-        if stored.read(&mut [0])? > 0 {
+        if reader.read(&mut [0])? > 0 {
             return Err(io::ErrorKind::InvalidData.into());
         }
         content.resize(size as usize, 0);
@@ -69,11 +69,11 @@ impl SparseLayout {
 }
 
 /// Reads the number of regions and the map: one decimal number per line, padded to whole blocks.
-fn leading_map(stored: &mut impl Read) -> io::Result<Vec<u64>> {
+fn leading_map(reader: &mut impl Read) -> io::Result<Vec<u64>> {
     let (mut numbers, mut number) = (Vec::new(), 0_u64);
     loop {
         let mut block = [0; BLOCK_BYTES];
-        stored.read_exact(&mut block)?;
+        reader.read_exact(&mut block)?;
         for byte in block {
             match byte {
                 b'0'..=b'9' => {

@@ -31,9 +31,9 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 }
 
 fn read_all(bytes: &[u8]) -> TreeContents {
-    let packing = detect_compression(bytes).unwrap_or(Compression::Plain);
+    let compression = detect_compression(bytes).unwrap_or(Compression::Plain);
     let (size, mut budget) = (bytes.len() as u64, Budget::default());
-    read(packing, bytes, size, &mut budget, &mut |_| {
+    read(compression, bytes, size, &mut budget, &mut |_| {
         ReadPolicy::Whole
     })
 }
@@ -253,7 +253,7 @@ fn partitions_do_not_count_against_the_unpacked_size() {
         run_pass(input, 10_000, 0, &mut Budget::default(), &mut |_| {
             ReadPolicy::Nothing
         })
-        .reading
+        .tree
         .into_complete_files()
         .is_ok()
     };

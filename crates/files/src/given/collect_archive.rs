@@ -23,7 +23,7 @@ const MAX_TIME_MS: i64 = 253_402_300_799_999;
 #[derive(Debug)]
 pub(super) struct CollectArchive {
     manifest: Manifest,
-    /// In the order of the manifest's directories.
+    /// The content of each directory, in manifest order.
     contents: Vec<Content>,
 }
 
@@ -85,26 +85,26 @@ impl CollectArchive {
     }
 
     pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
-        let corrupt = |why: String| {
-            Diagnosis::new(format!("the archive is damaged or incomplete: {why}"))
+        let corrupt = |reason: String| {
+            Diagnosis::new(format!("the archive is damaged or incomplete: {reason}"))
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
         };
         let is_collected = Self::is_collect_archive(file);
-        let mut want = |_: &Candidate| {
+        let mut policy_for = |_: &Candidate| {
             if is_collected {
                 ReadPolicy::Whole
             } else {
                 ReadPolicy::Nothing
             }
         };
-        let result = archive::open(Path::new(file), &mut Budget::default(), &mut want);
+        let result = archive::open(Path::new(file), &mut Budget::default(), &mut policy_for);
         let result = result.map_err(|error| {
             Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
-        let (_, reading) =
+        let (_, tree) =
             result.ok_or_else(|| corrupt("it does not begin like a .tar.gz".to_owned()))?;
-        let (files, not_read) = reading.into_parts();
+        let (files, not_read) = tree.into_parts();
         if let Some(damage) = not_read
             .iter()
             .find(|member| is_collected || member.path.is_empty())
@@ -148,8 +148,8 @@ impl CollectArchive {
     }
 
     /// The files that a server needs, and that could not be read.
-    pub(super) fn unread(&self) -> Vec<SkippedEntry> {
-        self.manifest.unread()
+    pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
+        self.manifest.unreadable()
     }
 
     /// The configuration, with each property's file and line on the host.
@@ -219,17 +219,18 @@ impl CollectArchive {
             .map(|directory| &directory.path)
     }
 
-    /// The wanted entries of a directory. A file whose content was left out is empty.
-    pub(super) fn read(&self, dir: &str, want: &mut EntryFilter) -> ScannedDirectory {
+    /// Reads the entries of `dir` that `policy_for` selects. Files that were listed but not copied appear empty.
+    pub(super) fn read(&self, dir: &str, policy_for: &mut EntryFilter) -> ScannedDirectory {
         let entry = self
             .existing_dirs()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
-        let reading = entry
-            .map(|(directory, content)| content.read(directory, &mut |entry| want(dir, entry)));
+        let tree = entry.map(|(directory, content)| {
+            content.read(directory, &mut |entry| policy_for(dir, entry))
+        });
         ScannedDirectory {
             dir: dir.to_owned(),
             place: dir.to_owned(),
-            reading: reading.ok_or_else(|| missing_directory(dir)),
+            reading: tree.ok_or_else(|| missing_directory(dir)),
         }
     }
 }
@@ -238,21 +239,21 @@ impl Content {
     fn read(
         &self,
         directory: &Directory,
-        want: &mut dyn FnMut(&Candidate) -> ReadPolicy,
+        policy_for: &mut dyn FnMut(&Candidate) -> ReadPolicy,
     ) -> TreeContents {
-        let mut reading = TreeContents::default();
+        let mut tree = TreeContents::default();
         let via = if directory.has_links {
             Via::Link
         } else {
             Via::Name
         };
-        let mut want = |path: &str, kind| want(&Candidate { path, kind, via });
+        let mut policy_for = |path: &str, kind| policy_for(&Candidate { path, kind, via });
         let folders = self.folders.iter().map(|folder| &folder.name);
         for path in folders.chain(&directory.metadata_logs) {
-            match want(path, EntryKind::Directory) {
-                ReadPolicy::Whole => reading.add_directory(path),
+            match policy_for(path, EntryKind::Directory) {
+                ReadPolicy::Whole => tree.add_directory(path),
                 ReadPolicy::File | ReadPolicy::Openable => {
-                    reading.add_skipped(path, "a directory, not a regular file");
+                    tree.add_skipped(path, "a directory, not a regular file");
                 }
                 _ => {}
             }
@@ -274,16 +275,18 @@ impl Content {
             .iter()
             .map(|(path, size)| (path.clone(), *size, Bytes::new()));
         for (path, size, content) in copied.chain(listed) {
-            if let ReadPolicy::Whole | ReadPolicy::File = want(&path, EntryKind::File { size }) {
-                reading.add(ReadFile {
+            if let ReadPolicy::Whole | ReadPolicy::File =
+                policy_for(&path, EntryKind::File { size })
+            {
+                tree.add(ReadFile {
                     content: Some(content),
                     ..ReadFile::without_content(path, size)
                 });
             }
         }
-        for (path, why) in &directory.unread {
-            reading.add_skipped(path, why);
+        for (path, reason) in &directory.unreadable {
+            tree.add_skipped(path, reason);
         }
-        reading
+        tree
     }
 }

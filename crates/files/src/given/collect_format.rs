@@ -16,12 +16,12 @@ pub(super) const VERSION_MEMBER: &str = "kraftsim-collect-version";
 /// The last member, which holds the [`Manifest`].
 pub(super) const MANIFEST_MEMBER: &str = "manifest.json";
 
-/// The member with a file of the directory that has this index in the manifest.
+/// The tar member name of a copied file. `directory` is an index into [`Manifest::directories`].
 pub(super) fn file_member(directory: usize, path: &str) -> String {
     format!("directories/{directory}/{path}")
 }
 
-/// A member with an array of [`Folder`]s. There are several pages, so that the writer needs little memory.
+/// The tar member name of a page: one chunk of the [`Folder`] list, which is split to limit memory use.
 pub(super) fn page_member(directory: usize, page: usize) -> String {
     format!("folders/{directory}/{page}.json")
 }
@@ -45,15 +45,15 @@ pub(super) struct Manifest {
 }
 
 impl Manifest {
-    /// The unread files of all directories, with their paths on the host.
-    pub(super) fn unread(&self) -> Vec<SkippedEntry> {
-        let unread = self.directories.iter().flat_map(|directory| {
-            directory.unread.iter().map(|(file, why)| SkippedEntry {
+    /// The unreadable files of all directories, with their paths on the host.
+    pub(super) fn unreadable(&self) -> Vec<SkippedEntry> {
+        let unreadable = self.directories.iter().flat_map(|directory| {
+            directory.unreadable.iter().map(|(file, why)| SkippedEntry {
                 path: path::join(&directory.path, file),
                 why: why.clone(),
             })
         });
-        unread.collect()
+        unreadable.collect()
     }
 }
 
@@ -77,7 +77,7 @@ pub(super) struct Property {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Directory {
     pub(super) path: String,
-    /// Equal in two archives only if they were taken from the same directory of the same host.
+    /// A hash that identifies the directory and its host, to detect two archives of the same directory.
     #[serde(default)]
     pub(super) identity: Option<u64>,
     pub(super) is_missing: bool,
@@ -91,7 +91,8 @@ pub(super) struct Directory {
     /// The sizes of the files whose content is left out.
     pub(super) listed: BTreeMap<String, u64>,
     /// Why a file that a server needs could not be read. The empty path is the directory itself.
-    pub(super) unread: BTreeMap<String, String>,
+    #[serde(rename = "unread")]
+    pub(super) unreadable: BTreeMap<String, String>,
 }
 
 /// A folder other than a metadata log.
@@ -104,7 +105,7 @@ pub(super) struct Folder {
     pub(super) log: Option<Log>,
 }
 
-/// The stored form of a folder's summary. [`SegmentOffsets`] explains the fields.
+/// The serialized offset summary of a partition's log. [`SegmentOffsets`] documents the fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Log {

@@ -1,4 +1,4 @@
-//! Conflicts between nodes that the simulation cannot show, because it gives each node its own disk and address.
+//! Detects shared directories and unreachable containers. The simulation would hide both, as each node gets its own disk and address.
 
 use std::net::IpAddr;
 
@@ -11,12 +11,13 @@ use super::directories::Directories;
 use super::node_source::NodeSource;
 use super::not_checked::UncheckedInput;
 
+/// A node's input (`.0`), validated configuration (`.1`) and log directories (`.2`).
 type Node = (NodeSource, ServerConfig, Directories);
 
 /// Rejects setups that cannot work, and records for each node the connections that could not be verified.
 pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
-    for at in 0..nodes.len() {
-        let a = &nodes[at];
+    for index in 0..nodes.len() {
+        let a = &nodes[index];
         let mut unverified: Vec<UncheckedInput> =
             unknown_bootstrap_host(a, nodes).into_iter().collect();
         unverified.extend(foreign_bind_addresses(a));
@@ -28,7 +29,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
             }
             unverified.extend(unverified_route(a, b));
         }
-        nodes[at].0.not_checked.extend(unverified);
+        nodes[index].0.not_checked.extend(unverified);
     }
     if nodes.iter().all(|node| is_self_contained(node, nodes)) {
         for (source, ..) in nodes {
@@ -71,9 +72,9 @@ fn mark_unknown_hosts(source: &mut NodeSource) {
     }
 }
 
-/// Rejects two nodes that share a directory, because a procedure for one would change the files of the other.
+/// Returns an error if two nodes share a log directory.
 fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
-    let [ours, theirs] = [a, b].map(|(source, config, directories)| {
+    let [paths_a, paths_b] = [a, b].map(|(source, config, directories)| {
         let dirs = config.all_directories();
         let real = directories
             .real_paths()
@@ -100,7 +101,7 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
         (Directories::Archive(archive, _), Directories::Archive(other, _)) => {
             archive.shared_with(other)?
         }
-        _ => ours.iter().find(|path| theirs.contains(path))?,
+        _ => paths_a.iter().find(|path| paths_b.contains(path))?,
     };
     let error = Diagnosis::new(format!("nodes {} and {} have the same directory", a.1.node_id, b.1.node_id))
         .at(shared)
@@ -108,7 +109,7 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
     Some(error)
 }
 
-/// A Compose service with its own network namespace and the usual host names.
+/// The node's Compose service, unless keys such as `network_mode` or `extra_hosts` change how host names resolve.
 fn isolated_service((source, ..): &Node) -> Option<&Service> {
     source
         .compose_service()
@@ -147,9 +148,9 @@ fn unreachable_controller(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diag
         controller_host(from, to)?,
     );
     let (id, name) = (to.1.node_id, server.name.as_ref()?);
-    let error = |why: &str| {
+    let error = |reason: &str| {
         Diagnosis::new(format!(
-            "node {} cannot reach node {id}: {why}",
+            "node {} cannot reach node {id}: {reason}",
             from.1.node_id
         ))
     };
@@ -210,7 +211,7 @@ fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
     }
     let listener =
         to.1.advertised_broker_listener(&from.1.inter_broker_listener_name()?)?;
-    // A loopback address is a definite error, which the cross-check reports.
+    // Ignore loopback addresses, which a separate check reports as errors.
     let host = listener
         .host
         .as_deref()
@@ -224,11 +225,11 @@ fn unverified_route(from: &Node, to: &Node) -> Option<UncheckedInput> {
 fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = UncheckedInput> {
     node.1.listeners.iter().filter_map(|listener| {
         let (container, host) = (isolated_service(node)?, listener.host.clone()?);
-        let is_any = host
+        let is_wildcard = host
             .parse()
             .is_ok_and(|address: IpAddr| address.is_unspecified());
         let service = container.name.clone()?;
-        (!is_any && !is_loopback(&host) && !container.is_named(&host))
+        (!is_wildcard && !is_loopback(&host) && !container.is_named(&host))
             .then_some(UncheckedInput::BindAddress { host, service })
     })
 }

@@ -53,7 +53,7 @@ impl Directories {
         let mounts = service
             .map(|service| service.mounts.0.clone())
             .unwrap_or_default();
-        // The source of a bind mount is not treated as a copy, because the mount already locates each directory in it.
+        // Ignore `copy` if it is the source of a bind mount, because the mounts already map each directory to its host path.
         let is_mounted = |copy: &&str| {
             let canonicalize = |path: &str| Path::new(path).canonicalize().ok();
             let copy_path = canonicalize(copy);
@@ -76,7 +76,7 @@ impl Directories {
             }
             return Ok(Self::Copied(copy, dirs_in_copy));
         }
-        if let Some(failure) = &source.local_failure {
+        if let Some(failure) = &source.local_provider_error {
             return Err(failure.clone());
         }
         let with_mount = |dir: &String| (dir.clone(), source.storage_of(dir));
@@ -158,30 +158,35 @@ impl Directories {
     pub(super) fn read(
         &self,
         budget: &mut Budget,
-        want: &mut EntryFilter,
+        policy_for: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
         let dir_mounts = match self {
             Self::Archive(archive, paths) => {
-                return paths.iter().map(|dir| archive.read(dir, want)).collect();
+                return paths
+                    .iter()
+                    .map(|dir| archive.read(dir, policy_for))
+                    .collect();
             }
             Self::Copied(copy, dirs_in_copy) => {
-                return copy.read(dirs_in_copy, budget, want);
+                return copy.read(dirs_in_copy, budget, policy_for);
             }
             Self::Local(dir_mounts) => dir_mounts,
         };
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
         let results = dir_mounts.iter().map(|(dir, mount)| {
-            let (host_path, reading) = match mount {
+            let (host_path, tree) = match mount {
                 Mount::Bind(host_path) => (
                     host_path,
-                    read_tree(&mut disk, host_path, budget, &mut |entry| want(dir, entry)),
+                    read_tree(&mut disk, host_path, budget, &mut |entry| {
+                        policy_for(dir, entry)
+                    }),
                 ),
                 _ => (dir, Err(missing_directory(dir))),
             };
             ScannedDirectory {
                 dir: dir.clone(),
                 place: host_path.clone(),
-                reading,
+                reading: tree,
             }
         });
         results.collect()

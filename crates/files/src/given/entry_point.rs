@@ -1,5 +1,4 @@
-//! What the entry point of an image, or a start script, does before it starts Kafka: it checks variables and paths, and
-//! formats the directories.
+//! Simulates the steps that an image's entry point or a start script runs before Kafka: validation and storage formatting.
 //!
 //! Apache: `4.4:docker/resources/common-scripts/configure`, `4.4:docker/jvm/launch`. Confluent: `configure` and
 //! `ensure` in `confluentinc/kafka-images`. Bitnami: `libkafka.sh` in `bitnami/containers`.
@@ -28,49 +27,57 @@ pub(super) fn run(
     clock_ms: i64,
 ) -> Option<EntryPointExit> {
     if let Some(container) = &source.container {
-        let mut parts = Vec::new();
-        let cause = check_writable_paths(container, config, &mut parts).or_else(|| {
-            let checks = container.runs_entry_point && container.image != Image::Bitnami;
-            checks.then(|| {
-                check_variables(container, config, source.cluster_id.as_deref(), &mut parts)
+        let mut unchecked = Vec::new();
+        let cause = check_writable_paths(container, config, &mut unchecked).or_else(|| {
+            let checks_variables = container.runs_entry_point && container.image != Image::Bitnami;
+            checks_variables.then(|| {
+                check_variables(
+                    container,
+                    config,
+                    source.cluster_id.as_deref(),
+                    &mut unchecked,
+                )
             })?
         });
         if let Some(cause) = cause {
             let (image, cause) = (Some(container.image), Box::new(cause));
             return Some(EntryPointExit { image, cause });
         }
-        source
-            .not_checked
-            .extend((!parts.is_empty()).then_some(UncheckedInput::ComposeParts { parts }));
+        source.not_checked.extend(
+            (!unchecked.is_empty()).then_some(UncheckedInput::ComposeParts { parts: unchecked }),
+        );
     }
     let cause = storage::format(source, config, disk, clock_ms).err()?;
     let image = source.entry_point().map(|container| container.image);
     Some(EntryPointExit { image, cause })
 }
 
-/// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are reported as unchecked in `parts`.
+/// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are added to `unchecked`.
 fn check_writable_paths(
     container: &Container,
     config: &ServerConfig,
-    parts: &mut Vec<String>,
+    unchecked: &mut Vec<String>,
 ) -> Option<Cause> {
     let Container { service, image, .. } = container;
-    let mut must_be_writable = Vec::new();
-    if let Some(file) = image.written_file().filter(|_| container.runs_entry_point) {
-        must_be_writable.extend([path::parent(file), file]);
+    let mut written_paths = Vec::new();
+    if let Some(file) = image
+        .generated_file()
+        .filter(|_| container.runs_entry_point)
+    {
+        written_paths.extend([path::parent(file), file]);
         if matches!(image, Image::Confluent | Image::ConfluentLocal) {
             let data_dirs = service.environment.get("KAFKA_DATA_DIRS");
-            must_be_writable.push(data_dirs.unwrap_or("/var/lib/kafka/data"));
+            written_paths.push(data_dirs.unwrap_or("/var/lib/kafka/data"));
         }
     }
-    must_be_writable.push(&config.metadata_log_dir);
-    let others = config
+    written_paths.push(&config.metadata_log_dir);
+    let read_only_dirs = config
         .log_dirs
         .iter()
         .filter(|dir| service.read_only_at(dir).is_some());
-    parts.extend(others.map(|dir| format!("the read-only log directory {dir}")));
-    parts.extend(service.is_read_only.then(|| "`read_only`".to_owned()));
-    must_be_writable.into_iter().find_map(|path| {
+    unchecked.extend(read_only_dirs.map(|dir| format!("the read-only log directory {dir}")));
+    unchecked.extend(service.is_read_only.then(|| "`read_only`".to_owned()));
+    written_paths.into_iter().find_map(|path| {
         let target = service.read_only_at(path)?.to_owned();
         let path = path.to_owned();
         Some(Cause::ReadOnly { path, target })
@@ -82,7 +89,7 @@ fn check_variables(
     container: &Container,
     config: &ServerConfig,
     cluster_id: Option<&str>,
-    parts: &mut Vec<String>,
+    unchecked: &mut Vec<String>,
 ) -> Option<Cause> {
     let Container { service, image, .. } = container;
     let get = |name: &str| service.environment.get(name);
@@ -119,11 +126,14 @@ fn check_variables(
         if let Some(name) = required.into_iter().find(is_missing) {
             return Some(Cause::Missing(service.setting(name)));
         }
-        if let Some(name) = files.iter().find(|name| lacks_file(service, name, parts)) {
+        if let Some(name) = files
+            .iter()
+            .find(|name| lacks_file(service, name, unchecked))
+        {
             return Some(Cause::MissingFile(service.setting(name)));
         }
     }
-    // For a controller, the tool requires a quorum flag before it reads the directories (4.4:core/…/tools/StorageTool.scala).
+    // Without static voters, `kafka-storage format` needs a flag such as `--standalone` (4.4:core/…/tools/StorageTool.scala).
     let needs_flag = config.quorum_voters.is_empty() && config.has_role(ProcessRole::Controller);
     needs_flag.then(|| Cause::DynamicQuorum(service.setting("KAFKA_CONTROLLER_QUORUM_VOTERS")))
 }
@@ -148,19 +158,19 @@ fn required_files(service: &Service) -> &'static [&'static str] {
     }
 }
 
-/// Whether the container certainly lacks the file that a variable names. Secrets are often left out of a copy, so a file
-/// that its folder on this machine lacks is only reported as unchecked in `parts`.
-fn lacks_file(service: &Service, variable: &str, parts: &mut Vec<String>) -> bool {
+/// Whether the file named by `variable` is certainly missing. A file missing from a bind mount is only added to `unchecked`, because
+/// users often omit secrets when they copy a project.
+fn lacks_file(service: &Service, variable: &str, unchecked: &mut Vec<String>) -> bool {
     let name = service
         .environment
         .get(variable)
         .filter(|name| !name.contains("${"));
     match name.and_then(|name| service.locate(&format!("/etc/kafka/secrets/{name}"))) {
-        Some(Mount::Anonymous | Mount::Tmpfs) => service.unread.is_empty(),
+        Some(Mount::Anonymous | Mount::Tmpfs) => service.unsupported.is_empty(),
         Some(Mount::Bind(file))
             if !Path::new(&file).exists() && Path::new(path::parent(&file)).is_dir() =>
         {
-            parts.push(format!("the missing file of {variable}"));
+            unchecked.push(format!("the missing file of {variable}"));
             false
         }
         _ => false,

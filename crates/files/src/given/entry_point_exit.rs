@@ -133,7 +133,7 @@ impl fmt::Display for EntryPointExit {
                     "it cannot write to {path}, because {target} is mounted read-only"
                 )
             }
-            Cause::FormatFails(why) => write!(f, "its `kafka-storage format` fails: {why}"),
+            Cause::FormatFails(reason) => write!(f, "its `kafka-storage format` fails: {reason}"),
         }
     }
 }

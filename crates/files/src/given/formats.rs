@@ -124,7 +124,7 @@ fn read_project(file: &str, text: &str) -> Result<Vec<compose::ParsedService>, D
     Ok(services)
 }
 
-/// The KRaft services of a Compose file, beginning with those that run. All others are reported in the result.
+/// Returns the KRaft nodes of a Compose file, running nodes first. Skipped services are noted on the first node.
 fn services(
     file: &str,
     text: &str,
@@ -251,7 +251,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
         .flat_map(|(at, b)| nodes[..at].iter().map(move |a| (a, b)));
     for (a, b) in pairs {
         let same = |key| a.properties.get(key) == b.properties.get(key);
-        let why = if same("node.id") && a.properties.get("node.id").is_some() {
+        let reason = if same("node.id") && a.properties.get("node.id").is_some() {
             "the same node.id"
         } else if cluster_id(a) != cluster_id(b) && !same("controller.quorum.voters") {
             "different cluster ids and voters"
@@ -259,7 +259,7 @@ fn check_one_cluster(file: &str, nodes: &[NodeSource]) -> Result<(), Diagnosis> 
             continue;
         };
         let [a, b] = [a, b].map(name_of);
-        return Err(Diagnosis::new(format!("services {a} and {b} have {why}"))
+        return Err(Diagnosis::new(format!("services {a} and {b} have {reason}"))
             .at(file)
             .advice("if the file has several clusters, select the controllers of one, each with -c FILE#SERVICE"));
     }

@@ -41,11 +41,10 @@ enum CopyKind {
         directories: BTreeMap<String, DirKind>,
         /// The files of all metadata logs with their sizes, by relative path.
         log_files: Vec<(String, u64)>,
-        not_read: Vec<SkippedEntry>,
+        skipped_entries: Vec<SkippedEntry>,
     },
 }
 
-/// The kind of a directory in the copy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum DirKind {
     Missing,
@@ -102,7 +101,7 @@ impl HostCopy {
                     .expected("a directory, or a .tar, .tar.gz or .tar.xz"),
             );
         };
-        let (files, not_read) = listing.into_parts();
+        let (files, skipped_entries) = listing.into_parts();
         for file in files {
             if let Some(member) = archive::strip_subdir(&file.path, &subdir) {
                 let owner = file.content.as_ref().and_then(metadata_logs::owner);
@@ -114,7 +113,7 @@ impl HostCopy {
             subdir,
             directories,
             log_files,
-            not_read,
+            skipped_entries,
         };
         Ok(HostCopy { path, kind, logs })
     }
@@ -123,9 +122,9 @@ impl HostCopy {
     pub(super) fn locate(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
         let names: Vec<Vec<String>> = dirs.iter().map(|dir| components(dir)).collect();
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
-        for skipped in 0..=common_prefix_len(&names) {
+        for prefix_len in 0..=common_prefix_len(&names) {
             let locate = |(dir, names): (&String, &Vec<String>)| {
-                let subpath = names[skipped..].join("/");
+                let subpath = names[prefix_len..].join("/");
                 LocatedDir {
                     dir: dir.clone(),
                     dir_kind: self.dir_kind(&subpath, &mut links),
@@ -174,33 +173,35 @@ impl HostCopy {
     }
 
     /// The paths and sizes of the files in a directory's metadata log.
-    pub(super) fn log_files(&self, located_dirs: &LocatedDir) -> Vec<(String, u64)> {
+    pub(super) fn log_files(&self, directory: &LocatedDir) -> Vec<(String, u64)> {
         let CopyKind::Archive { log_files, .. } = &self.kind else {
-            return metadata_logs::files(&path::join(&self.path, &located_dirs.subpath));
+            return metadata_logs::files(&path::join(&self.path, &directory.subpath));
         };
         let files = log_files
             .iter()
-            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&located_dirs.subpath));
+            .filter(|(file, _)| metadata_logs::directory_of(file) == Some(&directory.subpath));
         files
             .map(|(file, size)| (path::join(&self.path, file), *size))
             .collect()
     }
 
     /// The path of an existing directory with links resolved. It may point into an archive.
-    pub(super) fn real_path(&self, located_dirs: &LocatedDir) -> Option<PathBuf> {
+    pub(super) fn real_path(&self, directory: &LocatedDir) -> Option<PathBuf> {
         let root = match &self.kind {
             CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
             CopyKind::Archive { file, subdir, .. } => file.canonicalize().ok()?.join(subdir),
         };
-        (located_dirs.dir_kind != DirKind::Missing).then(|| root.join(&located_dirs.subpath))
+        (directory.dir_kind != DirKind::Missing).then(|| root.join(&directory.subpath))
     }
 
     fn not_found_error(&self, dirs: &[String], links: &[SkippedEntry]) -> Diagnosis {
-        let not_read = match &self.kind {
+        let skipped_entries = match &self.kind {
             CopyKind::Directory => links,
-            CopyKind::Archive { not_read, .. } => not_read.as_slice(),
+            CopyKind::Archive {
+                skipped_entries, ..
+            } => skipped_entries.as_slice(),
         };
-        if let Some(archive_error) = not_read.iter().find(|unread| unread.path.is_empty()) {
+        if let Some(archive_error) = skipped_entries.iter().find(|entry| entry.path.is_empty()) {
             return Diagnosis::new(format!("the archive cannot be read: {}", archive_error.why))
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
@@ -216,16 +217,16 @@ impl HostCopy {
                 "a directory that holds {}: the log directory, one above it, or a copy of the host's tree",
                 meta_properties::FILE_NAME
             ))
-            .with_unreadable(not_read)
+            .with_unreadable(skipped_entries)
             .with_unreadable(&logs.collect::<Vec<_>>())
     }
 
     /// Returns `(Some(archive), path in the archive)` for an archived directory, or else `(None, local path)`.
-    pub(super) fn location(&self, located_dirs: &LocatedDir) -> (Option<&Path>, String) {
+    pub(super) fn location(&self, directory: &LocatedDir) -> (Option<&Path>, String) {
         match &self.kind {
-            CopyKind::Directory => (None, path::join(&self.path, &located_dirs.subpath)),
+            CopyKind::Directory => (None, path::join(&self.path, &directory.subpath)),
             CopyKind::Archive { file, subdir, .. } => {
-                (Some(file), path::join(subdir, &located_dirs.subpath))
+                (Some(file), path::join(subdir, &directory.subpath))
             }
         }
     }
@@ -245,25 +246,25 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        want: &mut EntryFilter,
+        policy_for: &mut EntryFilter,
     ) -> Vec<ScannedDirectory> {
-        let readings = match &self.kind {
-            CopyKind::Directory => self.read_directories(located_dirs, budget, want),
+        let trees = match &self.kind {
+            CopyKind::Directory => self.read_directories(located_dirs, budget, policy_for),
             CopyKind::Archive { file, subdir, .. } => {
-                read_archive(file, subdir, located_dirs, budget, want)
+                read_archive(file, subdir, located_dirs, budget, policy_for)
             }
         };
-        let results = std::iter::zip(located_dirs, readings).map(|(directory, reading)| {
-            let place = path::join(&self.path, &directory.subpath)
+        let results = std::iter::zip(located_dirs, trees).map(|(directory, tree)| {
+            let location = path::join(&self.path, &directory.subpath)
                 .trim_end_matches('/')
                 .to_owned();
-            let missing = missing_directory(&place);
+            let missing = missing_directory(&location);
             ScannedDirectory {
                 dir: directory.dir.clone(),
-                place,
+                place: location,
                 reading: match directory.dir_kind {
                     DirKind::Missing => Err(missing),
-                    DirKind::Directory | DirKind::LogDirectory => reading,
+                    DirKind::Directory | DirKind::LogDirectory => tree,
                 },
             }
         });
@@ -274,16 +275,16 @@ impl HostCopy {
         &self,
         located_dirs: &[LocatedDir],
         budget: &mut Budget,
-        want: &mut EntryFilter,
+        policy_for: &mut EntryFilter,
     ) -> Vec<Result<TreeContents, DiskError>> {
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
         let read = |directory: &LocatedDir| {
             if directory.dir_kind == DirKind::Missing {
                 return Ok(TreeContents::default());
             }
-            let place = path::join(&self.path, &directory.subpath);
-            read_tree(&mut disk, &place, budget, &mut |entry| match (
-                want(&directory.dir, entry),
+            let location = path::join(&self.path, &directory.subpath);
+            read_tree(&mut disk, &location, budget, &mut |entry| match (
+                policy_for(&directory.dir, entry),
                 entry.via,
             ) {
                 (ReadPolicy::Nothing, _) => ReadPolicy::Nothing,
@@ -295,7 +296,6 @@ impl HostCopy {
     }
 }
 
-/// The error for a directory that does not exist.
 pub(super) fn missing_directory(path: &str) -> DiskError {
     DiskError::NotFound {
         operation: Operation::List,
@@ -308,57 +308,56 @@ fn read_archive(
     subdir: &str,
     located_dirs: &[LocatedDir],
     budget: &mut Budget,
-    want: &mut EntryFilter,
+    policy_for: &mut EntryFilter,
 ) -> Vec<Result<TreeContents, DiskError>> {
     let mut policy = |path: &str, kind: EntryKind| {
         containing_directory(path, subdir, located_dirs).map_or(
             ReadPolicy::Nothing,
-            |(at, path)| {
+            |(index, path)| {
                 let via = Via::Name;
-                want(&located_dirs[at].dir, &Candidate { path, kind, via })
+                policy_for(&located_dirs[index].dir, &Candidate { path, kind, via })
             },
         )
     };
     let read = archive::open(file, budget, &mut |entry| policy(entry.path, entry.kind));
-    let mut readings = vec![TreeContents::default(); located_dirs.len()];
-    let reading = match read {
-        Ok(read) => read.map(|(_, reading)| reading).unwrap_or_default(),
+    let mut trees = vec![TreeContents::default(); located_dirs.len()];
+    let tree = match read {
+        Ok(read) => read.map(|(_, tree)| tree).unwrap_or_default(),
         Err(error) => {
-            let mut reading = TreeContents::default();
-            reading.add_skipped("", error);
-            reading
+            let mut tree = TreeContents::default();
+            tree.add_skipped("", error);
+            tree
         }
     };
-    for directory in reading.directories() {
-        if let Some((at, path)) = containing_directory(directory, subdir, located_dirs) {
-            readings[at].add_directory(path);
+    for directory in tree.directories() {
+        if let Some((index, path)) = containing_directory(directory, subdir, located_dirs) {
+            trees[index].add_directory(path);
         }
     }
-    let (files, not_read) = reading.into_parts();
+    let (files, skipped_entries) = tree.into_parts();
     for file in files {
-        if let Some((at, path)) = containing_directory(&file.path, subdir, located_dirs) {
+        if let Some((index, path)) = containing_directory(&file.path, subdir, located_dirs) {
             let path = path.to_owned();
-            readings[at].add(ReadFile { path, ..file });
+            trees[index].add(ReadFile { path, ..file });
         }
     }
-    for unread in not_read {
-        let Ok(path) = path::sanitize_relative(&unread.path) else {
+    for entry in skipped_entries {
+        let Ok(path) = path::sanitize_relative(&entry.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
-            readings[0].add_skipped(unread.path, unread.why);
+            trees[0].add_skipped(entry.path, entry.why);
             continue;
         };
         let as_file = policy(&path, EntryKind::File { size: 0 });
-        if let (ReadPolicy::Whole | ReadPolicy::File, Some((at, path))) =
+        if let (ReadPolicy::Whole | ReadPolicy::File, Some((index, path))) =
             (as_file, containing_directory(&path, subdir, located_dirs))
         {
-            readings[at].add_skipped(path, unread.why);
+            trees[index].add_skipped(path, entry.why);
         }
     }
-    readings.into_iter().map(Ok).collect()
+    trees.into_iter().map(Ok).collect()
 }
 
-/// The directory to which a member of an archive belongs, and its path there. If one directory is inside another, the
-/// inner one gets the member.
+/// The index of the innermost directory that contains an archive member, and the path relative to that directory.
 fn containing_directory<'a>(
     member: &'a str,
     subdir: &str,
@@ -366,8 +365,9 @@ fn containing_directory<'a>(
 ) -> Option<(usize, &'a str)> {
     let path = archive::strip_subdir(member, subdir)?;
     let candidates = located_dirs.iter().enumerate();
-    let candidates = candidates
-        .filter_map(|(at, directory)| Some((at, archive::strip_subdir(path, &directory.subpath)?)));
+    let candidates = candidates.filter_map(|(index, directory)| {
+        Some((index, archive::strip_subdir(path, &directory.subpath)?))
+    });
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 
@@ -420,7 +420,6 @@ fn dir_kind_on_disk(root: &str, subpath: &str, links: &mut Vec<SkippedEntry>) ->
     }
 }
 
-/// The components of a path, beginning with the outermost directory.
 fn components(dir: &str) -> Vec<String> {
     let path = path::normalize(dir);
     let names = path
@@ -434,6 +433,10 @@ fn common_prefix_len(paths: &[Vec<String>]) -> usize {
     let Some((first, others)) = paths.split_first() else {
         return 0;
     };
-    let is_shared = |at: &usize| others.iter().all(|other| other.get(*at) == first.get(*at));
+    let is_shared = |index: &usize| {
+        others
+            .iter()
+            .all(|other| other.get(*index) == first.get(*index))
+    };
     (0..first.len()).take_while(is_shared).count()
 }

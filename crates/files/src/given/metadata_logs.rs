@@ -15,8 +15,7 @@ use records::NodeId;
 
 use crate::limits::MAX_CONFIG_BYTES;
 
-/// The directories that are formatted or hold a `__cluster_metadata-0`, by their path in the copy, each with the node that its
-/// `meta.properties` names.
+/// Maps the relative path of each log directory to the node id in its `meta.properties`, if there is one.
 pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
 
 /// Searches a directory tree. Links are not followed.

@@ -69,7 +69,7 @@ pub struct NodesArgs {
     #[arg(long, value_name = "ID=DIR|TAR")]
     pub data: Vec<DataLocation>,
     /// A node that was never formatted: directories of its configuration may be missing, which is otherwise an error
-    #[arg(long, value_name = "ID", allow_negative_numbers = true, value_delimiter = ',', value_parser = unformatted_id)]
+    #[arg(long, value_name = "ID", allow_negative_numbers = true, value_delimiter = ',', value_parser = parse_node_id)]
     pub unformatted: Vec<i32>,
     /// Read no directories: format all nodes in memory, to rehearse the configurations alone
     #[arg(long, conflicts_with_all = ["data", "unformatted"])]
@@ -82,7 +82,7 @@ pub struct NodesArgs {
     pub now: Option<Timestamp>,
 }
 
-fn unformatted_id(text: &str) -> Result<i32, &'static str> {
+fn parse_node_id(text: &str) -> Result<i32, &'static str> {
     text.trim()
         .parse()
         .map_err(|_| "this is not a node id; --new-cluster formats all nodes in memory")
@@ -90,9 +90,9 @@ fn unformatted_id(text: &str) -> Result<i32, &'static str> {
 
 /// Parses `--cluster-id`. Kafka accepts any text, but a value that does not look like base64 is probably a path or an option.
 fn cluster_id(text: &str) -> Result<String, &'static str> {
-    let in_id = |ch: char| ch.is_ascii_alphanumeric() || "-_=+".contains(ch);
+    let is_id_char = |ch: char| ch.is_ascii_alphanumeric() || "-_=+".contains(ch);
     let is_option = text.starts_with("--") && text.len() != BASE64_UUID_LEN;
-    if text.is_empty() || is_option || !text.chars().all(in_id) {
+    if text.is_empty() || is_option || !text.chars().all(is_id_char) {
         return Err("expected the id itself, as `kafka-storage random-uuid` prints it");
     }
     Ok(text.to_owned())
@@ -169,7 +169,7 @@ impl NodesArgs {
         console: &mut Console,
     ) -> Result<Vec<InputNode>, CommandError> {
         let (sources, mut known_ids) = self.sources(archives)?;
-        // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
+        // Check the sizes of all nodes before loading any, so that oversized input is rejected early.
         let (mut nodes, mut size_budget) = (Vec::new(), Budget::default());
         for warning in validation::typo_warnings(&sources) {
             writeln!(console.err, "warning: {warning}")?;
@@ -204,21 +204,21 @@ impl NodesArgs {
         let read = |(source, config, directories)| {
             InputNode::read(source, config, &directories, &mut budget, self.clock_ms())
         };
-        let mut subjects: Vec<InputNode> = nodes.into_iter().map(read).collect();
-        let not_read = subjects
+        let mut inputs: Vec<InputNode> = nodes.into_iter().map(read).collect();
+        let not_read = inputs
             .iter()
-            .map(|subject| (subject.node(), subject.loaded.not_read.as_slice()));
+            .map(|input| (input.node(), input.loaded.not_read.as_slice()));
         check_fully_read(&not_read.collect::<Vec<_>>())?;
         if !self.new_cluster {
-            check_directories_exist(&self.unformatted, &subjects)?;
+            check_directories_exist(&self.unformatted, &inputs)?;
         }
-        for (subject, may_format) in subjects.iter().zip(may_format) {
+        for (input, may_format) in inputs.iter().zip(may_format) {
             if may_format {
-                check_formatted(subject)?;
+                check_formatted(input)?;
             }
         }
-        sharing::share_files(&mut subjects);
-        Ok(subjects)
+        sharing::share_files(&mut inputs);
+        Ok(inputs)
     }
 
     /// The nodes that take part, and the ids of the services that have no container.
@@ -256,7 +256,7 @@ impl NodesArgs {
         check_count(sources.len())?;
         let has_archive = sources.iter().any(|source| source.archive.is_some());
         for source in &mut sources {
-            source.compares_with_archive = has_archive;
+            source.hashes_jaas_passwords = has_archive;
             source.cluster_id.clone_from(&self.cluster_id);
         }
         Ok((sources, stopped))
@@ -273,8 +273,8 @@ impl NodesArgs {
         if let Some(unknown) = requested.find(|id| !nodes.contains(id)) {
             return Err(no_such_node(nodes, unknown));
         }
-        for (at, data) in self.data.iter().enumerate() {
-            let mut earlier = self.data[..at].iter();
+        for (index, data) in self.data.iter().enumerate() {
+            let mut earlier = self.data[..index].iter();
             if let Some(other) = earlier.find(|other| other.node == data.node) {
                 return Err(Diagnosis::new(format!(
                     "two places for the directories of node {}",
@@ -300,11 +300,12 @@ fn check_count(count: usize) -> Result<(), Diagnosis> {
 
 /// Drops the nodes whose archives lack an essential file, so that their logs are treated as unknown.
 fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
-    let unread = |directories: &Directories| directories.archive()?.unread().into_iter().next();
-    // Without any other node, the unread files are an error.
-    let Some(complete) = nodes
+    let first_unreadable =
+        |directories: &Directories| directories.archive()?.unreadable().into_iter().next();
+    // If every node is incomplete, keep them all, so that `check_fully_read` reports the error.
+    let Some(first_complete) = nodes
         .iter()
-        .position(|(.., directories)| unread(directories).is_none())
+        .position(|(.., directories)| first_unreadable(directories).is_none())
     else {
         return;
     };
@@ -312,19 +313,19 @@ fn drop_incomplete_nodes(nodes: &mut Vec<(NodeSource, config::ServerConfig, Dire
         Some(format!(
             "node {} counts as not given, because collect could not read {}",
             config.node_id,
-            unread(directories)?
+            first_unreadable(directories)?
         ))
     });
     for note in warnings.collect::<Vec<_>>() {
-        nodes[complete].0.notes.push(note);
+        nodes[first_complete].0.notes.push(note);
     }
-    nodes.retain(|(.., directories)| unread(directories).is_none());
+    nodes.retain(|(.., directories)| first_unreadable(directories).is_none());
 }
 
 /// Fails if any file could not be read. Treating such a file as missing would give a wrong result.
-fn check_fully_read(unread_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(), Diagnosis> {
+fn check_fully_read(skipped_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(), Diagnosis> {
     let (mut nodes, mut not_read) = (Vec::new(), Vec::new());
-    for (node, entries) in unread_by_node {
+    for (node, entries) in skipped_by_node {
         if !entries.is_empty() {
             nodes.push(node.to_string());
             not_read.extend_from_slice(entries);
@@ -333,27 +334,27 @@ fn check_fully_read(unread_by_node: &[(NodeId, &[SkippedEntry])]) -> Result<(), 
     if not_read.is_empty() {
         return Ok(());
     }
-    let which_nodes = match nodes.as_slice() {
+    let node_label = match nodes.as_slice() {
         [id] => format!("node {id}"),
         several => format!("nodes {}", several.join(", ")),
     };
     Err(Diagnosis::new(format!(
-        "the directories of {which_nodes} could not be read completely, so nothing is rehearsed"
+        "the directories of {node_label} could not be read completely, so nothing is rehearsed"
     ))
     .with_unreadable(&not_read)
     .advice("rehearse on a copy that can be read; docs/limits.md lists the limits"))
 }
 
 /// Rejects missing directories unless the node is listed in `--unformatted`, and rejects formatted nodes that are listed.
-fn check_directories_exist(unformatted: &[i32], subjects: &[InputNode]) -> Result<(), Diagnosis> {
-    for subject in subjects {
-        let missing = &subject.loaded.missing;
-        let (id, path) = (subject.id(), subject.config_path.as_str());
-        let is_unformatted = unformatted.contains(&subject.node().0);
-        if !missing.is_empty() && !is_unformatted && !subject.is_collected() {
+fn check_directories_exist(unformatted: &[i32], inputs: &[InputNode]) -> Result<(), Diagnosis> {
+    for input in inputs {
+        let missing = &input.loaded.missing;
+        let (id, path) = (input.id(), input.config_path.as_str());
+        let is_unformatted = unformatted.contains(&input.node().0);
+        if !missing.is_empty() && !is_unformatted && !input.is_collected() {
             let reasons = missing.iter().map(|dir| SkippedEntry {
                 path: dir.clone(),
-                why: subject.missing_reason(dir),
+                why: input.missing_reason(dir),
             });
             return Err(Diagnosis::new(format!(
                 "a directory of node {id} does not exist, so nothing is rehearsed"
@@ -364,7 +365,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[InputNode]) -> Resul
                 "correct the path, or name a copy with --data {id}=DIR|TAR; if node {id} was never formatted, say so with --unformatted {id}; --new-cluster needs no directories"
             )));
         }
-        let formatted = subject.found.iter().find(|file| file.is_meta_properties());
+        let formatted = input.found.iter().find(|file| file.is_meta_properties());
         if let Some(file) = formatted.filter(|_| is_unformatted) {
             return Err(Diagnosis::new(format!(
                 "node {id} is named by --unformatted, but it is formatted"
@@ -378,15 +379,15 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[InputNode]) -> Resul
 }
 
 /// Rejects an unformatted node with an unknown command, because the result depends on whether that command formats it.
-fn check_formatted(subject: &InputNode) -> Result<(), Diagnosis> {
-    if subject.exit.is_some() || subject.found.iter().any(NodeFile::is_meta_properties) {
+fn check_formatted(input: &InputNode) -> Result<(), Diagnosis> {
+    if input.exit.is_some() || input.found.iter().any(NodeFile::is_meta_properties) {
         return Ok(());
     }
     Err(Diagnosis::new(format!(
         "node {} is not formatted, and kraftsim cannot tell whether its command or its image formats it",
-        subject.id()
+        input.id()
     ))
-    .at(subject.config_path.as_str())
+    .at(input.config_path.as_str())
     .advice("if it does, give its id with --cluster-id, use --new-cluster, or name the base image with --image; if not, add --image other"))
 }
 

@@ -23,11 +23,10 @@ const TEXT_FILES: [&str; 4] = [
     "partition.metadata",
 ];
 
-/// A file with a readable name and its content.
+/// A file's display path and content.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFile {
-    /// Path relative to the folder of the node's `server.properties`, if the file is below it, or else the whole
-    /// path.
+    /// The path relative to the folder of the node's `server.properties`, or the full path for a file outside that folder.
     pub name: String,
     pub content: Bytes,
 }
@@ -82,7 +81,7 @@ impl ListedFile {
     }
 }
 
-/// Like [`files`], but without the contents: reading an input segment to which a run has appended would copy it.
+/// Like [`files`], but returns only names and sizes, which avoids copying large segments.
 pub fn list(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<ListedFile> {
     let base = config_path.rfind('/').map_or("", |at| &config_path[..=at]);
     let mut listing = Vec::new();
@@ -112,7 +111,7 @@ fn collect(disk: &mut impl Disk, directory: &str, base: &str, listing: &mut Vec<
     }
 }
 
-/// The batches of [`log`], without reading the input files again.
+/// Like [`log`], but reuses the batch indexes of files that were already parsed.
 pub fn indexed_log(disk: &SimDisk, config: &ServerConfig) -> LogBatches {
     LogBatches::read(
         disk,

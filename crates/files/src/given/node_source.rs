@@ -28,13 +28,13 @@ pub(super) struct NodeSource {
     /// The `collect` archive from which the properties were read, if any.
     pub(super) archive: Option<Arc<CollectArchive>>,
     /// Whether JAAS passwords must be replaced by checksums, to be comparable with those of nodes from `collect` archives.
-    pub(super) compares_with_archive: bool,
+    pub(super) hashes_jaas_passwords: bool,
     pub(super) notes: Vec<String>,
     pub(super) not_checked: Vec<UncheckedInput>,
     /// Why a config provider would fail if the node ran on this machine.
-    pub(super) local_failure: Option<Diagnosis>,
+    pub(super) local_provider_error: Option<Diagnosis>,
     pub(super) participation: Participation,
-    /// The id with which a start script formats. It also replaces the variable of an image.
+    /// The cluster id for `kafka-storage format`. It overrides the image's cluster id variable.
     pub(super) cluster_id: Option<String>,
     /// The argument of `--initial-controllers`, if the node is formatted as a part of a new cluster.
     pub(super) initial_controllers: Option<String>,
@@ -45,7 +45,7 @@ pub(super) struct NodeSource {
 pub(super) enum Participation {
     #[default]
     Always,
-    /// A broker-only service. Its directories are often not copied, so an option must name it.
+    /// A broker-only service, which is simulated only with `--data`, `--unformatted` or `--new-cluster`.
     OnRequest,
     NoContainer,
 }
@@ -174,7 +174,8 @@ impl NodeSource {
                 .map(|names| UncheckedInput::ImageVariables { names }),
         );
         not_checked.extend(
-            non_empty(service.unread.clone()).map(|parts| UncheckedInput::ComposeParts { parts }),
+            non_empty(service.unsupported.clone())
+                .map(|parts| UncheckedInput::ComposeParts { parts }),
         );
         Ok(NodeSource {
             file: service.file.clone(),
@@ -296,19 +297,21 @@ fn add_image(service: &mut Service, image: Image) {
         && let Some(target) = service.mounts.target(file)
         && target.contains("config")
     {
-        service.unread.push(format!("{file} in a Docker volume"));
+        service
+            .unsupported
+            .push(format!("{file} in a Docker volume"));
     }
     if image == Image::Bitnami {
         let names = service.environment.variables.keys();
         let commands =
             names.filter(|name| name.starts_with("KAFKA_") && name.ends_with("_COMMAND"));
         service
-            .unread
+            .unsupported
             .extend(commands.map(|name| masked_name(name)));
     }
 }
 
-/// The variables that set no property of any release, Kafka's first.
+/// The variables that map to no Kafka property, with `KAFKA_*` names first.
 fn unused_variables(service: &Service, image: Image, properties: &NodeProperties) -> Vec<String> {
     let used = properties.settings().filter(|(key, _)| is_known_key(key));
     let mut used: BTreeSet<&str> = used.map(|(_, setting)| setting.name.as_str()).collect();

@@ -9,9 +9,9 @@ const MAX_NAMES: usize = 8;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum UncheckedInput {
-    /// Properties whose values come from a config provider that is not available here.
+    /// Properties whose values come from a config provider that is not available on this machine.
     ProviderValues { keys: Vec<String> },
-    /// Variables that a file refers to and that have no value here.
+    /// Variables that a file refers to and that have no value on this machine.
     UnsetVariables { names: Vec<String> },
     /// Kafka services of a Compose file that are not controllers.
     BrokerServices { services: Vec<String> },
@@ -25,7 +25,7 @@ pub enum UncheckedInput {
     ImageChecks { image: &'static str },
     /// Keys and files of a Compose project that could change a service.
     ComposeParts { parts: Vec<String> },
-    /// The input has no cluster id, and the container exits unless it gets the stored one.
+    /// The input sets no cluster id. The container exits unless `variable` equals `stored`, the id in `meta.properties`.
     ClusterId {
         variable: &'static str,
         stored: String,
@@ -47,7 +47,7 @@ pub enum UncheckedInput {
     /// Entries of a broker's log directory on which a real start can fail: directories of unfinished replica moves, and
     /// entries that have the name of a partition but are not directories.
     LogDirEntries { paths: Vec<String> },
-    /// Like [`Self::HostName`], for a plain name that nothing in a self-contained project has. It is almost certainly a mistake.
+    /// Like [`Self::HostName`], but no service of the Compose project has this unqualified name, so it is almost certainly a mistake.
     UnknownHost { host: String, service: String },
 }
 

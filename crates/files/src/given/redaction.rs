@@ -57,7 +57,7 @@ fn placeholder(secret: &str) -> &'static str {
     }
 }
 
-/// Keeps the module, the user names and the final semicolon. `None` if the checks cannot parse the entry either.
+/// Redacts a JAAS entry, keeping its module, user names and final semicolon. `None` if the entry cannot be parsed.
 fn jaas_entry(mut text: &str, is_plain: bool) -> Option<String> {
     if text.contains('\\') {
         return None;

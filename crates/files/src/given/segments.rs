@@ -19,11 +19,11 @@ use crate::topic_data::is_partition_file_name;
 #[derive(Default)]
 pub(super) struct Summaries {
     pub(super) known: BTreeMap<String, SegmentOffsets>,
-    pub(super) unread: BTreeMap<String, UnreadReason>,
+    pub(super) unreadable: BTreeMap<String, UnreadReason>,
 }
 
 impl Summaries {
-    /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
+    /// Sorts the folders by result. If the node has no segment files at all, they were probably not copied, so no offsets are kept.
     fn new(
         folders: impl Iterator<Item = (String, Result<SegmentOffsets, UnreadReason>)>,
         has_segments: bool,
@@ -35,7 +35,7 @@ impl Summaries {
                 Ok(offsets) => summaries
                     .known
                     .extend(has_segments.then_some((folder, offsets))),
-                Err(reason) => summaries.unread.extend([(folder, reason)]),
+                Err(reason) => summaries.unreadable.extend([(folder, reason)]),
             }
         }
         summaries
@@ -52,8 +52,8 @@ pub(super) struct SegmentCollector(BTreeMap<(String, String), PartitionFiles>);
 pub(super) struct PartitionFiles {
     has_files: bool,
     /// Whether the folder, its topic id or its leader epochs could not be read.
-    pub(super) has_unread_file: bool,
-    /// By base offset. The end offsets are filled in after the walk.
+    pub(super) has_unreadable_file: bool,
+    /// The scan result of each segment, by base offset. The results are filled in after the directory walk.
     segments: BTreeMap<i64, Result<SegmentEnd, UnreadReason>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_index_or_snapshot: bool,
@@ -77,14 +77,14 @@ impl SegmentCollector {
     }
 
     /// Records the folders in which the walk could not read something.
-    pub(super) fn add_unread(&mut self, directory: &ScannedDirectory) {
-        let Ok(reading) = &directory.reading else {
+    pub(super) fn add_unreadable(&mut self, directory: &ScannedDirectory) {
+        let Ok(tree) = &directory.reading else {
             return;
         };
-        for unread in reading.clone().into_parts().1 {
-            let folder = unread.path.split('/').next().unwrap_or_default();
+        for skipped in tree.clone().into_parts().1 {
+            let folder = skipped.path.split('/').next().unwrap_or_default();
             if let Some(files) = self.folder(&directory.dir, folder) {
-                files.has_unread_file = true;
+                files.has_unreadable_file = true;
             }
         }
     }
@@ -100,7 +100,7 @@ impl SegmentCollector {
         })
     }
 
-    /// Reads the ends of the segments.
+    /// Scans the segments and summarizes each folder.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
         if let Directories::Archive(archive, _) = directories {
             let folders = archive.logs().map(|(folder, log)| (folder, log.into()));
@@ -113,7 +113,7 @@ impl SegmentCollector {
             };
             let dir_path = path::join(&dir_path, folder);
             if archive_path.is_none() {
-                files.read_ends(Path::new(&dir_path));
+                files.scan_segments(Path::new(&dir_path));
                 continue;
             }
             for (base, end) in &mut files.segments {
@@ -182,7 +182,7 @@ impl PartitionFiles {
     }
 
     /// Reads the ends of the segments from a folder on this machine.
-    pub(super) fn read_ends(&mut self, dir_path: &Path) {
+    pub(super) fn scan_segments(&mut self, dir_path: &Path) {
         let mut next_base = 0;
         for (base, end) in self.segments.iter_mut().rev() {
             let segment = dir_path.join(format!("{base:020}.log"));
@@ -191,19 +191,21 @@ impl PartitionFiles {
                 && end.offset < next_base
             {
                 let time_index = segment.with_extension("timeindex");
-                end.torn = end.torn.max(segment_end::indexed_end(&time_index, *base));
+                end.torn_end = end
+                    .torn_end
+                    .max(segment_end::indexed_end(&time_index, *base));
             }
             next_base = *base;
         }
     }
 
-    /// `None` if the folder has no file of a partition.
+    /// The folder's offsets; `None` if the folder has no partition files.
     pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, UnreadReason>> {
-        (self.has_files || self.has_unread_file).then(|| self.offsets())
+        (self.has_files || self.has_unreadable_file).then(|| self.offsets())
     }
 
     fn offsets(&self) -> Result<SegmentOffsets, UnreadReason> {
-        if self.has_unread_file {
+        if self.has_unreadable_file {
             return Err(UnreadReason::Unreadable);
         }
         if self.has_swap_file {
@@ -221,7 +223,7 @@ impl PartitionFiles {
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
         let truncated = pairs
             .clone()
-            .filter_map(|(end, next)| Some(end.ok()?.offset..end.ok()?.torn?.min(*next)));
+            .filter_map(|(end, next)| Some(end.ok()?.offset..end.ok()?.torn_end?.min(*next)));
         offsets.truncated = truncated.filter(|range| !range.is_empty()).collect();
         let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
@@ -230,18 +232,18 @@ impl PartitionFiles {
             .iter()
             .filter_map(|(base, end)| Some((*base, end.ok()?)));
         offsets.skips_offsets = ends.clone().any(|(base, end)| {
-            end.skips_offsets || end.first.is_some_and(|((first, _), _)| first != base)
+            end.skips_offsets || end.first_batch.is_some_and(|((first, _), _)| first != base)
         });
         let samples = &mut offsets.samples;
-        samples.extend(ends.clone().find_map(|(_, end)| end.first));
-        samples.extend(ends.rev().find_map(|(_, end)| end.last));
+        samples.extend(ends.clone().find_map(|(_, end)| end.first_batch));
+        samples.extend(ends.rev().find_map(|(_, end)| end.last_batch));
         // The missing segment of an orphaned index may have had records.
         let orphan = self
             .last_index
             .filter(|base| !self.segments.contains_key(base))
             .map(|base| base.saturating_add(1));
         offsets.torn_end = last
-            .torn
+            .torn_end
             .max(orphan)
             // Even an empty partition has a segment.
             .max(self.segments.is_empty().then_some(1))
@@ -255,9 +257,14 @@ impl PartitionFiles {
                 .next()
                 .map(|(next, _)| *next);
             let end = end.ok().filter(|end| {
-                end.excess > 0 && next.map_or(end.torn.is_none(), |next| end.offset >= next)
+                end.trailing_bytes > 0
+                    && next.map_or(end.torn_end.is_none(), |next| end.offset >= next)
             })?;
-            Some((format!("{base:020}.log"), end.excess, next.is_none()))
+            Some((
+                format!("{base:020}.log"),
+                end.trailing_bytes,
+                next.is_none(),
+            ))
         });
         offsets.excess = padded.collect();
         offsets.misnamed.clone_from(&self.misnamed);

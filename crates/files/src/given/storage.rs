@@ -18,7 +18,7 @@ use super::not_checked::UncheckedInput;
 /// The id of a new cluster whose files do not specify one.
 const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
-/// Gives each node without an entry point a start script that formats it. They share one cluster id and one voter set.
+/// Prepares `--new-cluster`: sets the cluster id and initial voters of each node that no image entry point formats.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     let from_image = |(source, _): &(&mut NodeSource, _)| {
         let default = || source.entry_point()?.image.default_cluster_id();
@@ -86,7 +86,7 @@ pub(super) fn format(
     } else if image.is_none() && source.cluster_id.is_none() {
         return Ok(());
     }
-    // Reading counts as an operation of the simulated disk.
+    // Read from a clone, so that the simulated disk's operation count does not change.
     let mut copy = disk.clone();
     let dirs = config.all_directories();
     let stored = dirs.iter().filter_map(|dir| {
@@ -159,7 +159,7 @@ fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     }
 }
 
-/// The id that is passed to the tool; `None` for a random one. `stored` has the id of each formatted directory.
+/// The cluster id to format with; `None` for a random one. `stored` has the path and cluster id of each formatted directory.
 fn cluster_id(
     source: &mut NodeSource,
     stored: &[(&str, Option<String>)],
@@ -199,7 +199,7 @@ fn cluster_id(
                 None => Ok(Some(configured)),
             }
         }
-        // The id is often passed separately, so its absence proves nothing.
+        // The id is often passed outside the input files, so assume that it matches the stored id.
         (configured, Some((_, stored))) => {
             let variable = image.and_then(|image| image.cluster_id_variables().first());
             if let Some(variable) =

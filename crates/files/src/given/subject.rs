@@ -1,4 +1,4 @@
-//! A node with its configuration and its data.
+//! [`InputNode`]: a user's node, loaded onto a simulated disk.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,8 @@ pub struct InputNode {
     pub loaded: LoadedNode,
     /// The offsets in the segments of each partition folder, by its path, as far as the input contains them.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
-    /// Why `segments` lacks a folder whose segments were there.
+    /// The partition folders whose offsets could not be determined, with the reasons.
+    #[deprecated = "RENAME unreadable_folders"]
     pub unread_folders: BTreeMap<String, UnreadReason>,
     /// Set if its directories come from an archive of `collect`.
     pub collection: Option<Collection>,
@@ -45,10 +46,10 @@ pub struct InputNode {
     pub has_links: bool,
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
     pub has_lock_file: bool,
-    /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
+    /// Directories that have a metadata log but are not in the configuration. They are loaded too.
     pub other_directories: Vec<String>,
     pub not_checked: Vec<UncheckedInput>,
-    /// How the configuration was read.
+    /// Notes for the user on how the configuration was interpreted.
     pub notes: Vec<String>,
     /// Set if the node's container exits before Kafka starts.
     pub exit: Option<EntryPointExit>,
@@ -69,7 +70,7 @@ impl InputNode {
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut paths, mut has_lock_file) = (Vec::new(), false);
         let mut metadata_indexes = Vec::new();
-        let mut loaded = load(config, |_, want| {
+        let mut loaded = load(config, |_, policy_for| {
             let contents = directories.read(budget, &mut |dir, entry| {
                 segment_collector.add(dir, entry);
                 if is_broker && crate::topic_data::is_unmodelled(entry) {
@@ -81,17 +82,17 @@ impl InputNode {
                 }
                 has_lock_file |= entry.path == ".lock";
                 has_links |= entry.via == Via::Link;
-                want(dir, entry)
+                policy_for(dir, entry)
             });
             for directory in &contents {
-                segment_collector.add_unread(directory);
+                segment_collector.add_unreadable(directory);
             }
             contents
         });
         let server = loaded.config.server();
         let initial_files = files(&mut loaded.disk.clone(), server, &source.file);
         let exit = entry_point::run(&mut source, server, &mut loaded.disk, clock_ms);
-        // Indexes are not loaded, but one without its segment can be the only trace of that segment.
+        // Index files are not loaded. Add placeholders for orphaned indexes, because they show that a segment is missing.
         metadata_indexes.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
         let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
         for stem in metadata_indexes {
@@ -111,7 +112,7 @@ impl InputNode {
             config_path: source.file.clone(),
             loaded,
             segments: summaries.known,
-            unread_folders: summaries.unread,
+            unread_folders: summaries.unreadable,
             collection: directories.archive().map(CollectArchive::collection),
             found: initial_files,
             has_links,
@@ -202,7 +203,7 @@ impl InputNode {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
             return Err(error.at(file).advice("rehearse it on its own with -c"));
         }
-        source.compares_with_archive = self.source.compares_with_archive;
+        source.hashes_jaas_passwords = self.source.hashes_jaas_passwords;
         source.cluster_id.clone_from(&self.source.cluster_id);
         let config = validation::validate(&mut source, releases)?;
         if config.node_id != self.node() {

@@ -30,7 +30,7 @@ const ESSENTIAL_KEYS: [&str; 9] = [
     "controller.quorum.bootstrap.servers",
 ];
 
-/// Common properties of producers, consumers and admin clients. A similar property of servers means something else.
+/// Common client properties. They get their own warning instead of being treated as misspelt server properties.
 const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.size bootstrap.controllers \
     bootstrap.servers buffer.memory client.dns.lookup client.id client.rack default.api.timeout.ms delivery.timeout.ms enable.auto.commit \
     enable.idempotence fetch.max.wait.ms fetch.min.bytes group.id group.instance.id group.protocol heartbeat.interval.ms isolation.level \
@@ -78,7 +78,7 @@ fn check_not_zookeeper(source: &NodeSource) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// The configuration of a controller, read by the first of `releases` that accepts it.
+/// Resolves a node's properties, and parses them with the first of `releases` that accepts them.
 pub(super) fn validate(
     source: &mut NodeSource,
     releases: &[Rules],
@@ -90,8 +90,9 @@ pub(super) fn validate(
         .map_err(|error| error.at(source.file.clone()))?;
     check_not_zookeeper(source)?;
     let resolved = resolve_available(source.properties.iter(), &mut &*source);
-    let (mut values, mut keys) = resolved.map_err(|error| config_diagnosis(source, &error))?;
-    if source.compares_with_archive {
+    let (mut values, mut unresolved_keys) =
+        resolved.map_err(|error| config_diagnosis(source, &error))?;
+    if source.hashes_jaas_passwords {
         super::redaction::redact_jaas_entries(&mut values);
     }
     let is_unknown = |key: &str| {
@@ -99,7 +100,7 @@ pub(super) fn validate(
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
         let value = source.properties.get(key).unwrap_or_default();
-        keys.iter().any(|known| known == key) || has_unset && value.contains("${")
+        unresolved_keys.iter().any(|known| known == key) || has_unset && value.contains("${")
     };
     if is_unknown("advertised.listeners") {
         replace_unknown_broker_hosts(&mut values);
@@ -135,15 +136,15 @@ pub(super) fn validate(
                 .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
-    if !keys.is_empty() && source.container.is_none() && source.archive.is_none() {
-        source.local_failure = local_failure(source);
+    if !unresolved_keys.is_empty() && source.container.is_none() && source.archive.is_none() {
+        source.local_provider_error = local_provider_error(source);
     }
     // `config::preflight` lists the references that remain in the configuration.
-    keys.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
-    if !keys.is_empty() {
-        source
-            .not_checked
-            .push(UncheckedInput::ProviderValues { keys });
+    unresolved_keys.retain(|key| values.get(key).is_none_or(|value| !value.contains("${")));
+    if !unresolved_keys.is_empty() {
+        source.not_checked.push(UncheckedInput::ProviderValues {
+            keys: unresolved_keys,
+        });
     }
     source
         .not_checked
@@ -171,7 +172,7 @@ impl Sources for LocalSources {
 }
 
 /// The startup error if a file config provider refers to a file that is missing on this machine.
-fn local_failure(source: &NodeSource) -> Option<Diagnosis> {
+fn local_provider_error(source: &NodeSource) -> Option<Diagnosis> {
     let mut sources = LocalSources::default();
     let error = resolve(source.properties.iter(), &mut sources).err()?;
     let advice = "if the node runs on another machine, name its directories with --data";
@@ -216,8 +217,7 @@ fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<Unch
     (!is_known).then_some(UncheckedInput::HostName { host, service })
 }
 
-/// Warnings about properties of clients, and about unknown ones that are similar to existing ones. Kafka and the rehearsal ignore
-/// them. Each warning appears once, with all its locations.
+/// Returns warnings about client properties and likely typos, both of which Kafka ignores. Each warning lists all its locations.
 pub(super) fn typo_warnings<'a>(sources: impl IntoIterator<Item = &'a NodeSource>) -> Vec<String> {
     let mut warnings: Vec<(Vec<String>, String)> = Vec::new();
     for (location, text) in sources.into_iter().flat_map(ignored_properties) {
@@ -235,13 +235,13 @@ pub(super) fn typo_warnings<'a>(sources: impl IntoIterator<Item = &'a NodeSource
 
 /// The location and the text of each warning about one node.
 fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, String)> {
-    let mut unknown: Vec<_> = source
+    let mut unknown_keys: Vec<_> = source
         .properties
         .settings()
         .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_vendor_key(key))
         .collect();
-    unknown.sort_by_key(|(_, setting)| setting.line);
-    unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
+    unknown_keys.sort_by_key(|(_, setting)| setting.line);
+    unknown_keys.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
         let name = masked_name(&setting.name);
         if CLIENT_PROPERTIES.split(' ').any(|known| known == key) {
             return Some((setting.location(), format!("a server ignores `{name}`: {key} is a client property")));

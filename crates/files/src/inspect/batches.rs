@@ -16,13 +16,12 @@ use super::file_report::{Content, FileReport, PositionedBatch};
 const LEADER_EPOCH_AT: u64 = 12;
 const LAST_OFFSET_DELTA_AT: u64 = 23;
 
-/// All batches with a readable header, and all damage. A batch with a wrong checksum and the batches after it are
-/// included.
+/// Returns all batches with a readable header, and the corruption found. The scan continues past checksum errors.
 fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
     let (mut batches, mut damage) = (Vec::new(), Vec::new());
     let mut position = 0;
     while position < content.len() as u64 {
-        let (batch, checksum_holds) = match read_batches(path, content, position).next() {
+        let (batch, is_valid) = match read_batches(path, content, position).next() {
             None => break,
             Some(Ok(batch)) => (batch, true),
             Some(Err(error)) => {
@@ -38,7 +37,7 @@ fn scan(path: &str, content: &Bytes) -> (Vec<PositionedBatch>, Vec<Corrupt>) {
         batches.push(PositionedBatch {
             position,
             batch,
-            checksum_holds,
+            checksum_holds: is_valid,
         });
         position += size;
     }
@@ -71,13 +70,13 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     let (batches, damage) = scan(&path, content);
     if let Some(first) = damage.first() {
         let valid = valid_bytes(&batches);
-        let lost = content.len() as u64 - valid;
+        let truncated_bytes = content.len() as u64 - valid;
         let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
             Damage::Invalid => "contains an invalid batch",
         };
         report.note(format!(
-            "{problem}: the next start keeps the first {valid} bytes, truncates {lost}, and deletes all later segments"
+            "{problem}: the next start keeps the first {valid} bytes, truncates {truncated_bytes}, and deletes all later segments"
         ));
     }
     report.damage.extend(damage);
@@ -141,7 +140,7 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
             "a server does not start if a file has this name: {error}"
         ));
     }
-    let partial = matches!(&name, Ok(Some(name)) if name.state == SnapshotState::Partial);
+    let is_partial = matches!(&name, Ok(Some(name)) if name.state == SnapshotState::Partial);
     let id = match &name {
         Ok(Some(name)) => name.id,
         _ => OffsetAndEpoch::default(),
@@ -155,13 +154,13 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
         ));
     }
     match load(&Checkpoint::new(&path, id, content.clone())) {
-        Err(error) if !partial => {
+        Err(error) if !is_partial => {
             report.note(format!("a server that loads it exits: {error}"));
             if !damage.iter().any(|known| known.position == error.position) {
                 report.damage.push(error);
             }
         }
-        Ok(Some(end)) if !partial => {
+        Ok(Some(end)) if !is_partial => {
             report.note(format!("a server treats byte {end} as the end of the file"));
         }
         _ => {}
@@ -174,14 +173,14 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
                 Ok([.., ControlRecord::SnapshotFooter(_)])
             )
     });
-    if !has_footer && !partial {
+    if !has_footer && !is_partial {
         report.note("it has no footer, which no server requires");
     }
     report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
 }
 
-/// Reads the snapshot as a server does. `Some` is the position of an incomplete batch that counts as the end.
+/// Reads the snapshot as a server does. Returns the position of a torn final batch, if there is one.
 fn load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
     let mut batches = checkpoint.batches();
     for next in batches.by_ref() {

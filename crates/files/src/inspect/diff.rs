@@ -37,7 +37,7 @@ pub enum Status {
     Differs,
     OnlyLeft,
     OnlyRight,
-    /// The file does not belong to a controller, and was not read. Both sizes are the same.
+    /// The sizes match, and the contents were not compared because a controller does not read this file.
     NotCompared,
     /// The file was not read completely on one side, or may be in a part that was not read.
     NotRead,
@@ -67,7 +67,7 @@ pub struct FileDiff {
     pub status: Status,
     /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
-    /// Number of further differences or of further different batches.
+    /// The number of differences omitted after the limit. Each later batch that differs counts as one.
     #[serde(rename = "more_differences")]
     pub more: usize,
 }
@@ -104,14 +104,14 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     for file in &right.files {
         pairs.entry(&file.path).or_default().1 = Some(file);
     }
-    for unread in left.source.not_read.iter().chain(&right.source.not_read) {
-        pairs.entry(&unread.path).or_default();
+    for skipped in left.source.not_read.iter().chain(&right.source.not_read) {
+        pairs.entry(&skipped.path).or_default();
     }
     // The empty path marks an incomplete archive, not a file.
     pairs.remove("");
     let diffs = pairs.into_iter().map(|(path, pair)| {
         let status = match pair {
-            _ if may_be_unread(left, path) || may_be_unread(right, path) => Status::NotRead,
+            _ if may_be_skipped(left, path) || may_be_skipped(right, path) => Status::NotRead,
             (Some(a), Some(b)) => return compare_files(a, b, secrets),
             (Some(_), None) => Status::OnlyLeft,
             (None, _) => Status::OnlyRight,
@@ -121,14 +121,14 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     diffs.collect()
 }
 
-/// Whether the source may contain the file, although the report does not have it, or not completely.
-fn may_be_unread(report: &InspectReport, path: &str) -> bool {
+/// Whether `path` was skipped, or may be inside a skipped directory or the unreadable part of an archive.
+fn may_be_skipped(report: &InspectReport, path: &str) -> bool {
     let missing = !report.files.iter().any(|file| file.path == path);
-    report.source.not_read.iter().any(|unread| {
-        let inside = path.strip_prefix(unread.path.as_str());
-        unread.path == path
+    report.source.not_read.iter().any(|skipped| {
+        let inside = path.strip_prefix(skipped.path.as_str());
+        skipped.path == path
             || (missing
-                && (unread.path.is_empty() || inside.is_some_and(|rest| rest.starts_with('/'))))
+                && (skipped.path.is_empty() || inside.is_some_and(|rest| rest.starts_with('/'))))
     })
 }
 
@@ -163,7 +163,7 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
     file
 }
 
-/// The comparison uses the real values. Two different secrets therefore differ, even if both are printed as redacted.
+/// Compares the parsed contents before redaction, so that differing secrets are detected.
 fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, diff: &mut FileDiff) {
     if let (Content::Batches(a), Content::Batches(b)) = (&left.content, &right.content) {
         for at in 0..a.len().max(b.len()) {

@@ -23,7 +23,7 @@ use crate::to_json::to_json;
 pub use self::{batch_json as batch_at, damage_json as damages, skipped_entries_json as not_read};
 
 #[derive(Serialize)]
-struct NotReadJson<'a> {
+struct SkippedEntryJson<'a> {
     path: &'a str,
     why: &'a str,
 }
@@ -83,8 +83,7 @@ enum QuorumStateField {
     VotedDirectoryId(Option<String>),
 }
 
-/// The whole report. The batches are converted one after the other, so that printing needs no more memory than the
-/// files.
+/// A serializable report. Batches are converted one at a time to limit memory use.
 pub struct Document<'a> {
     pub report: &'a InspectReport,
     pub secrets: Secrets,
@@ -119,10 +118,10 @@ impl Serialize for Document<'_> {
     }
 }
 
-/// The entries that were not read, with the reasons. The path is empty if the source itself ends too early.
+/// The skipped entries with their reasons. An empty path refers to the whole source, such as a truncated archive.
 pub fn skipped_entries_json(report: &InspectReport) -> Value {
     let entries = report.source.not_read.iter();
-    let entries = entries.map(|entry| NotReadJson {
+    let entries = entries.map(|entry| SkippedEntryJson {
         path: &entry.path,
         why: &entry.why,
     });

@@ -8,13 +8,11 @@ use std::path::Path;
 pub enum Lock {
     /// A process holds the lock.
     Held,
-    /// The file exists, but no process seems to hold its lock. The process has died, or its locks are not visible
-    /// here.
+    /// The lock file looks stale: its process has died, or runs in another container or on another host.
     LeftBehind,
 }
 
-/// Looks a lock file up in `/proc/locks`. It does not try to acquire the lock, because that could make a starting
-/// server fail.
+/// Looks a lock file up in `/proc/locks`. Trying to acquire the lock instead could make a starting server fail.
 pub fn lock_state(path: &Path) -> Lock {
     let held = std::fs::metadata(path).is_ok_and(|metadata| {
         let locks = std::fs::read_to_string("/proc/locks").unwrap_or_default();
@@ -23,8 +21,7 @@ pub fn lock_state(path: &Path) -> Lock {
     if held { Lock::Held } else { Lock::LeftBehind }
 }
 
-/// Searches for device and inode in the sixth column of `/proc/locks`: `major:minor:inode`, with the first two
-/// numbers in hexadecimal.
+/// Whether the text of `/proc/locks` lists this file, as `major:minor:inode` with hexadecimal device numbers.
 fn is_held(locks: &str, device: u64, inode: u64) -> bool {
     let major = (device >> 8) & 0xfff;
     let minor = (device & 0xff) | ((device >> 12) & 0xfff00);

@@ -1,4 +1,4 @@
-//! Reads one file of a source. [`batches`] reads files of batches, and this module all others.
+//! Parses one file for `inspect`. Files of record batches are delegated to [`batches`].
 
 use bytes::Bytes;
 use config::meta_properties::MetaProperties;
@@ -12,7 +12,7 @@ use super::batches;
 use super::file_report::{Content, FileReport};
 use super::source::SourceFile;
 
-/// Reads a file of a source.
+/// Parses a file, and reports its content and any corruption.
 pub fn read(file: &SourceFile) -> FileReport {
     let mut report = FileReport {
         path: file.path.clone(),
@@ -44,7 +44,7 @@ pub fn read(file: &SourceFile) -> FileReport {
 
 fn parse_content(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
-    let read = match report.kind {
+    let result = match report.kind {
         FileKind::Segment => return batches::segment(report, content),
         FileKind::Checkpoint => return batches::checkpoint(report, content),
         FileKind::Legacy => return batches::legacy(report, content),
@@ -62,7 +62,7 @@ fn parse_content(report: &mut FileReport, content: &Bytes) {
         FileKind::Properties => Properties::parse(&path, content).map(Content::Properties),
         FileKind::Text => text(&path, content),
     };
-    match read {
+    match result {
         Ok(content) => report.content = content,
         Err(damage) => {
             report.damage.push(damage);
@@ -82,8 +82,7 @@ fn text(path: &str, content: &Bytes) -> Result<Content, Corrupt> {
     }
 }
 
-/// The file contains version 1, a CRC-32C of the rest, and the number of producers. Kafka creates a missing or
-/// damaged file again.
+/// Validates the header of a producer snapshot: version 1, a CRC-32C of the rest, and the number of producers.
 fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
     const HEADER: usize = 10;
     let path = &report.path;
@@ -108,15 +107,15 @@ fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
     report.note("the next start creates it again");
 }
 
-/// Each entry has a relative offset and a position, or a timestamp and a relative offset. Unused entries are zeros.
+/// Counts the entries in an offset index or a time index. Unused entries are zeros.
 fn inspect_index(report: &mut FileReport, content: &Bytes) {
-    let entry = if report.path.contains(".timeindex") {
+    let entry_bytes = if report.path.contains(".timeindex") {
         12
     } else {
         8
     };
     let used = content
-        .chunks(entry)
+        .chunks(entry_bytes)
         .filter(|entry| entry.iter().any(|byte| *byte != 0))
         .count();
     report.note(format!(

@@ -64,7 +64,7 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
         prescan(path, &mut topics)?;
     }
     let mut source = read(path, budget, &mut topics)?;
-    if topics.fix_wrong_guesses() {
+    if topics.reclassify() {
         drop(source);
         *budget = initial_budget;
         source = read(path, budget, &mut topics)?;
@@ -92,7 +92,7 @@ fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
     // The next pass reports what cannot be listed.
     let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |entry| {
-        entries += usize::from(!topics.skips(entry) && !is_partition_name(entry.name()));
+        entries += usize::from(!topics.should_skip(entry) && !is_partition_name(entry.name()));
         match (entry.kind, entry.via) {
             (EntryKind::Directory, Via::Name) if entries <= MAX_INSPECTED_ENTRIES => {
                 ReadPolicy::Whole
@@ -108,7 +108,7 @@ fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
             .at(root)
             .advice("name a log directory"));
     }
-    topics.fix_wrong_guesses();
+    topics.reclassify();
     Ok(())
 }
 
@@ -126,10 +126,10 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
     if !is_segment_name(path::file_name(path)) {
         server_log::reject_if_server_log(Path::new(path))?;
     }
-    let mut want = |entry: &Candidate| want("", entry, topics, &mut Vec::new());
-    let archive = archive::open(Path::new(path), budget, &mut want);
+    let mut read_policy = |entry: &Candidate| read_policy("", entry, topics, &mut Vec::new());
+    let archive = archive::open(Path::new(path), budget, &mut read_policy);
     match archive.map_err(|error| unreadable(error.to_string()))? {
-        Some((packing, reading)) => Ok(new_source(path, SourceKind::Archive(packing), reading)),
+        Some((compression, tree)) => Ok(new_source(path, SourceKind::Archive(compression), tree)),
         None => read_single_file(path).map_err(|error| unreadable(error.to_string())),
     }
 }
@@ -161,15 +161,15 @@ fn read_directory(
 ) -> Result<Source, disk::DiskError> {
     let mut disk = ReadOnlyDisk::new(StdDisk::new());
     let mut in_use = Vec::new();
-    let reading = read_tree(&mut disk, root, budget, &mut |entry| {
-        want(root, entry, topics, &mut in_use)
+    let tree = read_tree(&mut disk, root, budget, &mut |entry| {
+        read_policy(root, entry, topics, &mut in_use)
     })?;
-    let source = new_source(root, SourceKind::Directory, reading);
+    let source = new_source(root, SourceKind::Directory, tree);
     Ok(Source { in_use, ..source })
 }
 
-fn new_source(path: &str, kind: SourceKind, reading: TreeContents) -> Source {
-    let (files, not_read) = reading.into_parts();
+fn new_source(path: &str, kind: SourceKind, tree: TreeContents) -> Source {
+    let (files, not_read) = tree.into_parts();
     Source {
         path: path.to_owned(),
         kind,
@@ -211,13 +211,13 @@ fn source_file(mut file: ReadFile) -> SourceFile {
 }
 
 /// What to read from a directory or an archive: the files of a controller, and the directories that may contain them.
-fn want(
+fn read_policy(
     root: &str,
     entry: &Candidate,
     topics: &mut TopicFolders,
     in_use: &mut Vec<String>,
 ) -> ReadPolicy {
-    if topics.skips(entry) {
+    if topics.should_skip(entry) {
         return ReadPolicy::Nothing;
     }
     let name = entry.name();

@@ -19,7 +19,7 @@ use crate::json::{self, Secrets};
 pub use self::Verbosity as Depth;
 
 /// Shorter runs of no-op batches are printed like other batches.
-const MIN_FOLDED: usize = 3;
+const MIN_COLLAPSED_BATCHES: usize = 3;
 
 /// The level of detail for each file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,13 +32,13 @@ pub enum Verbosity {
 /// Prints the report.
 pub fn print(
     report: &InspectReport,
-    depth: Verbosity,
+    verbosity: Verbosity,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if !report.is_complete() {
-        let head = "NOT READ COMPLETELY: do not draw conclusions from missing records below";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, head))?;
+        let heading = "NOT READ COMPLETELY: do not draw conclusions from missing records below";
+        writeln!(console.out, "{}", console.paint(Tone::Bad, heading))?;
         for line in list_unreadable(&report.source.not_read) {
             writeln!(
                 console.out,
@@ -52,7 +52,7 @@ pub fn print(
         writeln!(console.out, "{line}")?;
     }
     for file in &report.files {
-        print_file(file, depth, secrets, console)?;
+        print_file(file, verbosity, secrets, console)?;
     }
     if let count @ 1.. = report.source.topic_folders {
         writeln!(
@@ -77,7 +77,7 @@ pub fn print(
 
 fn print_file(
     file: &FileReport,
-    depth: Verbosity,
+    verbosity: Verbosity,
     secrets: Secrets,
     console: &mut Console,
 ) -> Result<(), CommandError> {
@@ -89,7 +89,7 @@ fn print_file(
         file.size,
         summary(file)
     )?;
-    if depth == Verbosity::Full {
+    if verbosity == Verbosity::Full {
         match &file.content {
             Content::Batches(batches) => print_batches(batches, secrets, console)?,
             other => print_fields(other, secrets, console)?,
@@ -120,7 +120,7 @@ fn summary(file: &FileReport) -> String {
     let Content::Batches(batches) = &file.content else {
         return String::new();
     };
-    // If the last offset does not match the number of records, this is damage, and the offset is not printed.
+    // Derive each last offset from the record count, because the last offset delta may be corrupt.
     let ends = batches.iter().map(|entry| {
         let records = i64::from(entry.batch.count()).max(1);
         entry.batch.base_offset().saturating_add(records - 1)
@@ -137,7 +137,7 @@ fn summary(file: &FileReport) -> String {
     }
 }
 
-/// An idle leader appends two no-op records per second, so each run of them gets one line.
+/// Prints the batches, collapsing consecutive no-op batches into one line. An idle leader appends two per second.
 fn print_batches(
     mut batches: &[PositionedBatch],
     secrets: Secrets,
@@ -145,7 +145,7 @@ fn print_batches(
 ) -> Result<(), CommandError> {
     while let Some(first) = batches.first() {
         let run = no_op_run(batches);
-        if run < MIN_FOLDED {
+        if run < MIN_COLLAPSED_BATCHES {
             print_batch(first, secrets, console)?;
             batches = &batches[1..];
             continue;
@@ -199,14 +199,14 @@ fn print_batch(
     } else {
         (Tone::Bad, ", checksum wrong")
     };
-    let head = format!(
+    let heading = format!(
         "byte {position}: {kind} batch, offset {}, epoch {}, {} bytes, {}{checksum}",
         batch.base_offset(),
         batch.leader_epoch(),
         batch.size(),
         java_date(batch.base_timestamp()),
     );
-    writeln!(console.out, "  {}", console.paint(tone, &head))?;
+    writeln!(console.out, "  {}", console.paint(tone, &heading))?;
     // The description of a record never contains secrets. With `--show-secrets`, the fields are printed too.
     if secrets == Secrets::Shown {
         let records = json::records(batch, secrets);

@@ -9,8 +9,8 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::topic_data::is_topic_file;
 
-/// A folder belongs to a topic if it has a partition's name and is in a log directory. An archive may reveal the latter only
-/// after the folder's files, so files are skipped by name, and a wrong guess costs another pass.
+/// Tracks the topic folders, whose files `inspect` skips. A folder is first classified by name alone, because an archive may list it
+/// before the files that identify its parent as a log directory.
 #[derive(Default)]
 pub(super) struct TopicFolders {
     skipped: BTreeSet<String>,
@@ -21,24 +21,24 @@ pub(super) struct TopicFolders {
 }
 
 impl TopicFolders {
-    pub(super) fn skips(&mut self, entry: &Candidate) -> bool {
+    pub(super) fn should_skip(&mut self, entry: &Candidate) -> bool {
         let folder = path::parent(entry.path);
         if [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME].contains(&entry.name()) {
             self.log_directories.insert(folder.to_owned());
         } else if entry.name() == "quorum-state" {
             self.quorum_folders.insert(folder.to_owned());
         }
-        let skips = entry.kind != EntryKind::Directory
+        let should_skip = entry.kind != EntryKind::Directory
             && is_topic_file(entry.path)
             && !self.non_topic_names.contains(folder);
-        if skips {
+        if should_skip {
             self.skipped.insert(folder.to_owned());
         }
-        skips
+        should_skip
     }
 
-    /// Reverts the wrong guesses of a pass. Returns whether there were any.
-    pub(super) fn fix_wrong_guesses(&mut self) -> bool {
+    /// Corrects the folders that were wrongly skipped as topics. Returns `true` if there were any, so the input must be read again.
+    pub(super) fn reclassify(&mut self) -> bool {
         let is_topic = |folder: &String| {
             self.log_directories.contains(path::parent(folder))
                 && !self.quorum_folders.contains(folder)

@@ -34,14 +34,14 @@ pub enum EncodeError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ExpectedType {
     WholeNumber,
-    /// A number that fits into the width of the field.
+    /// An integer within the range of the field's type.
     SmallerNumber,
     FloatingPointNumber,
-    /// `true` or `false`.
+    /// A boolean.
     TruthValue,
     Text,
     Base64,
-    /// A string with an id.
+    /// A UUID string.
     Id,
     List,
 }

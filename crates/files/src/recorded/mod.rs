@@ -1,4 +1,4 @@
-//! Records from the `result.json` of a recorded Kafka cluster (`tests/lived`). Scenarios write them through a controller.
+//! Extracts metadata records from the `result.json` recording of a real Kafka cluster, for scenarios to write through a controller.
 //!
 //! A path contains the number of an action, and optionally a range of offsets (inclusive): `12` or `12/43-49`.
 //! `12/truncated/15-16` means batches that were later truncated. Control batches and the registrations of controllers
@@ -87,11 +87,10 @@ impl<'a> Selection<'a> {
     }
 }
 
-/// The replacement for times that are missing in a recording: 2100-01-01 in ms since 1970. It is so late that nothing
-/// expires during a run.
+/// The value of the `<time>` placeholder: 2100-01-01 in Unix milliseconds, so that nothing expires during a run.
 const FAR_FUTURE_MS: i64 = 4_102_444_800_000;
 
-/// Replaces the placeholders in a value by the ids and ports of the recording.
+/// Replaces placeholders such as `<topic-a>`. `volatile` is the recording's table of run-specific ids and ports.
 pub fn resolve_placeholders(value: &Value, volatile: &Value) -> Value {
     match value {
         Value::String(text) if text == "<time>" => FAR_FUTURE_MS.into(),

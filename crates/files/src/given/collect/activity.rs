@@ -8,7 +8,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::inspect::in_use::{Lock, lock_state};
 
-/// Three times the default of `metadata.max.idle.interval.ms`, at which a leader appends to the metadata log.
+/// How long to wait for a log write: three times the default `metadata.max.idle.interval.ms`.
 const MAX_IDLE: Duration = Duration::from_millis(1500);
 
 /// The evidence, at one moment, that a server is running.
@@ -35,8 +35,7 @@ impl Activity {
         }
     }
 
-    /// Whether a server has run since this sample was taken. The locks of another container are invisible, but its writes are
-    /// not.
+    /// Whether a server has run since this sample. Log writes count too, because locks held in another container are not visible.
     pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
         let has_run = || {
             let now = Activity::sample(dirs);

@@ -1,4 +1,4 @@
-//! Writes the archive of a node.
+//! Writes the `kraftsim collect` archive of a node. Partition folders are summarized in chunks, called pages.
 //!
 //! A running server changes its files, so their order matters. The checkpoints are read before the partitions, so that no
 //! high watermark is ahead of its log. The metadata log is read last, so that it knows every topic and leader epoch.
@@ -71,8 +71,8 @@ impl Collector {
         };
         let releases: Vec<_> = Release::ALL.into_iter().rev().map(Release::rules).collect();
         let config = validation::validate(&mut source, &releases)?;
-        // This user may not be allowed to read the files of a config provider.
-        source.local_failure = None;
+        // Ignore config provider errors, because the current user may lack access to the provider's files.
+        source.local_provider_error = None;
         let mut dirs = Directories::find(&source, &config, None)?.paths();
         dirs.extend(neighbours::find(&dirs, config.node_id));
         if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
@@ -110,7 +110,8 @@ impl Collector {
         &self.dirs
     }
 
-    /// Writes the archive. `progress` gets the numbers of folders read and found. Only errors of `out` are returned.
+    /// Writes the archive, calling `progress(scanned, total)` with folder counts. Read errors go into the report; write errors are
+    /// returned.
     pub fn write(
         self,
         out: &mut dyn Write,
@@ -119,7 +120,7 @@ impl Collector {
         let activity = Activity::sample(&self.dirs);
         let mut writer = Writer::new(out, &self.dirs)?;
         let mut seen_folders = vec![BTreeSet::new(); self.dirs.len()];
-        let mut done = 0;
+        let mut scanned_count = 0;
         // The second round reads the folders that were created or moved during the first.
         for round in 0..=usize::from(activity.has_lock_file) {
             let mut pending = Vec::new();
@@ -134,12 +135,13 @@ impl Collector {
                 });
                 pending.push(writer.partition_folders(index, entries));
             }
-            let total = done + pending.iter().map(Vec::len).sum::<usize>();
+            let total = scanned_count + pending.iter().map(Vec::len).sum::<usize>();
             for (index, names) in pending.iter().enumerate() {
                 for page in names.chunks(FOLDERS_PER_PAGE) {
-                    writer.write_page(index, scan_all(&self.dirs[index], page, &activity))?;
-                    done += page.len();
-                    progress(done, total);
+                    writer
+                        .write_page(index, scan_in_parallel(&self.dirs[index], page, &activity))?;
+                    scanned_count += page.len();
+                    progress(scanned_count, total);
                 }
             }
         }
@@ -156,7 +158,7 @@ impl Collector {
     }
 }
 
-fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
+fn scan_in_parallel(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
     let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
     thread::scope(|scope| {
         let chunks = names.chunks(names.len().div_ceil(THREADS));
@@ -174,7 +176,7 @@ fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
     })
 }
 
-/// An unfinished archive. Its methods take the index of a directory.
+/// Builds the archive. The `index` argument of its methods is a position in `directories`.
 struct Writer<'a> {
     tar: tar::Builder<GzEncoder<&'a mut dyn Write>>,
     directories: Vec<Directory>,
@@ -219,7 +221,11 @@ impl<'a> Writer<'a> {
             Err(DiskError::NotFound { .. }) if directory.copied.is_empty() => {
                 directory.is_missing = true;
             }
-            Err(error) => drop(directory.unread.insert(String::new(), error.to_string())),
+            Err(error) => drop(
+                directory
+                    .unreadable
+                    .insert(String::new(), error.to_string()),
+            ),
         }
         Vec::new()
     }
@@ -232,7 +238,7 @@ impl<'a> Writer<'a> {
                 directory.metadata_logs.push(name);
             } else if name == METADATA_LOG_DIR_NAME {
                 directory
-                    .unread
+                    .unreadable
                     .insert(name, "it holds a partition of another topic".to_owned());
             } else {
                 others.push(name);
@@ -272,12 +278,12 @@ impl<'a> Writer<'a> {
             self.stream(&format::file_member(index, &path), size, &mut content)?;
             match content.failure {
                 None => self.directories[index].copied.push(path),
-                Some(why) => drop(files.unread.insert(path, why)),
+                Some(why) => drop(files.unreadable.insert(path, why)),
             }
         }
         let directory = &mut self.directories[index];
         directory.listed.append(&mut files.listed);
-        directory.unread.append(&mut files.unread);
+        directory.unreadable.append(&mut files.unreadable);
         directory.has_links |= files.has_links;
         Ok(())
     }
@@ -317,7 +323,7 @@ impl<'a> Writer<'a> {
             collection,
             replicas: self.replicas,
             missing: missing.map(|directory| directory.path.clone()).collect(),
-            unknown: [manifest.unread(), self.unknown].concat(),
+            unknown: [manifest.unreadable(), self.unknown].concat(),
         })
     }
 }
@@ -366,7 +372,10 @@ mod tests {
             std::fs::remove_file(&file).unwrap();
             writer.copy(0, files).unwrap();
             let directory = &writer.directories[0];
-            assert_eq!((directory.copied.len(), directory.unread.len()), expected);
+            assert_eq!(
+                (directory.copied.len(), directory.unreadable.len()),
+                expected
+            );
         }
     }
 }

@@ -30,11 +30,10 @@ struct Listing {
     names: Vec<(String, bool)>,
     files: BTreeMap<String, String>,
     has_links: bool,
-    has_unread_file: bool,
+    has_unreadable_file: bool,
 }
 
-/// Reads the folder `name` of a log directory. If a server may be using it, a summary counts only if no segment was
-/// rolled or deleted and no epoch began meanwhile.
+/// Summarizes the partition folder `name`. If `may_change` is set, the scan is retried when the listing changes during it.
 pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
     let path = Path::new(dir).join(name);
     scan_with(&path, name, may_change, || Listing::read(&path))
@@ -53,10 +52,10 @@ fn scan_with(
         for (name, is_regular) in &listing.names {
             partition_files.add(name, *is_regular);
         }
-        partition_files.has_unread_file = listing.has_unread_file;
-        partition_files.read_ends(path);
+        partition_files.has_unreadable_file = listing.has_unreadable_file;
+        partition_files.scan_segments(path);
         let summary = partition_files.summary();
-        // A batch that is being appended looks torn, so damage must be seen twice.
+        // A batch that is being appended looks torn, so damage is reported only if two scans agree.
         let is_intact = summary
             .iter()
             .all(|summary| summary.as_ref().is_ok_and(|log| log.torn_end.is_none()));
@@ -97,7 +96,7 @@ impl Listing {
                         let text = text_up_to_zeros(&content);
                         listing.files.insert(name.clone(), text);
                     }
-                    Err(_) => listing.has_unread_file = true,
+                    Err(_) => listing.has_unreadable_file = true,
                 }
             }
             if !kind.is_dir() {
@@ -134,7 +133,7 @@ mod tests {
         fs::write(path.join(format!("{base:020}.log")), bytes).unwrap();
     }
 
-    /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
+    /// Scans a two-record log, calling `change` after each listing. Returns (start offset, end offset, end offset of a torn batch).
     fn scan_while_changing(
         change: impl Fn(&Path, usize),
     ) -> Result<(i64, i64, Option<i64>), UnreadReason> {

@@ -10,7 +10,7 @@ use records::NodeId;
 
 use crate::limits::MAX_CONFIG_BYTES;
 
-/// The node's directories beside one of `dirs`, and its other disks with paths like `/disk2/kafka` for `/disk1/kafka`.
+/// Searches for more directories of `node` among the siblings of `dirs`, and at parallel paths (`/disk2/kafka` for `/disk1/kafka`).
 pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
     let configured_meta: Vec<Properties> = dirs
         .iter()

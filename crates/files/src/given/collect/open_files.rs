@@ -21,12 +21,12 @@ pub(super) struct OpenFiles {
     /// The sizes of the files whose content is not copied.
     pub(super) listed: BTreeMap<String, u64>,
     /// The error message for each file that could not be opened.
-    pub(super) unread: BTreeMap<String, String>,
+    pub(super) unreadable: BTreeMap<String, String>,
     pub(super) has_links: bool,
 }
 
 impl OpenFiles {
-    /// The files among the `entries` of a log directory. Only Kafka's own are copied, because others can hold anything.
+    /// Opens Kafka's files at the top of a log directory. Other files are only listed, because they could contain private data.
     pub(super) fn in_directory(dir: &str, entries: &[Entry]) -> Self {
         let mut files = OpenFiles::default();
         for entry in entries {
@@ -88,12 +88,12 @@ impl OpenFiles {
                 files.add(dir, path::join(folder, &entry.name), entry.kind, is_copied);
             }
             let is_stable = list().is_ok_and(|after| names(after).eq(names(entries)));
-            if is_stable && (files.unread.is_empty() || attempt == ATTEMPTS) {
+            if is_stable && (files.unreadable.is_empty() || attempt == ATTEMPTS) {
                 return files;
             }
         }
         OpenFiles {
-            unread: [(folder.to_owned(), reason)].into(),
+            unreadable: [(folder.to_owned(), reason)].into(),
             ..OpenFiles::default()
         }
     }
@@ -110,7 +110,7 @@ impl OpenFiles {
         }
         match open(&Path::new(dir).join(&path)) {
             Ok(file) => self.copied.push((path, file)),
-            Err(error) => drop(self.unread.insert(path, error.to_string())),
+            Err(error) => drop(self.unreadable.insert(path, error.to_string())),
         }
     }
 }
@@ -127,7 +127,7 @@ fn open(path: &Path) -> io::Result<RegularFile> {
     }
 }
 
-/// Whether a folder is a metadata log. A topic's folder can be given such a name too, and its segments must not be copied.
+/// Whether a folder is a metadata log. The content is checked too, so that a renamed topic folder is never copied.
 pub(super) fn is_metadata_log(dir: &str, folder: &str) -> bool {
     if !world::is_metadata_log(folder) {
         return false;
@@ -156,7 +156,7 @@ mod tests {
 
     #[test]
     fn opening_a_changing_metadata_log_retries_and_then_gives_up() {
-        for (changes, copied, unread) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
+        for (changes, copied, unreadable) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
             let temp = tempfile::tempdir().unwrap();
             let (dir, mut base) = (temp.path().to_str().unwrap(), 0);
             let segment = |base: i32| format!("{dir}/log/{base}.log");
@@ -171,7 +171,7 @@ mod tests {
                 entries
             });
             let paths: Vec<&str> = files.copied.iter().map(|(path, _)| path.as_str()).collect();
-            assert_eq!((paths, files.unread.len()), (copied, unread));
+            assert_eq!((paths, files.unreadable.len()), (copied, unreadable));
         }
     }
 }

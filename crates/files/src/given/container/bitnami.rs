@@ -40,8 +40,8 @@ pub(super) fn property_name(variable: &str) -> Option<String> {
         .then(|| key.to_owned())
 }
 
-/// Adds the log directory, a quorum, and the security settings of the controller listeners. Credentials and key stores exist
-/// only in the container, so they are references without a value.
+/// Adds the image's default log directory, quorum and controller security settings. Credentials and key stores exist only in the
+/// container, so they are set to the unresolved placeholder `${image}`.
 pub(super) fn add_defaults(environment: &Environment, properties: &mut NodeProperties) {
     properties.default_to("log.dirs", DATA_DIR);
     if properties.get("controller.quorum.voters").is_none() {

@@ -27,30 +27,30 @@ fn strip_export(line: &str) -> Option<&str> {
 pub(crate) fn read(
     file: &str,
     text: &str,
-    outer: &Lookup,
-    into: &mut Environment,
+    outer_env: &Lookup,
+    environment: &mut Environment,
 ) -> Result<(), Diagnosis> {
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut parser = Parser {
         file,
-        outer,
-        into,
+        outer_env,
+        environment,
         line: 1,
         is_script: false,
         pending: Vec::new(),
-        differs_in_docker: None,
+        first_docker_mismatch: None,
     };
     let mut rest = text.as_str();
     while !rest.is_empty() {
         let after = parser.statement(rest.trim_start_matches(BLANKS))?;
         for (name, value) in std::mem::take(&mut parser.pending) {
-            parser.into.assign(&name, value, file, parser.line)?;
+            parser.environment.assign(&name, value, file, parser.line)?;
         }
         parser.line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
     }
-    if let (false, Some(line)) = (parser.is_script, parser.differs_in_docker) {
-        parser.into.notes.push(format!(
+    if let (false, Some(line)) = (parser.is_script, parser.first_docker_mismatch) {
+        parser.environment.notes.push(format!(
             "{file}:{line} is read as a shell reads it; `docker run --env-file` would keep quotes, comments and $ in the value"
         ));
     }
@@ -59,14 +59,14 @@ pub(crate) fn read(
 
 struct Parser<'a> {
     file: &'a str,
-    outer: &'a Lookup<'a>,
-    into: &'a mut Environment,
+    outer_env: &'a Lookup<'a>,
+    environment: &'a mut Environment,
     line: usize,
     is_script: bool,
     /// The assignments of the current statement. A shell expands all words of an `export` before it assigns any of them.
     pending: Vec<(String, String)>,
     /// The first line that `docker run --env-file` would read differently.
-    differs_in_docker: Option<usize>,
+    first_docker_mismatch: Option<usize>,
 }
 
 /// Where a value ends.
@@ -78,8 +78,8 @@ enum Extent {
 
 impl Parser<'_> {
     /// An error at the current line. The line's text is omitted, because it may contain a secret.
-    fn error(&self, why: &str) -> Diagnosis {
-        Diagnosis::new(format!("the environment file cannot be read: {why}"))
+    fn error(&self, reason: &str) -> Diagnosis {
+        Diagnosis::new(format!("the environment file cannot be read: {reason}"))
             .at(format!("{}:{}", self.file, self.line))
             .expected("NAME=value, export NAME=value, or a comment")
             .advice("kraftsim runs no commands; for a script, give the output of `env` after it has run")
@@ -100,7 +100,7 @@ impl Parser<'_> {
                 .split_whitespace()
                 .take_while(|word| !word.starts_with('#'))
             {
-                self.into.variables.remove(name);
+                self.environment.variables.remove(name);
             }
             return Ok(next);
         }
@@ -123,8 +123,8 @@ impl Parser<'_> {
     }
 
     fn assignment<'t>(&mut self, text: &'t str, extent: Extent) -> Result<&'t str, Diagnosis> {
-        let in_name = |ch: char| ch.is_ascii_alphanumeric() || "_.-".contains(ch);
-        let (name, rest) = text.split_at(text.find(|ch| !in_name(ch)).unwrap_or(text.len()));
+        let is_name_char = |ch: char| ch.is_ascii_alphanumeric() || "_.-".contains(ch);
+        let (name, rest) = text.split_at(text.find(|ch| !is_name_char(ch)).unwrap_or(text.len()));
         if !name.starts_with(|ch: char| ch == '_' || ch.is_ascii_alphabetic()) {
             return Err(self.error("this is not an assignment"));
         }
@@ -140,9 +140,9 @@ impl Parser<'_> {
         let mut unset = BTreeSet::new();
         let (value, rest) = self
             .value(raw, extent, &mut unset)
-            .map_err(|why| self.error(&why))?;
+            .map_err(|reason| self.error(&reason))?;
         let raw_value = &raw[..raw.len() - rest.len()];
-        self.into
+        self.environment
             .unset
             .extend(printable_names(unset, Some(name), raw_value, name));
         let is_literal = raw
@@ -150,12 +150,12 @@ impl Parser<'_> {
             .strip_prefix(&value)
             .is_some_and(ends_line);
         if name.starts_with("KAFKA_") && !is_literal {
-            self.differs_in_docker.get_or_insert(self.line);
+            self.first_docker_mismatch.get_or_insert(self.line);
         }
         if extent == Extent::Line {
-            self.into.assign(name, value, self.file, self.line)?;
+            self.environment.assign(name, value, self.file, self.line)?;
         } else {
-            self.into.charge(value.len(), self.file, self.line)?;
+            self.environment.charge(value.len(), self.file, self.line)?;
             self.pending.push((name.to_owned(), value));
         }
         Ok(rest)
@@ -163,13 +163,13 @@ impl Parser<'_> {
 
     /// A name without a value inherits the caller's variable.
     fn inherit(&mut self, name: &str) -> Result<(), Diagnosis> {
-        if self.into.variables.contains_key(name) {
+        if self.environment.variables.contains_key(name) {
             return Ok(());
         }
-        if let Some(value) = (self.outer)(name) {
-            return self.into.set(name, value, self.file, self.line);
+        if let Some(value) = (self.outer_env)(name) {
+            return self.environment.set(name, value, self.file, self.line);
         }
-        self.into.record_unset(name, self.file, self.line);
+        self.environment.record_unset(name, self.file, self.line);
         Ok(())
     }
 
@@ -183,7 +183,11 @@ impl Parser<'_> {
         let mut end = line_end(0);
         let mut interpolation = Interpolation {
             dialect: Dialect::Shell,
-            lookup: &|name| self.into.raw_value(name).or_else(|| (self.outer)(name)),
+            lookup: &|name| {
+                self.environment
+                    .raw_value(name)
+                    .or_else(|| (self.outer_env)(name))
+            },
             unset,
         };
         let trimmed = raw.trim_start_matches(BLANKS);
@@ -257,8 +261,8 @@ mod tests {
 
     fn parse(text: &str) -> Result<Environment, Diagnosis> {
         let mut environment = Environment::default();
-        let outer = |name: &str| (name == "OUTER").then(|| "o".to_owned());
-        read("f", text, &outer, &mut environment).map(|()| environment)
+        let outer_env = |name: &str| (name == "OUTER").then(|| "o".to_owned());
+        read("f", text, &outer_env, &mut environment).map(|()| environment)
     }
 
     #[test]

@@ -112,7 +112,7 @@ impl Image {
     }
 
     /// The properties file that the image's scripts generate.
-    pub(crate) fn written_file(self) -> Option<&'static str> {
+    pub(crate) fn generated_file(self) -> Option<&'static str> {
         match self {
             Image::Apache => Some("/opt/kafka/config/server.properties"),
             Image::Confluent | Image::ConfluentLocal => Some("/etc/kafka/kafka.properties"),

@@ -38,9 +38,9 @@ impl Interpolation<'_> {
     pub(super) fn reference<'t>(
         &mut self,
         text: &'t str,
-        into: &mut String,
+        output: &mut String,
     ) -> Result<&'t str, String> {
-        if into.len() as u64 > MAX_CONFIG_BYTES {
+        if output.len() as u64 > MAX_CONFIG_BYTES {
             return Err(format!(
                 "a value grows to more than {MAX_CONFIG_BYTES} bytes, which is the limit"
             ));
@@ -50,7 +50,7 @@ impl Interpolation<'_> {
                 Dialect::Shell => closing_bracket(inner, '{', '}')?,
                 Dialect::Compose => closing_brace_in_compose(inner)?,
             };
-            into.push_str(&self.expand_braced(&inner[..end])?);
+            output.push_str(&self.expand_braced(&inner[..end])?);
             return Ok(&inner[end + 1..]);
         }
         if let Some(inner) = text.strip_prefix('(')
@@ -58,18 +58,18 @@ impl Interpolation<'_> {
             && let Ok(end) = closing_bracket(inner, '(', ')')
         {
             self.unset.insert("the output of a command".to_owned());
-            into.push_str("${command}");
+            output.push_str("${command}");
             return Ok(&inner[end + 1..]);
         }
         let (name, rest) = split_name(text);
         if name.is_empty() {
-            into.push('$');
+            output.push('$');
             return Ok(text.strip_prefix('$').unwrap_or(text));
         }
         let value = (self.lookup)(name).unwrap_or_else(|| {
             // `pa$word` is more often a password than a reference, and must not be printed.
             let may_be_secret =
-                name.contains(char::is_lowercase) || into.ends_with(char::is_alphanumeric);
+                name.contains(char::is_lowercase) || output.ends_with(char::is_alphanumeric);
             let printable_name = if may_be_secret {
                 "a name after a bare $"
             } else {
@@ -78,7 +78,7 @@ impl Interpolation<'_> {
             self.unset.insert(printable_name.to_owned());
             format!("${{{name}}}")
         });
-        into.push_str(&value);
+        output.push_str(&value);
         Ok(rest)
     }
 
@@ -108,7 +108,7 @@ impl Interpolation<'_> {
     }
 }
 
-/// The printable form of the unset names in `text`, which is assigned to `variable` at `location`.
+/// Returns the `unset` variable names for a report, hiding any that may be part of a secret. `text` is the value of `variable`.
 pub(super) fn printable_names(
     unset: BTreeSet<String>,
     variable: Option<&str>,
@@ -129,12 +129,12 @@ pub(super) fn printable_names(
 /// name can be a part of a password that contains `$`.
 fn name_in_secret(name: String, text: &str, location: &str) -> String {
     let inner = text.trim().trim_matches('"').strip_prefix("${");
-    let is_whole = inner.is_some_and(|inner| {
+    let is_entire_value = inner.is_some_and(|inner| {
         closing_bracket(inner, '{', '}') == Ok(inner.len().saturating_sub(1))
             && split_name(inner).0 == name
     });
     // A name with spaces is already a description.
-    if is_whole || name.contains(' ') {
+    if is_entire_value || name.contains(' ') {
         name
     } else {
         format!("a name after a $ in {location}")
@@ -161,18 +161,18 @@ fn split_name(text: &str) -> (&str, &str) {
 /// The position of the bracket that closes the one before `text`.
 fn closing_bracket(text: &str, open: char, close: char) -> Result<usize, String> {
     let mut depth = 1;
-    for (at, ch) in text.char_indices() {
+    for (position, ch) in text.char_indices() {
         depth = depth + usize::from(ch == open) - usize::from(ch == close);
         if depth == 0 {
-            return Ok(at);
+            return Ok(position);
         }
         check_depth(depth)?;
     }
     Err(format!("`${open}` has no closing `{close}`"))
 }
 
-/// The end of a reference in Compose. It does not count the character after a `{`, and takes the last `}` of the line if the
-/// braces are not balanced.
+/// The position of the `}` that ends a reference. Compose skips the character after a nested `{`, and takes the last `}` of the line if
+/// the braces are unbalanced.
 fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
     let invalid = || {
         "a `${` does not begin a valid variable reference; write `$$` for a dollar sign".to_owned()
@@ -190,18 +190,18 @@ fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
         .bytes()
         .enumerate()
         .take_while(|(_, byte)| *byte != b'\n');
-    while let Some((at, byte)) = bytes.next().filter(|_| depth > 0) {
+    while let Some((position, byte)) = bytes.next().filter(|_| depth > 0) {
         if byte == b'}' {
-            (depth, last) = (depth - 1, Some(at));
+            (depth, last) = (depth - 1, Some(position));
         } else if byte == b'{' {
             (depth, open_braces) = (depth + 1, open_braces + 1);
             match bytes.next() {
-                Some((at, b'}')) => last = Some(at),
+                Some((position, b'}')) => last = Some(position),
                 Some((_, b'{')) => open_braces += 1,
                 _ => {}
             }
         }
-        // The skipped characters could hide any depth from the count above.
+        // Limit the number of opening braces, because `depth` does not count skipped ones.
         check_depth(open_braces)?;
     }
     last.ok_or_else(invalid)

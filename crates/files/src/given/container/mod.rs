@@ -1,4 +1,4 @@
-//! Nodes that run in containers.
+//! Derives the configuration of a containerized node from Compose files and environment files.
 //!
 //! Reading order: `variables` (an environment), `interpolation` (`${NAME:-default}`), `env_file` and `compose` (the
 //! files that describe a `service` with its `mounts`), `image` (the known images), `properties` and `bitnami` (how they

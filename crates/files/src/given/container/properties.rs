@@ -67,7 +67,7 @@ pub(crate) fn for_service(service: &Service, image: Image) -> Result<NodePropert
             };
             let value = shell
                 .expand(value.trim_matches(['"', '\'']))
-                .map_err(|why| Diagnosis::new(why).at(&service.file))?;
+                .map_err(|reason| Diagnosis::new(reason).at(&service.file))?;
             properties.set(
                 key,
                 &value,

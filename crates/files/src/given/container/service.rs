@@ -10,7 +10,7 @@ use super::mounts::{Mount, Mounts};
 use super::variables::Environment;
 use crate::given::setting::Setting;
 
-/// A service of a Compose file. An environment file describes only the `environment` of one.
+/// A service of a Compose file. If the input is an environment file, only `file` and `environment` are set.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Service {
     pub(crate) file: String,
@@ -40,7 +40,7 @@ pub(crate) struct Service {
     /// Ports of the host, as `[ADDRESS:]PORT/PROTOCOL`.
     pub(crate) published_ports: BTreeSet<String>,
     /// Parts of the definition that kraftsim does not interpret.
-    pub(crate) unread: Vec<String>,
+    pub(crate) unsupported: Vec<String>,
 }
 
 /// What a container runs.
@@ -54,7 +54,7 @@ pub(crate) enum Startup {
 }
 
 impl Service {
-    /// Where a variable is set, or would be.
+    /// The source location of a variable. The line is `None` if the variable is not set.
     pub(crate) fn setting(&self, name: &str) -> Setting {
         let variable = self.environment.variables.get(name);
         Setting {

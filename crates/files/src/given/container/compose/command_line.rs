@@ -1,4 +1,4 @@
-//! A `command` or an `entrypoint` that is written as one string.
+//! Splits the string syntax of a Compose `command` or `entrypoint` into arguments.
 
 /// Splits a command as Compose does. No shell is involved, so everything after an unquoted operator is dropped, and `#`
 /// does not start a comment. The shlex crate differs in both. `None` if a quote is not closed, or a parenthesis is not quoted.

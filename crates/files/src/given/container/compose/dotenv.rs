@@ -25,21 +25,23 @@ enum RawValue {
     Template(String),
 }
 
-/// Adds the variables of a file. References take their values from `outer`, or else from `into`.
+/// Adds the variables of a file. References take their values from `outer_env`, or else from `environment`.
 pub(super) fn read(
     file: &str,
     text: &str,
     format: Format,
-    outer: &Lookup,
-    into: &mut Environment,
+    outer_env: &Lookup,
+    environment: &mut Environment,
 ) -> Result<(), Diagnosis> {
     let (mut rest, mut line) = (text, 1);
     while !rest.is_empty() {
         // The line is left out of the error, because it may hold a secret.
-        let error = |why: &str| {
-            Diagnosis::new(format!("Compose cannot read the environment file: {why}"))
-                .at(format!("{file}:{line}"))
-                .expected("NAME=value, or a comment")
+        let error = |reason: &str| {
+            Diagnosis::new(format!(
+                "Compose cannot read the environment file: {reason}"
+            ))
+            .at(format!("{file}:{line}"))
+            .expected("NAME=value, or a comment")
         };
         let (first, next) = rest.split_once('\n').unwrap_or((rest, ""));
         let (name, raw_value, after) = match format {
@@ -53,20 +55,22 @@ pub(super) fn read(
                 let mut unset = BTreeSet::new();
                 let mut interpolation = Interpolation {
                     dialect: Dialect::Compose,
-                    lookup: &|name| outer(name).or_else(|| into.raw_value(name)),
+                    lookup: &|name| outer_env(name).or_else(|| environment.raw_value(name)),
                     unset: &mut unset,
                 };
-                let value = interpolation.expand(&template).map_err(|why| error(&why))?;
+                let value = interpolation
+                    .expand(&template)
+                    .map_err(|reason| error(&reason))?;
                 let names = printable_names(unset, Some(name), &template, name);
-                into.unset.extend(names);
+                environment.unset.extend(names);
                 Some(value)
             }
-            None => outer(name),
+            None => outer_env(name),
         };
         match value {
             _ if name.is_empty() => {}
-            Some(value) => into.assign(name, value, file, line)?,
-            None => into.record_unset(name, file, line),
+            Some(value) => environment.assign(name, value, file, line)?,
+            None => environment.record_unset(name, file, line),
         }
         line += rest[..rest.len() - after.len()].matches('\n').count();
         rest = after;
@@ -131,7 +135,7 @@ fn split_quoted(text: &str, quote: char) -> Result<(String, &str), &'static str>
     Err("a quote is not closed")
 }
 
-/// Replaces the escapes between double quotes. The result is still a template.
+/// Expands the backslash escapes of a double-quoted value. Variable references are left for interpolation.
 fn unescape(text: &str) -> String {
     let (mut result, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once('\\') {

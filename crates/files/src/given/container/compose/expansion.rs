@@ -72,9 +72,9 @@ impl<'a> Expansion<'a> {
     pub(super) fn node(&mut self, node: &Node, variable: Option<&str>) -> Node {
         self.bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
         if self.bytes > MAX_CONFIG_BYTES {
-            let why =
+            let reason =
                 format!("it expands to more than {MAX_CONFIG_BYTES} bytes, which is the limit");
-            self.fail(node.error(&why));
+            self.fail(node.error(&reason));
             return node.with_value(Value::Null);
         }
         node.with_value(match &node.value {
@@ -101,8 +101,8 @@ impl<'a> Expansion<'a> {
             lookup: self.lookup,
             unset: &mut unset,
         };
-        let expanded = interpolation.expand(text).unwrap_or_else(|why| {
-            self.fail(node.error(&why));
+        let expanded = interpolation.expand(text).unwrap_or_else(|reason| {
+            self.fail(node.error(&reason));
             text.to_owned()
         });
         self.bytes += expanded.len().max(text.len()) as u64;

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::yaml::{Node, Tag, Value};
 
-/// Maximum number of overridden values that are kept, so that a long list takes linear time. Longer histories are reported.
+/// Maximum number of overridden values tracked per variable, to keep merging linear.
 pub(super) const MAX_HISTORY: usize = 64;
 
 /// Applies `overlay` to `base`. The `!reset` and `!override` tags of `overlay` are kept, because they also apply to earlier files.
@@ -46,7 +46,7 @@ fn merge_value(base: &Node, mut overlay: Node, key: &str) -> Node {
     overlay
 }
 
-/// The value that Compose compares. It treats an unset reference as empty.
+/// The value that Compose uses to detect duplicates. Text with an unset variable counts as empty.
 fn compared_value(node: &Node) -> Option<&str> {
     let text = node.text()?;
     Some(if node.unset.is_empty() { text } else { "" })
@@ -75,9 +75,13 @@ pub(super) fn apply_tags(node: &Node) -> Option<Node> {
     apply_tags_below(Tag::None, node)
 }
 
-/// Compose ignores all tags below an `!override`.
-fn apply_tags_below(outer: Tag, node: &Node) -> Option<Node> {
-    let tag = if outer == Tag::None { node.tag } else { outer };
+/// Applies tags recursively. `parent_tag` takes precedence, because Compose ignores all tags below an `!override`.
+fn apply_tags_below(parent_tag: Tag, node: &Node) -> Option<Node> {
+    let tag = if parent_tag == Tag::None {
+        node.tag
+    } else {
+        parent_tag
+    };
     let inner = |node: &Node| apply_tags_below(tag, node);
     let value = match &node.value {
         _ if tag == Tag::Reset => return None,

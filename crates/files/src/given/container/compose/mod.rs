@@ -20,16 +20,16 @@ use self::project::Project;
 use super::service::Service;
 use super::variables::Lookup;
 
-/// A service, as far as it could be read. An error matters only if the service turns out to run Kafka.
+/// A possibly incomplete service and its first parse error. The error matters only if the service runs Kafka.
 pub(crate) type ParsedService = (Service, Result<(), Diagnosis>);
 
-/// Reads all services. As in Compose, the variables of `outer` win over those of the `.env` beside the file.
+/// Reads all services. As in Compose, the variables of `outer_env` win over those of the `.env` beside the file.
 pub(crate) fn read(
     file: &str,
     text: &str,
-    outer: &Lookup,
+    outer_env: &Lookup,
 ) -> Result<Vec<ParsedService>, Diagnosis> {
-    let project = Project::open(file, text, outer)?;
+    let project = Project::open(file, text, outer_env)?;
     let names = project.services.iter();
     let mut services: Vec<_> = names.map(|name| reader::read(&project, name)).collect();
     report_shared_ports(&mut services);
@@ -52,7 +52,7 @@ fn report_shared_ports(services: &mut [ParsedService]) {
         let ports = service.published_ports.iter();
         let shared = ports.filter_map(|port| owners.get(port).filter(|names| names.len() > 1));
         let conflicts = shared.map(|names| format!("`ports` that {} share", names.join(" and ")));
-        service.unread.extend(conflicts.take(1));
+        service.unsupported.extend(conflicts.take(1));
     }
 }
 

@@ -1,4 +1,4 @@
-//! The files that `docker compose up` reads in the folder of a Compose file, and the definitions in them.
+//! Loads a Compose project: the main file, `.env`, override files and the targets of `extends`.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -42,9 +42,9 @@ pub(super) struct Project<'a> {
     pub(super) dot_env: Environment,
     pub(super) notes: Vec<String>,
     /// The files and top-level keys that kraftsim does not interpret, although they could affect every service.
-    pub(super) unread: Vec<String>,
-    outer: &'a Lookup<'a>,
-    /// Each document overrides those before it.
+    pub(super) unsupported: Vec<String>,
+    outer_env: &'a Lookup<'a>,
+    /// The YAML documents. Later documents override earlier ones.
     documents: Vec<Node>,
     resources: BTreeMap<&'static str, Node>,
     /// The files that `extends` names.
@@ -52,9 +52,9 @@ pub(super) struct Project<'a> {
 }
 
 pub(super) fn read_text(file: &str) -> Result<String, Diagnosis> {
-    text_file::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|why| {
+    text_file::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|reason| {
         Diagnosis::new(format!(
-            "cannot read a file that the Compose file needs: {why}"
+            "cannot read a file that the Compose file needs: {reason}"
         ))
         .at(file)
         .advice("copy it too, or give the output of `docker compose config`")
@@ -75,7 +75,7 @@ impl<'a> Project<'a> {
     pub(super) fn open(
         file: &'a str,
         text: &str,
-        outer: &'a Lookup<'a>,
+        outer_env: &'a Lookup<'a>,
     ) -> Result<Self, Diagnosis> {
         let dir = path::parent(file);
         let mut project = Project {
@@ -84,8 +84,8 @@ impl<'a> Project<'a> {
             services: Vec::new(),
             dot_env: Environment::default(),
             notes: Vec::new(),
-            unread: Vec::new(),
-            outer,
+            unsupported: Vec::new(),
+            outer_env,
             documents: parse(file, dir, text)?,
             resources: BTreeMap::new(),
             extended_files: RefCell::default(),
@@ -93,7 +93,13 @@ impl<'a> Project<'a> {
         let dot_env = path::join(dir, ".env");
         if Path::new(&dot_env).is_file() {
             let text = read_text(&dot_env)?;
-            dotenv::read(&dot_env, &text, Format::Dotenv, outer, &mut project.dot_env)?;
+            dotenv::read(
+                &dot_env,
+                &text,
+                Format::Dotenv,
+                outer_env,
+                &mut project.dot_env,
+            )?;
         }
         for other in project.override_files() {
             project
@@ -103,10 +109,10 @@ impl<'a> Project<'a> {
                 .notes
                 .push(format!("{other} is merged into {file}, as Compose does"));
             if project.documents.len() > MAX_CONFIG_DEPTH {
-                let why = format!(
+                let reason = format!(
                     "the project has more than {MAX_CONFIG_DEPTH} documents, which is the limit"
                 );
-                return Err(Diagnosis::new(why).at(other));
+                return Err(Diagnosis::new(reason).at(other));
             }
         }
         project.name = project.find_name()?;
@@ -114,12 +120,12 @@ impl<'a> Project<'a> {
         Ok(project)
     }
 
-    /// The value that a reference to a variable gets.
+    /// Looks up a variable for interpolation: first in the process environment, then in `.env`.
     pub(super) fn variable(&self, name: &str) -> Option<String> {
         if name == PROJECT_NAME && !self.name.is_empty() {
             return Some(self.name.clone());
         }
-        (self.outer)(name).or_else(|| self.dot_env.raw_value(name))
+        (self.outer_env)(name).or_else(|| self.dot_env.raw_value(name))
     }
 
     /// The files that Compose merges into this one. Other files that look like overrides are reported.
@@ -129,8 +135,8 @@ impl<'a> Project<'a> {
         let exists = |file: &String| Path::new(file).is_file();
         let is_main_file = |other: &String| path::normalize(other) == path::normalize(file);
         let settings = ["COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"].into_iter();
-        let settings = settings.filter(|name| (self.outer)(name).is_some());
-        self.unread.extend(settings.map(str::to_owned));
+        let settings = settings.filter(|name| (self.outer_env)(name).is_some());
+        self.unsupported.extend(settings.map(str::to_owned));
         if let Some(list) = self.variable("COMPOSE_FILE") {
             let separator = self
                 .variable("COMPOSE_PATH_SEPARATOR")
@@ -139,7 +145,8 @@ impl<'a> Project<'a> {
             if files.next().as_ref().is_some_and(is_main_file) {
                 return files.collect();
             }
-            self.unread.push("the files in COMPOSE_FILE".to_owned());
+            self.unsupported
+                .push("the files in COMPOSE_FILE".to_owned());
             return Vec::new();
         }
         let first_existing = |names: [&str; 4]| names.into_iter().map(sibling).find(exists);
@@ -147,8 +154,8 @@ impl<'a> Project<'a> {
             return first_existing(OVERRIDE_FILES).into_iter().collect();
         }
         let stem = Path::new(file).with_extension("");
-        let similar = ["yml", "yaml"].map(|end| format!("{}.override.{end}", stem.display()));
-        self.unread.extend(similar.into_iter().filter(exists));
+        let similar = ["yml", "yaml"].map(|suffix| format!("{}.override.{suffix}", stem.display()));
+        self.unsupported.extend(similar.into_iter().filter(exists));
         Vec::new()
     }
 
@@ -183,7 +190,8 @@ impl<'a> Project<'a> {
     }
 
     fn read_top_level(&mut self) -> Result<(), Diagnosis> {
-        let (mut resources, mut services, mut unread) = (BTreeMap::new(), Vec::new(), Vec::new());
+        let (mut resources, mut services, mut unsupported) =
+            (BTreeMap::new(), Vec::new(), Vec::new());
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
         for (key, node) in self.documents.iter().flat_map(Node::entries) {
@@ -196,16 +204,16 @@ impl<'a> Project<'a> {
                         services.push(name.to_owned());
                     }
                     if services.len() > MAX_SERVICES {
-                        let why =
+                        let reason =
                             format!("it has more than {MAX_SERVICES} services, which is the limit");
-                        return Err(node.error(&why));
+                        return Err(node.error(&reason));
                     }
                 }
             } else if key.starts_with("x-") {
                 // Compose refuses an invalid reference even where no service uses it.
                 expansion.node(node, None);
             } else if !matches!(key, "name" | "version") {
-                unread.push(node.describe_key(key));
+                unsupported.push(node.describe_key(key));
             }
         }
         expansion.result?;
@@ -214,7 +222,7 @@ impl<'a> Project<'a> {
             .filter_map(|(key, node)| Some((key, apply_tags(&node)?)))
             .collect();
         self.services = services;
-        self.unread.extend(unread);
+        self.unsupported.extend(unsupported);
         Ok(())
     }
 
@@ -235,7 +243,7 @@ impl<'a> Project<'a> {
         apply_tags(&definition?)
     }
 
-    /// A service of the document `root`, merged into what it extends. `chain` lists the services that extend it.
+    /// Merges the service `node` over its base service. `chain` holds the visited (file, service) pairs, to detect cycles.
     fn resolve_extends(
         &self,
         root: &Node,
@@ -289,10 +297,10 @@ impl<'a> Project<'a> {
             return Err(extends.error("services extend each other in a cycle"));
         }
         if chain.len() == MAX_CONFIG_DEPTH {
-            let why = format!(
+            let reason = format!(
                 "`extends` is nested more than {MAX_CONFIG_DEPTH} deep, which is the limit"
             );
-            return Err(extends.error(&why));
+            return Err(extends.error(&reason));
         }
         let base = root
             .get("services")
@@ -325,7 +333,7 @@ impl<'a> Project<'a> {
 
     /// Resolves a host path that appears in `node`.
     pub(super) fn path(&self, node: &Node, raw_path: &str) -> String {
-        let full_path = match (raw_path.strip_prefix('~'), (self.outer)("HOME")) {
+        let full_path = match (raw_path.strip_prefix('~'), (self.outer_env)("HOME")) {
             (Some(rest), Some(home)) => path::join(&home, rest),
             _ if raw_path.starts_with('/') => raw_path.to_owned(),
             _ => path::join(&node.origin.dir, raw_path),

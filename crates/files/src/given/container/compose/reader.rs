@@ -28,7 +28,7 @@ const IGNORED_DEPLOY_KEYS: [&str; 5] = [
     "rollback_config",
     "update_config",
 ];
-/// Only the beginning of a longer range is compared with the ports of other services.
+/// Maximum number of ports per range that are checked for conflicts with other services.
 const MAX_PORTS_OF_RANGE: usize = 16;
 
 /// Reads a service. It continues after an error, so that the caller can still tell whether the service runs Kafka.
@@ -42,7 +42,7 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
             file: project.file.to_owned(),
             name: Some(name.to_owned()),
             host_names: vec![name.to_owned(), format!("{}-{name}-1", project.name)],
-            unread: project.unread.clone(),
+            unsupported: project.unsupported.clone(),
             ..Service::default()
         },
     };
@@ -57,19 +57,18 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
-    /// The mounts declared for each target path: the Compose key with the target as written, the mount, and whether it is
-    /// read-only.
+    /// The mounts declared for each target path, as (Compose key and raw target, mount, is read-only).
     pub(super) targets: BTreeMap<String, Vec<(String, Mount, bool)>>,
     expansion: Expansion<'a>,
 }
 
 impl Reader<'_> {
-    pub(super) fn fail(&mut self, node: &Node, why: &str) {
-        self.expansion.fail(node.error(why));
+    pub(super) fn fail(&mut self, node: &Node, reason: &str) {
+        self.expansion.fail(node.error(reason));
     }
 
     pub(super) fn report_unsupported(&mut self, key: &str, node: &Node) {
-        self.service.unread.push(node.describe_key(key));
+        self.service.unsupported.push(node.describe_key(key));
     }
 
     /// Returns the text of a scalar, and adds its unset variables to those of the service.
@@ -178,7 +177,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Disables a service outside the active profiles. Without `COMPOSE_PROFILES` these are unknown, so the key is reported.
+    /// Disables a service outside the active profiles. If `COMPOSE_PROFILES` is unset, reports `profiles` as unsupported instead.
     fn profiles(&mut self, node: &Node) {
         let profiles: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
         let has_profile =
@@ -283,7 +282,7 @@ impl Reader<'_> {
         })
     }
 
-    /// `environment` wins over `env_file`, and its values are visible in those files.
+    /// Reads `environment` and `env_file`. Values in `environment` take precedence, and env files can refer to them.
     fn environment(&mut self, definition: &Node) -> Result<(), Diagnosis> {
         let entries = match definition.get("environment") {
             Some(node) if node.text().is_some() => {
@@ -299,7 +298,7 @@ impl Reader<'_> {
             };
             if is_restored(node) {
                 let part = format!("the value that {} restores", node.location());
-                self.service.unread.push(part);
+                self.service.unsupported.push(part);
             }
             let environment = &mut self.service.environment;
             match value {
@@ -311,12 +310,12 @@ impl Reader<'_> {
         for (file, format) in self.env_files(definition) {
             let from_service = |name: &str| self.service.environment.raw_value(name);
             let lookup = &|name: &str| self.project.variable(name).or_else(|| from_service(name));
-            let read = read_text(&file)
+            let result = read_text(&file)
                 .and_then(|text| dotenv::read(&file, &text, format, lookup, &mut from_files));
-            match read {
+            match result {
                 // Compose does not open the files of a service outside the active profiles.
-                Err(_) if self.service.is_disabled => self.service.unread.push(file),
-                read => read?,
+                Err(_) if self.service.is_disabled => self.service.unsupported.push(file),
+                result => result?,
             }
         }
         for (name, _) in entries {
@@ -350,8 +349,8 @@ impl Reader<'_> {
             } else {
                 path::join(&entry.origin.dir, &name)
             };
-            let at = *positions.entry(key).or_insert(entries.len());
-            match entries.get_mut(at) {
+            let index = *positions.entry(key).or_insert(entries.len());
+            match entries.get_mut(index) {
                 Some(known) => *known = (file, entry),
                 None => entries.push((file, entry)),
             }
@@ -359,7 +358,7 @@ impl Reader<'_> {
         let mut files = Vec::new();
         for (file, entry) in entries {
             if self.flag(entry, "required") == Some(false) && !Path::new(&file).exists() {
-                self.service.unread.push(file);
+                self.service.unsupported.push(file);
                 continue;
             }
             match self.field(entry, "format").as_deref() {

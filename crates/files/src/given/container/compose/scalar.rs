@@ -1,4 +1,4 @@
-//! Plain YAML scalars. Compose parses them as Go values, and prints those: `010` reaches the container as `8`.
+//! Normalizes unquoted YAML scalars. Compose parses and reformats them with Go, so `010` reaches the container as `8`.
 
 use std::sync::LazyLock;
 

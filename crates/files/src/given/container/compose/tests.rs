@@ -90,14 +90,15 @@ fn compare(case: &Case) -> Result<Agreement, String> {
         fs::write(file, text).unwrap();
     }
     let file = format!("{root}/{}", case.main);
-    let outer = |name: &str| case.variables.get(name).cloned();
-    let actual = super::read(&file, &case.files[&case.main], &outer).and_then(|all| {
+    let outer_env = |name: &str| case.variables.get(name).cloned();
+    let actual = super::read(&file, &case.files[&case.main], &outer_env).and_then(|all| {
         let services = all
             .into_iter()
             .map(|(service, result)| result.map(|()| service));
         services.collect::<Result<Vec<_>, _>>()
     });
-    let reports = |service: &Service, text| service.unread.iter().any(|part| part.contains(text));
+    let reports =
+        |service: &Service, text| service.unsupported.iter().any(|part| part.contains(text));
     let has_two_mounts = |service: &Service| reports(service, "several mounts");
     let (mut actual, expected) = match (actual, &case.services) {
         (Err(_), None) => return Ok(Agreement::BothRefuse),
@@ -152,7 +153,7 @@ fn projects_are_read_as_compose_reads_them() {
         let case: Case = serde_json::from_str(line).unwrap();
         match compare(&case) {
             Ok(agreement) => *counts.entry(agreement).or_default() += 1,
-            Err(why) => differences.push(format!("seed {}: {why}", case.seed)),
+            Err(reason) => differences.push(format!("seed {}: {reason}", case.seed)),
         }
     }
     let summary = format!("{counts:?}, {} differences", differences.len());
@@ -186,10 +187,13 @@ fn a_key_that_is_neither_modelled_nor_harmless_is_reported() {
             "`depends_on`",
         ),
     ] {
-        let unread = service_with(keys).unread;
-        assert!(unread[0].starts_with(reported), "{keys}: {unread:?}");
+        let unsupported = service_with(keys).unsupported;
+        assert!(
+            unsupported[0].starts_with(reported),
+            "{keys}: {unsupported:?}"
+        );
     }
     for keys in ["restart: always", "labels: {a: b}", "x-own: 1"] {
-        assert_eq!(service_with(keys).unread, [""; 0], "{keys}");
+        assert_eq!(service_with(keys).unsupported, [""; 0], "{keys}");
     }
 }

@@ -36,7 +36,7 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
         [source, target, options] => (Some(source), target, options),
         _ => return None,
     };
-    // An unresolved variable more often begins a path than a name.
+    // Assume that a source starting with an unresolved variable is a path, not a volume name.
     let is_path =
         |source: &str| source.starts_with(['.', '/', '~', '$', '\\']) || has_drive(source);
     let is_bind = source.is_some_and(is_path);
@@ -54,8 +54,8 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
 impl Reader<'_> {
     fn mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
         let target = path::normalize(raw_target);
-        // A mount overrides another only if both use the same key and a normalized target. Otherwise Compose rejects them or
-        // picks by file. It also drops a mount that repeats an overridden one.
+        // Compose reliably overrides a mount only if both declarations use the same key and a normalized target, and the new mount does
+        // not repeat an overridden one. Report all other cases as unsupported.
         let normalized_key = format!("{key} {target}");
         let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
         let history = self.targets.entry(target.clone()).or_default();
@@ -70,7 +70,7 @@ impl Reader<'_> {
                     .any(|(spelling, ..)| *spelling != normalized_key)
         {
             let part = format!("which of several mounts is at {target}");
-            self.service.unread.push(part);
+            self.service.unsupported.push(part);
         }
         self.service.read_only.remove(&target);
         self.service
@@ -119,7 +119,7 @@ impl Reader<'_> {
                 "the volume {key} in {}, which is not declared",
                 node.location()
             );
-            self.service.unread.push(part);
+            self.service.unsupported.push(part);
         }
         let subpath = node
             .get("volume")

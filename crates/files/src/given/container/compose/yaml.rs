@@ -16,7 +16,7 @@ use crate::misplaced_secret::masked_name;
 /// The expansion of the tag prefix `!!`.
 const CORE_TAG: &str = "tag:yaml.org,2002:";
 
-/// The file of a node.
+/// The source file of a YAML node.
 #[derive(Debug, Default)]
 pub(super) struct Origin {
     pub(super) file: String,
@@ -26,7 +26,7 @@ pub(super) struct Origin {
     pub(super) is_extended: bool,
 }
 
-/// A value with the line of its key, or its own line in a list.
+/// A YAML value with its source location. For a map entry, `line` is the line of the key.
 #[derive(Clone, Debug)]
 pub(super) struct Node {
     pub(super) origin: Rc<Origin>,
@@ -37,13 +37,13 @@ pub(super) struct Node {
     pub(super) unset: Vec<String>,
     /// Whether Compose stores this map of variables as a list. `!reset` has no effect on the entries of such a list.
     pub(super) is_list: bool,
-    /// The values of a variable that this one overrides, beginning with the first.
+    /// The earlier values of this environment variable that were overridden, oldest first.
     pub(super) history: Vec<Option<Rc<str>>>,
     /// Number of levels below this node. Aliases can add levels that the text does not show.
     height: usize,
 }
 
-/// How a value changes the one that it overrides.
+/// Compose's merge tags, `!reset` and `!override`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Tag {
     None,
@@ -72,8 +72,8 @@ impl Node {
         format!("{}:{}", self.origin.file, self.line)
     }
 
-    pub(super) fn error(&self, why: &str) -> Diagnosis {
-        Diagnosis::new(format!("the Compose file cannot be used: {why}")).at(self.location())
+    pub(super) fn error(&self, reason: &str) -> Diagnosis {
+        Diagnosis::new(format!("the Compose file cannot be used: {reason}")).at(self.location())
     }
 
     /// Describes the key of this node for a report. A key that is not spelt like those of Compose may be a misplaced secret.
@@ -150,9 +150,9 @@ pub(super) fn parse(origin: &Rc<Origin>, text: &str) -> Result<Vec<Node>, Diagno
             Value::Null => {}
             Value::Map(_) if documents.len() < MAX_CONFIG_DEPTH => documents.push(root),
             Value::Map(_) => {
-                let why =
+                let reason =
                     format!("it has more than {MAX_CONFIG_DEPTH} documents, which is the limit");
-                return Err(root.error(&why));
+                return Err(root.error(&reason));
             }
             _ => return Err(root.error("a map with `services` is expected here")),
         }
@@ -166,20 +166,21 @@ struct Loader<'a> {
     /// The line of the last event.
     line: usize,
     anchors: BTreeMap<String, Node>,
-    /// Entries that merge keys have copied.
+    /// The number of entries copied by merge keys (`<<`), for the size limit.
     merged_entries: u64,
 }
 
 impl Loader<'_> {
-    fn error(&self, line: usize, why: &str) -> Diagnosis {
-        Diagnosis::new(format!("the Compose file cannot be read: {why}"))
+    fn error(&self, line: usize, reason: &str) -> Diagnosis {
+        Diagnosis::new(format!("the Compose file cannot be read: {reason}"))
             .at(format!("{}:{line}", self.origin.file))
     }
 
     fn check_depth(&self, line: usize, depth: usize) -> Result<(), Diagnosis> {
         if depth > MAX_CONFIG_DEPTH {
-            let why = format!("it is nested more than {MAX_CONFIG_DEPTH} deep, which is the limit");
-            return Err(self.error(line, &why));
+            let reason =
+                format!("it is nested more than {MAX_CONFIG_DEPTH} deep, which is the limit");
+            return Err(self.error(line, &reason));
         }
         Ok(())
     }
@@ -254,9 +255,9 @@ impl Loader<'_> {
                 }
                 EventData::MappingStart { anchor, .. } => (self.map(depth + 1, tag)?, anchor),
                 EventData::Alias { anchor } => {
-                    let why = "an alias refers to itself, or to no earlier anchor";
+                    let reason = "an alias refers to itself, or to no earlier anchor";
                     let node = self.anchors.get(&anchor).cloned();
-                    return node.map(Some).ok_or_else(|| self.error(line, why));
+                    return node.map(Some).ok_or_else(|| self.error(line, reason));
                 }
                 EventData::SequenceEnd | EventData::MappingEnd | EventData::StreamEnd => break,
                 _ => continue,
@@ -284,7 +285,7 @@ impl Loader<'_> {
         Ok(None)
     }
 
-    fn map(&mut self, depth: usize, outer: Tag) -> Result<Value, Diagnosis> {
+    fn map(&mut self, depth: usize, parent_tag: Tag) -> Result<Value, Diagnosis> {
         let (mut map, mut merges) = (BTreeMap::new(), Vec::new());
         while let Some(Node {
             line, value: key, ..
@@ -296,12 +297,12 @@ impl Loader<'_> {
             if &*key == "<<" {
                 merges.push(node);
             } else if let Some(first) = map.insert(key.clone(), Node { line, ..node }) {
-                let why = format!(
+                let reason = format!(
                     "`{}` is already set in line {}",
                     masked_name(&key),
                     first.line
                 );
-                return Err(self.error(line, &why));
+                return Err(self.error(line, &reason));
             }
         }
         // A map's own keys win over merged ones, and earlier merges over later ones.
@@ -311,14 +312,14 @@ impl Loader<'_> {
             };
             self.merged_entries += entries.len() as u64 + 1;
             if self.merged_entries > MAX_CONFIG_BYTES {
-                let why =
+                let reason =
                     format!("it merges more than {MAX_CONFIG_BYTES} entries, which is the limit");
-                return Err(self.error(merge.line, &why));
+                return Err(self.error(merge.line, &reason));
             }
             for (key, node) in entries.iter() {
                 let entry = map.entry(key.clone()).or_insert_with(|| node.clone());
                 // Compose removes a key with `!reset` before it merges.
-                if entry.tag == Tag::Reset && node.tag != Tag::Reset && outer == Tag::None {
+                if entry.tag == Tag::Reset && node.tag != Tag::Reset && parent_tag == Tag::None {
                     entry.clone_from(node);
                     entry.tag = Tag::Override;
                 }
@@ -362,7 +363,7 @@ mod tests {
 
     #[test]
     fn invalid_recursive_and_deeply_nested_documents_are_rejected() {
-        for (text, why) in [
+        for (text, reason) in [
             ("a: 1\na: 2", "already set in line 1"),
             ("a: &a [*a]", "refers to itself"),
             ("a: 1\n---\nb", "f:3"),
@@ -372,7 +373,7 @@ mod tests {
             (&"- ".repeat(100), "the limit"),
         ] {
             let error = parse(text).unwrap_err().to_string();
-            assert!(error.contains(why), "{error}");
+            assert!(error.contains(reason), "{error}");
         }
     }
 }
